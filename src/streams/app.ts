@@ -13,7 +13,7 @@ import { invalidTopology } from "./topology/topology-error.ts";
 export interface App extends Sources {
   /** The steps as JSON. No step can be added afterwards. */
   describe(): TopologyDescription;
-  /** Starts an instance. All instances with the program's name share its partitions. */
+  /** Starts an instance. All instances with the same program name share the partitions. */
   start(kafka: Kafka, options?: StartOptions): Promise<Running>;
 }
 
@@ -42,7 +42,7 @@ class Program extends SourceSteps {
 
 /** Declares a program. `name` is its consumer group, and the prefix of its internal topics. */
 export function streams(name: string, options: StreamsOptions = {}): App {
-  // The steps pass values on without knowing their types, which the codecs of the topics give them.
+  // The steps are untyped internally. The codecs of the topics determine the types of the values.
   return new Program(name, options) as unknown as App;
 }
 

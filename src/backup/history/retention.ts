@@ -20,7 +20,7 @@ export interface NextPointFacts extends Pick<
   readonly isComplete: boolean;
   /** The events since the previous point. */
   readonly events: readonly HistoryEvent[];
-  /** For the first point of a restored cluster: the point from which it was restored. */
+  /** The point from which the cluster was restored, if this is its first point. */
   readonly origin: PreviousPoint | undefined;
   readonly heldKeys: ReadonlySet<string>;
   /** Points that an operator has asked to forget. */

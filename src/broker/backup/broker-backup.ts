@@ -51,7 +51,7 @@ export interface BrokerBackupOptions
 export interface BackupFigures {
   /** `rsm.config.backup.interval.ms`: the age that the newest complete point should stay below. */
   readonly intervalMs: number;
-  /** False while the cluster has nothing to back up. */
+  /** Whether the cluster has anything to back up. */
   readonly isActive: boolean;
   readonly pointTimeMs: number | undefined;
   readonly completePointTimeMs: number | undefined;

@@ -84,7 +84,7 @@ test("a second erasure is refused while the first one runs", () =>
       scene.ask(FORGET, { operationId: ONE_UUID }),
     ]);
     assert.equal(first.status, BackupStatus.DONE);
-    assert.match(failureText(second), /another erasure is under way/);
+    assert.match(failureText(second), /another erasure is in progress/);
   }));
 
 test("a hold that arrives after the last check stops the erasure, and its point stays whole", () =>

@@ -29,7 +29,7 @@ export class Erasure {
 
   async run(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
     // Two erasures would overwrite each other's changes to the same objects.
-    if (this.#isRunning) throw new BackupInterruptedError("another erasure is under way");
+    if (this.#isRunning) throw new BackupInterruptedError("another erasure is in progress");
     this.#isRunning = true;
     try {
       return await this.#run(request, signal);

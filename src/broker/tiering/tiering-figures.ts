@@ -12,11 +12,11 @@ export interface PartitionFigures extends TopicIdPartition {
   readonly localSegments: number;
   /** Metrics of the segments in the bucket, or `undefined` while the catalogue is loading. */
   readonly remote: RemoteFigures | undefined;
-  /** On the leader: how long the next segment has been due for its copy; 0 if none is. */
+  /** How long the next segment has been due for its copy, or 0 if none is due. Only the leader sets it. */
   readonly copyWaitingMs: number;
-  /** On the leader: records in the bucket that its log lacks. */
+  /** The records in the bucket that the log lacks. Only the leader sets it. */
   readonly loss: Loss | undefined;
-  /** On the leader: the first offsets of its log that are neither on the disk nor in the bucket. */
+  /** The first offsets of the log that are neither on disk nor in the bucket. Only the leader sets it. */
   readonly missing: OffsetRange | undefined;
   /** The error of the last copy or deletion, until one succeeds. */
   readonly failure: MoldauError | undefined;

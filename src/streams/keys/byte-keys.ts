@@ -11,7 +11,10 @@ export function andThen<T, R>(
   return value instanceof Promise ? value.then(convert) : convert(value);
 }
 
-/** Two writers encode equal keys differently if their keys have one shape and two styles. */
+/**
+ * Describes how a key is encoded. Two writers encode equal keys differently if their keys have the same shape
+ * but different styles.
+ */
 export interface KeyStyle {
   /** The structure of a key, without its values. */
   readonly shape: string;
@@ -24,7 +27,7 @@ const ONLY_STYLE: KeyStyle = { shape: "", style: "" };
 /** Keys that are equal if their bytes are. Subclasses handle keys with several encodings. */
 export class ByteKeys {
   readonly hasSeveralEncodings: boolean = false;
-  /** Changes if the codec would give stored keys other identities. */
+  /** A version of the key form. It changes if the codec would give stored keys different identities. */
   readonly fingerprint: string = "1";
   protected readonly codec: AnyCodec;
 
@@ -51,12 +54,12 @@ export class ByteKeys {
     return andThen(this.encode(key), (bytes) => this.identity(bytes));
   }
 
-  /** The canonical encoding of a key. Two keys are equal exactly if their identities are. */
+  /** The canonical encoding of a key. Two keys are equal if and only if their identities are. */
   identity(bytes: ByteString): Awaitable<ByteString> {
     return bytes;
   }
 
-  /** Converts an encoding of a key to that of `encodeAsProducer`. */
+  /** Converts any encoding of a key to the encoding of `encodeAsProducer`. */
   asProducer(bytes: ByteString): Awaitable<ByteString> {
     return this.identity(bytes);
   }
@@ -68,7 +71,7 @@ export class ByteKeys {
 
 const NOT_ASCII = /[\x80-\xff]/;
 
-/** Text in ASCII is its own bytes, so most keys need no conversion. */
+/** String keys. An ASCII string equals its `ByteString`, so most keys need no conversion. */
 export class TextKeys extends ByteKeys {
   override decode(bytes: ByteString): unknown {
     return NOT_ASCII.test(bytes) ? super.decode(bytes) : bytes;

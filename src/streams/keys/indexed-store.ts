@@ -17,7 +17,10 @@ export class IndexedStore implements Store {
     this.#identify = identify;
   }
 
-  /** The fingerprint of the key form with which all rows were indexed, if they were. */
+  /**
+   * The fingerprint of the key form with which all rows were indexed, or `undefined` if the index is
+   * incomplete.
+   */
   get fingerprint(): string | undefined {
     return this.#indexed("");
   }

@@ -1,19 +1,21 @@
 import { isObject, orderedText, parseWithNumbers } from "../../schemas/json-text.ts";
-import { textOf, utf8Of } from "../operators/plain-data.ts";
+import { decodeUtf8, encodeUtf8 } from "../operators/plain-data.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import { ByteKeys, type KeyStyle } from "./byte-keys.ts";
 import { Memo } from "./memo.ts";
 
 const LONG_NUMBER = /[\d.]{16}/;
-/** A string, with the colon that follows if it is a name, or the digits before a decimal point. */
+/** Matches a JSON string, with its colon if it is a field name, or the digits before a decimal point. */
 const TOKEN = /"(?:[^"\\]|\\.)*"(\s*:)?|-?\d+/g;
-/** Each JSON library escapes some of these kinds of characters. The last kind has four bytes. */
+/**
+ * Classes of characters that some JSON libraries escape and others do not. The last class is four-byte UTF-8.
+ */
 const ESCAPABLE = [/\//, /[<>&]/, /[=']/, /[\x80-\xff]/, /[\xf0-\xff]/];
 const ESCAPED = /\\[u/]/;
 /** The name of the schema in a key from Kafka Connect. */
 const CONNECT_NAME = /("[^"]*")\},"payload":/;
 
-/** JSON keys are equal whatever their spaces, escapes and order of fields. */
+/** JSON keys are equal regardless of whitespace, escapes and the order of fields. */
 export class JsonKeys extends ByteKeys {
   override readonly hasSeveralEncodings = true;
   readonly #identities = new Memo();
@@ -23,7 +25,9 @@ export class JsonKeys extends ByteKeys {
   }
 
   override identity(bytes: ByteString): ByteString {
-    return this.#identities.get(bytes) ?? this.#identities.set(bytes, rewrite(bytes, identityText));
+    return (
+      this.#identities.get(bytes) ?? this.#identities.set(bytes, rewrite(bytes, canonicalJson))
+    );
   }
 
   override styleOf(bytes: ByteString, identity: ByteString): KeyStyle {
@@ -38,7 +42,7 @@ export class JsonKeys extends ByteKeys {
   }
 }
 
-/** JSON text in which all strings are empty and all digits are 0. Names stay. */
+/** Replaces all string values in JSON with "" and all numbers with 0. Field names are kept. */
 export function withoutValues(text: string): string {
   return text.replace(TOKEN, (token: string, colon?: string) => {
     if (colon !== undefined) return token;
@@ -46,8 +50,11 @@ export function withoutValues(text: string): string {
   });
 }
 
-/** Kafka Connect's JSON converter wraps a key together with its schema, which names the table. */
-function identityText(key: unknown): string {
+/**
+ * The canonical JSON of a key. It drops the schema in which Kafka Connect wraps a key, because that schema
+ * names the table.
+ */
+function canonicalJson(key: unknown): string {
   const isWrapped =
     isObject(key) &&
     Object.keys(key).length === 2 &&
@@ -58,12 +65,15 @@ function identityText(key: unknown): string {
   return orderedText(isWrapped ? { payload: key["payload"] } : key);
 }
 
-/** Bytes that are not JSON in UTF-8 stay as they are, so that different keys never become one. */
+/**
+ * Parses and rewrites a JSON key. Bytes that are not JSON in UTF-8 are kept, so that different keys never
+ * become equal.
+ */
 function rewrite(bytes: ByteString, write: (key: unknown) => string): ByteString {
-  const text = textOf(bytes);
-  if (utf8Of(text) !== bytes) return bytes;
+  const text = decodeUtf8(bytes);
+  if (encodeUtf8(text) !== bytes) return bytes;
   try {
-    return utf8Of(
+    return encodeUtf8(
       write(LONG_NUMBER.test(text) ? parseWithNumbers(text, shortestExact) : JSON.parse(text)),
     );
   } catch {

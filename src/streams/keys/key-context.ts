@@ -8,15 +8,15 @@ export interface KeyRoute {
   readonly key: AnyCodec;
 }
 
-/** What operators do with keys. If a codec has to wait, a call throws and the job is repeated. */
+/** The key operations that operators use. If a codec has to wait, the call throws and the job is retried. */
 export interface KeyContext {
   form(codec: AnyCodec): KeyForm;
   /** Notes the header that names the schema of a key which has just been read. */
   noteSchemaHeader(codec: AnyCodec, key: ByteString, header: Uint8Array): void;
   identity(codec: AnyCodec, key: ByteString): ByteString;
   areEqual(codec: AnyCodec, a: ByteString | null, b: ByteString | null): boolean;
-  /** Encodes a key so that a repartition topic brings it to the task of its equals. */
+  /** Encodes a key so that a repartition topic sends it to the same task as equal keys. */
   encodeFor(route: KeyRoute, key: unknown): ByteString;
-  /** As `encodeFor`, from the bytes of a key. Decoding could round or transform the key. */
+  /** Like `encodeFor`, but starts from the bytes of a key, because decoding could round or transform it. */
   recodeFor(route: KeyRoute, key: ByteString): ByteString;
 }

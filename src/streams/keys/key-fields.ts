@@ -1,7 +1,7 @@
 import type { Warn } from "../../client/reading/topic-decoder.ts";
 import { isRawNumber } from "../../core/exact-json.ts";
 
-/** Keys that contain maps can have any number of field names. */
+/** Limits on the tracked fields, because keys that contain maps can have any number of field names. */
 const FIELD_SETS_MAX = 16;
 const OPTIONAL_FIELDS_MAX = 256;
 

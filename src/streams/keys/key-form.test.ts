@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { codecOf, type CodecName } from "../../client/topics/codec.ts";
 import { avro } from "../../client/topics/schema-codecs.ts";
-import { utf8Of } from "../operators/plain-data.ts";
-import { keyFormOf } from "./key-form.ts";
+import { encodeUtf8 } from "../operators/plain-data.ts";
+import { createKeyForm } from "./key-form.ts";
 import { Memo } from "./memo.ts";
 import { hasRoundedDate } from "./registry-keys.ts";
 
@@ -17,7 +17,7 @@ const CASES: [CodecName, string, string, Relation][] = [
   ["json", '{"a":[{"x":1,"y":2}]}', '{"a":[{"y":2,"x":1}]}', "equal in another style"],
   ["json", "1", "1.0", "equal in another style"],
   ["json", "[1,1790000000000000001]", "[1.0,1790000000000000001]", "equal in another style"],
-  ["json", utf8Of('"é"'), '"\\u00e9"', "equal in another style"],
+  ["json", encodeUtf8('"é"'), '"\\u00e9"', "equal in another style"],
   ["json", '"a/b"', '"a\\/b"', "equal in another style"],
   ["json", wrapped("a.Key", 1), wrapped("b.Key", 1), "equal in another style"],
   ["json", wrapped("a.Key", 1), '{"payload":{"id":1}}', "equal in another style"],
@@ -45,7 +45,7 @@ const CASES: [CodecName, string, string, Relation][] = [
 
 test("keys are equal by their meaning, and their style tells their writers apart", async () => {
   for (const [codec, a, b, relation] of CASES) {
-    const form = keyFormOf(codecOf(codec));
+    const form = createKeyForm(codecOf(codec));
     const [idOfA, idOfB] = [await form.identity(a), await form.identity(b)];
     const [first, second] = [form.styleOf(a, idOfA), form.styleOf(b, idOfB)];
     assert.equal(idOfA === idOfB, relation === "equal in another style", `${a} ${b}`);
@@ -56,16 +56,16 @@ test("keys are equal by their meaning, and their style tells their writers apart
 });
 
 test("a canonical JSON key has sorted fields, and a producer's key keeps their order", async () => {
-  const form = keyFormOf(codecOf("json"));
+  const form = createKeyForm(codecOf("json"));
   assert.equal(await form.encodeCanonical({ b: 1, a: 2 }), '{"a":2,"b":1}');
   assert.equal(await form.encodeAsProducer({ b: 1, a: 2 }), '{"b":1,"a":2}');
   assert.equal(await form.asProducer('{"b": 1, "a": 2}'), '{"b":1,"a":2}');
-  assert.equal(keyFormOf(codecOf("string")).decode(utf8Of("é")), "é");
+  assert.equal(createKeyForm(codecOf("string")).decode(encodeUtf8("é")), "é");
 });
 
 test("a canonical key of a schema codec keeps its values, and needs no registry", async () => {
   const registry = "http://registry.invalid";
-  const form = keyFormOf(avro({ registry }));
+  const form = createKeyForm(avro({ registry }));
   const key = {
     id: 1,
     big: 2n ** 60n,
@@ -87,7 +87,7 @@ test("a canonical key of a schema codec keeps its values, and needs no registry"
   assert.equal(await form.identity("no schema id"), "no schema id");
 
   const schema = { type: "record", name: "Key", fields: [{ name: "id", type: "int", default: 7 }] };
-  const withSchema = keyFormOf(avro({ registry, schema }));
+  const withSchema = createKeyForm(avro({ registry, schema }));
   assert.equal(await withSchema.encodeCanonical({}), await form.encodeCanonical({ id: 7 }));
   assert.notEqual(withSchema.fingerprint, form.fingerprint);
 });

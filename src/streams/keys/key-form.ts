@@ -10,7 +10,7 @@ import { RegistryKeys } from "./registry-keys.ts";
 /** How the keys of one codec are encoded and compared. */
 export type KeyForm = ByteKeys;
 
-export function keyFormOf(codec: AnyCodec, platform?: ClientPlatform, warn?: Warn): KeyForm {
+export function createKeyForm(codec: AnyCodec, platform?: ClientPlatform, warn?: Warn): KeyForm {
   if (codec === codecOf("string")) return new TextKeys(codec);
   const bound = codecAt(codec, platform);
   const registry = registryCodecOf(bound);

@@ -1,11 +1,11 @@
 /**
- * A store keeps the rows of a key under the bytes with which the key first arrived. If those bytes
- * differ from the key's identity, an index row in the same store leads from the identity to them.
+ * A store keeps the rows of a key under the bytes with which the key first arrived. If those bytes differ
+ * from the key's identity, an index row in the same store maps the identity to those bytes.
  */
 import type { ByteString } from "../state/byte-string.ts";
 import type { CommittedStore, StoreSpec } from "../state/state.ts";
 
-/** Starts the key of an index row. No text and no key with a schema id starts with it. */
+/** The prefix of the key of an index row. No UTF-8 string and no key with a schema id starts with it. */
 export const INDEX_PREFIX = "\xff\xfe\x00";
 
 /** Only a store whose keys have several encodings has index rows. */
@@ -33,9 +33,9 @@ export interface KeySearch extends WantedKey {
 }
 
 /**
- * The bytes under which a store has the rows of a key, or would put them. `indexed` is the value of
- * the key's index row. Rows under the very same bytes win, because a store from before the index
- * may have one key twice, and each of its rows must stay reachable.
+ * The bytes under which a store has the rows of a key, or would put them. `indexed` is the value of the key's
+ * index row. Rows under exactly the same bytes win, because a store from before the index may have one key
+ * twice, and each of its rows must stay reachable.
  */
 export function chooseStoredKey(
   { key, identity }: WantedKey,

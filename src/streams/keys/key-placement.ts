@@ -3,12 +3,15 @@ import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { KeyStyle } from "./byte-keys.ts";
 
-/** The keys whose partitions are remembered, for each partition of a topic. */
+/** Maximum number of keys whose partitions are remembered, per partition of a topic. */
 const SAMPLE_KEYS_MAX = 256;
 const WRITERS_MAX = 64;
 /** If this many keys fit a partitioner, that is no coincidence, even with two partitions. */
 const CONVINCING_KEYS = 24;
-/** Fewer keys may be markers that a producer sends to every partition on purpose. */
+/**
+ * Minimum number of keys in several partitions that proves a problem. Fewer may be markers that a producer
+ * sends to every partition on purpose.
+ */
 const CONVINCING_SPLITS = 3;
 
 type Partitioner = (key: Buffer, partitions: number) => number;
@@ -19,7 +22,7 @@ const PARTITIONERS: readonly Partitioner[] = [
   (key, partitions) => crc32(key) % partitions,
 ];
 
-/** What the tasks of an instance have observed, by the first topic of each key group. */
+/** The key placements that the tasks of an instance have observed, by the first topic of each key group. */
 export type KeyPlacements = Map<string, KeyPlacement>;
 
 /** A key in a partition. */
@@ -30,10 +33,12 @@ export interface PlacedKey extends KeyStyle {
   readonly identity: ByteString;
 }
 
-/** Evidence that equal keys lie in different partitions. */
+/** Evidence that equal keys are in different partitions. */
 export interface Misplacement {
   readonly message: string;
-  /** If not, the results may still be right, and the program only warns. */
+  /**
+   * Whether the evidence is conclusive. If not, the results may still be correct, and the program only warns.
+   */
   readonly isCertain: boolean;
 }
 
@@ -41,7 +46,7 @@ export interface PlacementRules {
   readonly partitions: number;
   /** Whether each key is known to be placed by murmur2 of its bytes. */
   readonly usesMurmur2: boolean;
-  /** A single stream may be split on purpose, for an aggregation in two stages. */
+  /** Whether the only input is one stream, whose keys may be split on purpose for a two-stage aggregation. */
   readonly isSingleStream: boolean;
 }
 
@@ -50,7 +55,7 @@ interface Writer extends KeyStyle {
   readonly topic: string;
   /** The partitioners that explain the partitions of all its keys. */
   partitioners: readonly Partitioner[];
-  /** Different keys, until there are enough to convince. */
+  /** Distinct keys, up to `CONVINCING_KEYS`. */
   readonly keys: Set<ByteString>;
 }
 
@@ -60,9 +65,9 @@ interface Sighting {
 }
 
 /**
- * Watches topics whose keys meet. Producers may use any partitioner as long as they agree, so it
- * looks for disagreement: one key in two partitions, or two writers that hash keys differently.
- * The second sign also shows to an instance that has a single partition.
+ * Checks that co-partitioned topics place their keys consistently. Producers may use any partitioner as long
+ * as they agree, so it looks for disagreement: one key in two partitions, or two writers that hash keys
+ * differently. Even an instance with a single partition can detect the second case.
  */
 export class KeyPlacement {
   readonly #rules: PlacementRules;
@@ -160,7 +165,7 @@ function isCustom(writer: Writer): boolean {
   return !isHashed(writer) && writer.keys.size === CONVINCING_KEYS;
 }
 
-/** Nothing is known about two writers that both have their own partitioner. */
+/** Whether two writers place keys differently. That is unknown if both have a custom partitioner. */
 function disagree(a: Writer, b: Writer): boolean {
   if (a.shape !== b.shape || !(isHashed(a) || isHashed(b))) return false;
   return a.style !== b.style || !a.partitioners.some((shared) => b.partitioners.includes(shared));

@@ -4,7 +4,7 @@ const BYTES_MAX = 256 * 1024;
 /** The memory of an entry besides its characters. */
 const ENTRY_BYTES = 64;
 
-/** Remembers a result for recent keys. A record needs the identity of its key several times. */
+/** Caches a result for recent keys, because a record needs the identity of its key several times. */
 export class Memo {
   readonly #results = new Map<ByteString, ByteString>();
   #bytes = 0;
@@ -13,7 +13,7 @@ export class Memo {
     return this.#results.get(key);
   }
 
-  /** Returns the result. */
+  /** Stores the result and returns it. */
   set(key: ByteString, result: ByteString): ByteString {
     if (this.#bytes > BYTES_MAX) {
       this.#results.clear();

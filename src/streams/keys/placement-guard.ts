@@ -8,7 +8,7 @@ import type { KeyGroup, Plan, StagePlan } from "../topology/plan.ts";
 import type { KeyForm } from "./key-form.ts";
 import { KeyPlacement, type KeyPlacements } from "./key-placement.ts";
 
-/** Keys with a single encoding are all observed at first, and then only as a sample. */
+/** Keys with a single encoding are all checked for this many records, and after that only a sample is. */
 const FIRST_RECORDS = 1_000;
 const SAMPLE_EVERY = 101;
 
@@ -27,12 +27,15 @@ interface GuardedInput {
   readonly partitions: number;
 }
 
-/** Stops a program, or warns, if the keys of an input do not reach the task of their equals. */
+/** Stops a program, or warns, if equal keys of an input do not reach the same task. */
 export class PlacementGuard {
   readonly #input: GuardedInput;
   readonly #task: KeyedTask;
   readonly #placement: KeyPlacement;
-  /** A source that meets a repartition topic must be partitioned as that topic is. */
+  /**
+   * Whether the input is a source that is co-partitioned with a repartition topic, and so must use murmur2
+   * too.
+   */
   readonly #needsMurmur2: boolean;
   #records = 0;
 

@@ -12,12 +12,12 @@ import { withoutValues } from "./json-keys.ts";
 import { KeyFields } from "./key-fields.ts";
 import { Memo } from "./memo.ts";
 
-/** Starts a key that is plain data and names no schema. The wire format starts with 0 or 1. */
+/** The prefix of a key that is plain data without a schema. The registry's wire format starts with 0 or 1. */
 const SCHEMALESS = "\xfe\x00";
 /** While a topic has no key schema, the registry is asked again after this many keys. */
 const KEYS_BETWEEN_REQUESTS = 1_000;
 
-/** Keys in Avro, Protobuf or JSON Schema are equal if their fields are, whatever their schemas. */
+/** Keys in Avro, Protobuf or JSON Schema are equal if their fields are, regardless of their schemas. */
 export class RegistryKeys extends ByteKeys {
   override readonly hasSeveralEncodings = true;
   override readonly fingerprint: string;
@@ -55,7 +55,7 @@ export class RegistryKeys extends ByteKeys {
   override encodeAsProducer(key: unknown): Awaitable<ByteString> {
     return andThen(this.#registry.encodeWithoutRegistering(key), (bytes) => {
       if (bytes !== undefined) return byteString(bytes);
-      // With this code, the task waits and asks again.
+      // This error code makes the task wait and retry.
       throw new SchemaProblem(
         "REGISTRY_UNAVAILABLE",
         "a joined topic has no key schema yet, so the partition of a key is unknown; write a record to that topic, or read it with repartition: true",
@@ -112,8 +112,8 @@ export class RegistryKeys extends ByteKeys {
 }
 
 /**
- * Whether a `Date` in a key has lost the microseconds of its timestamp, which is a number in Avro
- * and text in Protobuf. The identity then gets the exact fields too, so that such keys stay apart.
+ * Whether a `Date` in a key has lost the microseconds of its timestamp, which is a number in Avro and a
+ * string in Protobuf. The identity then gets the exact fields too, so that such keys stay distinct.
  */
 export function hasRoundedDate(value: unknown, exact: unknown): boolean {
   if (value instanceof Date) {

@@ -13,15 +13,15 @@ const PAGE_ROWS = 256;
 type Slices<Result = void> = Generator<void, Result>;
 
 /**
- * Reads the stored keys of a task before its first record. It indexes the stores that have no
- * complete index, and shows the placement guards some of the keys that earlier runs have read.
- * Commits may come between its slices, and after a crash it starts again.
+ * Reads the stored keys of a task before its first record. It indexes the stores that have no complete index,
+ * and passes a sample of the stored keys to the placement guards. Commits may happen between its slices, and
+ * after a crash it starts again.
  */
 export function* reviewStoredKeys(runner: JobRunner, options: ProcessorOptions): Slices {
   for (const planned of options.stage.stores) {
     const committed = options.state.committed?.(planned.name);
     if (committed === undefined) continue;
-    yield* showToGuard(runner, planned, committed);
+    yield* checkStoredPlacement(runner, planned, committed);
     const duplicates = yield* buildIndex(runner, planned, committed);
     if (duplicates === 0) continue;
     options.host.warn?.("a store has separate rows for equal keys", {
@@ -32,12 +32,16 @@ export function* reviewStoredKeys(runner: JobRunner, options: ProcessorOptions):
   }
 }
 
-function* showToGuard(runner: JobRunner, planned: StorePlan, committed: CommittedStore): Slices {
+function* checkStoredPlacement(
+  runner: JobRunner,
+  planned: StorePlan,
+  committed: CommittedStore,
+): Slices {
   const guard =
     planned.onlyInput === undefined
       ? undefined
       : runner.keys.guard(planned.onlyInput, planned.keyCodec);
-  // A form with schemas compares the fields of the keys that it identifies.
+  // Continue for keys with schemas even without a guard, because identifying them also checks their fields.
   if (guard === undefined && !(runner.keys.form(planned.keyCodec) instanceof RegistryKeys)) return;
   for (const { key } of committed.range({ limit: PAGE_ROWS }).filter(hasProgramKey)) {
     const identity = yield* identify(runner, planned, key);
@@ -71,7 +75,10 @@ function hasProgramKey({ key }: Row): boolean {
   return !isBookkeepingKey(key) && !isIndexKey(key);
 }
 
-/** A key whose schema was deleted is only equal to its own bytes. It must not stop the task. */
+/**
+ * The identity of a stored key. A key whose schema was deleted equals only its own bytes, and must not stop
+ * the task.
+ */
 function* identify(
   runner: JobRunner,
   { keyCodec }: StorePlan,

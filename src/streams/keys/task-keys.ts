@@ -5,16 +5,16 @@ import type { KeyGroup } from "../topology/plan.ts";
 import type { Awaitable } from "./byte-keys.ts";
 import { IndexedStore } from "./indexed-store.ts";
 import type { KeyContext, KeyRoute } from "./key-context.ts";
-import { keyFormOf, type KeyForm } from "./key-form.ts";
+import { createKeyForm, type KeyForm } from "./key-form.ts";
 import { indexSlot } from "./key-index.ts";
 import type { KeyPlacements } from "./key-placement.ts";
 import { PlacementGuard, type KeyedTask } from "./placement-guard.ts";
 import { RegistryKeys } from "./registry-keys.ts";
 
-/** Returns the result of a call. If the call has to wait, it throws, and the job is repeated. */
+/** Returns the result of a call. If the call has to wait, it throws, and the job is retried. */
 type Settle = <T>(name: string, argument: unknown, call: () => Awaitable<T>) => T;
 
-/** The encoding of keys that puts them into the partitions of their equals. */
+/** Encodes keys so that equal keys go to the same partition. */
 interface Routing {
   encode(key: unknown): Awaitable<ByteString>;
   recode(bytes: ByteString): Awaitable<ByteString>;
@@ -40,12 +40,12 @@ export class TaskKeys implements KeyContext {
     if (form === undefined)
       this.#forms.set(
         codec,
-        (form = keyFormOf(codec, this.#task.host.platform, this.#task.host.warn)),
+        (form = createKeyForm(codec, this.#task.host.platform, this.#task.host.warn)),
       );
     return form;
   }
 
-  /** The key may reach the store of another topic, so each form must be able to read it. */
+  /** Passes the header to every key form, because the key may reach the store of another topic. */
   noteSchemaHeader(codec: AnyCodec, key: ByteString, header: Uint8Array): void {
     for (const form of [this.form(codec), ...this.#forms.values()])
       if (form instanceof RegistryKeys) form.noteHeader(key, header);
@@ -79,7 +79,7 @@ export class TaskKeys implements KeyContext {
     return indexed;
   }
 
-  /** An input needs no guard if it has one partition, or if no key of a source has to meet it. */
+  /** Returns no guard if the input has one partition, or if its keys need not meet those of a source. */
   guard(topic: string, codec: AnyCodec): PlacementGuard | undefined {
     const { plan, stage } = this.#task;
     const group = plan.globals.includes(stage) ? undefined : this.#group(topic);
@@ -119,7 +119,7 @@ export class TaskKeys implements KeyContext {
     return routing;
   }
 
-  /** Keys that meet a source follow its producers. Other keys get their canonical encoding. */
+  /** Keys that meet a source are encoded as its producers do. Other keys get their canonical encoding. */
   #chooseRouting(topic: string, own: KeyForm): Routing {
     const group = this.#group(topic);
     const source = group?.sources[0];

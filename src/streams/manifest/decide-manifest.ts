@@ -18,18 +18,18 @@ import { keepsKeyBytes } from "./moved-state.ts";
 
 const FORMER_LAYOUTS_MAX = 20;
 
-export interface Situation {
+export interface ClusterFacts {
   readonly previous: Manifest | undefined;
-  /** The sources, and those internal topics of `previous` that exist. */
+  /** The sources, and the internal topics of `previous` that exist. */
   readonly topics: ReadonlyMap<string, KnownTopic>;
   readonly nowMs: number;
-  /** Only a rollback needs the offsets. */
+  /** The sums of the group's offsets. Only a rollback needs them. */
   readonly offsetSums?: readonly OffsetSum[];
 }
 
-/** An internal topic as the plan asks for it. */
-interface Wanted extends Omit<InternalTopic, "partitions"> {
-  /** The stage of a store. */
+/** An internal topic that the plan requires. */
+interface WantedTopic extends Omit<InternalTopic, "partitions"> {
+  /** The stage of the store, if the topic is a changelog. */
   readonly stage?: StagePlan;
 }
 
@@ -38,16 +38,16 @@ interface Wanted extends Omit<InternalTopic, "partitions"> {
  *
  * @throws ProgramRefused if the plan would orphan or misread state
  */
-export function decideManifest(plan: Plan, situation: Situation): Manifest {
+export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
   const { previous, topics: found } = situation;
   const wanted = wantedTopics(plan);
   const before = [...(previous?.topics ?? []), ...(previous?.suspended ?? [])];
-  const kept = pairUp(plan, wanted, before);
+  const kept = matchExistingTopics(plan, wanted, before);
   const added = wanted.filter((topic) => !kept.has(topic));
   const { retired, suspended } = decideUnused(plan, situation, { used: [...kept.values()], added });
   const keptStores = [...kept.keys()].filter(({ role }) => role === "changelog");
   refuseDetachedTables(plan, new Set(keptStores.map(({ name }) => name)));
-  const inputs = sourcesOf(plan).map((topic) =>
+  const inputs = sourceTopics(plan).map((topic) =>
     decideInput(plan, topic, situation, [...kept.keys()]),
   );
   const counts = partitionCounts(plan, {
@@ -77,7 +77,7 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
   const layout = layoutOf(plan);
   const layouts = previous === undefined ? [] : [...previous.formerLayouts, previous.layout];
   const formerLayouts = layouts.filter((former) => former !== layout).slice(-FORMER_LAYOUTS_MAX);
-  const tableSources = sourcesOf(plan).filter((topic) =>
+  const tableSources = sourceTopics(plan).filter((topic) =>
     plan.stages.some((stage) =>
       stage.inputs.some((input) => input.topic === topic && input.isTable),
     ),
@@ -97,7 +97,7 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
 }
 
 /** The topics in which the group has offsets, without the internal ones. */
-export function sourcesOf(plan: Plan): string[] {
+export function sourceTopics(plan: Plan): string[] {
   return plan.stages
     .flatMap(({ inputs }) =>
       inputs.filter(({ kind }) => kind === "source").map(({ topic }) => topic),
@@ -105,8 +105,8 @@ export function sourcesOf(plan: Plan): string[] {
     .sort();
 }
 
-function wantedTopics(plan: Plan): Wanted[] {
-  const wanted = plan.repartitions.map(({ name, step, topic, format }): Wanted => ({
+function wantedTopics(plan: Plan): WantedTopic[] {
+  const wanted = plan.repartitions.map(({ name, step, topic, format }): WantedTopic => ({
     role: "repartition",
     name,
     step,
@@ -130,16 +130,16 @@ function wantedTopics(plan: Plan): Wanted[] {
 }
 
 /**
- * Finds the topic that each wanted one continues. A name that the manifest has already wins over `renamed`, so that the
- * option does no harm if it stays in the program.
+ * Matches each wanted topic with the existing topic that it continues. A name that the manifest already has
+ * wins over `renamed`, so that the option does no harm if it stays in the program.
  */
-function pairUp(
+function matchExistingTopics(
   plan: Plan,
-  wanted: readonly Wanted[],
+  wanted: readonly WantedTopic[],
   before: readonly InternalTopic[],
-): Map<Wanted, InternalTopic> {
+): Map<WantedTopic, InternalTopic> {
   const renamed = new Map(Object.entries(plan.options.renamed ?? {}));
-  const has = (list: readonly Wanted[], step: string): boolean =>
+  const has = (list: readonly WantedTopic[], step: string): boolean =>
     list.some((planned) => planned.step === step);
   for (const [from, to] of renamed) {
     if (!has(wanted, from) || !renamed.has(to) || !has(wanted, to)) continue;
@@ -150,7 +150,7 @@ function pairUp(
       "Rename steps only to names that no step has had before.",
     );
   }
-  const kept = new Map<Wanted, InternalTopic>();
+  const kept = new Map<WantedTopic, InternalTopic>();
   for (const old of before) {
     let step = renamed.get(old.step) ?? old.step;
     for (let hops = renamed.size; hops > 0 && !has(wanted, step); hops--)
@@ -166,8 +166,11 @@ function pairUp(
 /** Retires the topics of dropped steps, and suspends those that a rollback leaves unused. */
 function decideUnused(
   plan: Plan,
-  { previous, topics: found, nowMs, offsetSums = [] }: Situation,
-  { used, added }: { readonly used: readonly InternalTopic[]; readonly added: readonly Wanted[] },
+  { previous, topics: found, nowMs, offsetSums = [] }: ClusterFacts,
+  {
+    used,
+    added,
+  }: { readonly used: readonly InternalTopic[]; readonly added: readonly WantedTopic[] },
 ): Pick<Manifest, "retired" | "suspended"> {
   if (previous === undefined) return { retired: [], suspended: [] };
   const isDropped = (old: InternalTopic): boolean =>
@@ -195,7 +198,7 @@ function decideUnused(
 function refuseOrphans(
   plan: Plan,
   undeclared: readonly InternalTopic[],
-  added: readonly Wanted[],
+  added: readonly WantedTopic[],
 ): void {
   const [first] = undeclared;
   if (first === undefined) return;
@@ -249,17 +252,20 @@ function refuseChangedInputs(
   }
 }
 
-/** A topic that was created again is empty, and the offsets would go on as if it were not. */
+/**
+ * Refuses a deleted or re-created topic. It is empty, but the program would continue at its offsets as if it
+ * were not.
+ */
 function refuseLoss(plan: Plan, old: InternalTopic, found: KnownTopic | undefined): void {
   if (old.topicId === undefined) return;
-  const remedy = `To go on without its records, ${startOverRemedy(plan, old.step)}`;
+  const remedy = `To continue without its records, ${startOverRemedy(plan, old.step)}`;
   if (found?.topicId !== old.topicId)
     throw refusal(
       "STATE_LOST",
       `the topic "${old.topic}" of the step "${old.step}" was deleted`,
       remedy,
     );
-  // A task uses the changelog partition of its own number, so further ones do no harm there.
+  // Additional changelog partitions do no harm, because a task uses only the partition with its own number.
   if (old.role === "repartition" && found.partitions !== old.partitions) {
     throw refusal(
       "PARTITIONS_CHANGED",
@@ -272,8 +278,8 @@ function refuseLoss(plan: Plan, old: InternalTopic, found: KnownTopic | undefine
 function decideInput(
   plan: Plan,
   topic: string,
-  { previous, topics }: Situation,
-  kept: readonly Wanted[],
+  { previous, topics }: ClusterFacts,
+  kept: readonly WantedTopic[],
 ): KnownTopic {
   const found = topics.get(topic)!;
   const old = previous?.inputs.find((input) => input.topic === topic);

@@ -13,7 +13,7 @@ interface TableView {
   readonly kinds: readonly string[];
 }
 
-/** For each table that a step follows, a text such as `shop-users-changelog > filter`. */
+/** For each input table of a step, a string such as `shop-users-changelog > filter`. */
 export function tableViewsOf(step: Step, all: readonly InternalTopic[]): string[] | undefined {
   if (!isDerivedTable(step.kind)) return undefined;
   return findViews(step).map(({ table, kinds }) => {
@@ -36,7 +36,10 @@ export function refuseChangedViews(
   }
 }
 
-/** `keptStores` are the names of the stores that continue with their rows. */
+/**
+ * Refuses a derived table that would be out of step with its inputs. `keptStores` names the stores that keep
+ * their rows.
+ */
 export function refuseDetachedTables(plan: Plan, keptStores: ReadonlySet<string>): void {
   for (const step of plan.stages.flatMap(({ steps }) => steps)) {
     const reason = isDerivedTable(step.kind) ? whyDetached(step, keptStores) : undefined;
@@ -53,7 +56,7 @@ function whyDetached(step: Step, keptStores: ReadonlySet<string>): string | unde
   const tables = findViews(step).map(({ table }) => table.id);
   const kept = tables.filter((table) => keptStores.has(table));
   if (keptStores.has(step.id)) {
-    // The sides of a join have a check of their own.
+    // The sides of a join are checked in join-sides.ts.
     return step.kind === "regroup" && kept.length === 0
       ? `the step "${step.id}" would keep rows that "${tables[0]}" no longer has, because that table starts empty`
       : undefined;

@@ -1,9 +1,12 @@
-/** A join stores values as "left" and "right", so its rows keep their meaning only while the sides do. */
+/** A join stores values as "left" and "right", so its rows stay valid only while the sides stay the same. */
 import { allInputsOf, type Step } from "../topology/graph.ts";
 import type { Plan } from "../topology/plan.ts";
 import type { InternalTopic } from "./manifest.ts";
 
-/** The store of a join gets the topics that feed its sides. Steps keep their topics when they are renamed. */
+/**
+ * Adds the topics that feed each side to the changelog of a join. Steps keep their topics when they are
+ * renamed.
+ */
 export function withSides(
   plan: Plan,
   store: InternalTopic,
@@ -16,7 +19,7 @@ export function withSides(
   return { ...store, left: topicsFeeding(sides.left, all), right: topicsFeeding(sides.right, all) };
 }
 
-/** What is wrong with the stored rows of a join for its next sides, if anything is. */
+/** Describes why the stored rows of a join do not fit its new sides, or returns `undefined` if they fit. */
 export function changeOfSides(old: InternalTopic, next: InternalTopic): string | undefined {
   for (const [side, other] of [
     ["left", "right"],
@@ -34,7 +37,7 @@ export function changeOfSides(old: InternalTopic, next: InternalTopic): string |
   return undefined;
 }
 
-/** The nearest sources and changelogs before a step. */
+/** The nearest sources and changelogs upstream of a step. */
 function topicsFeeding(last: Step, all: readonly InternalTopic[]): string[] {
   const topics = new Set<string>();
   const steps = new Set([last]);

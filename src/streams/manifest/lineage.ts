@@ -16,7 +16,7 @@ export function withLineage(
     const feeds = new Set([...(topic.feeds ?? []), ...topicsAfter(plan, step, all)]);
     return { ...topic, feeds: [...feeds].sort() };
   }
-  // A table that is only looked up does not decide where a row lies.
+  // A table that is only looked up does not determine the partition of a row.
   const inputs = topicsBefore(step, all, ({ kind, inputs }) =>
     kind === "lookup" ? inputs.slice(0, 1) : inputs,
   );

@@ -7,8 +7,9 @@ import { findTopics } from "./program-topics.ts";
 import { refusal, resetRemedy } from "./refusal.ts";
 
 /**
- * Without its manifest a program looks new, and would continue at its offsets with empty state.
- * The metadata of the offsets shows whether it had internal topics. A reset removes that metadata.
+ * Refuses to start if the manifest was deleted. The program would look new, and continue at its offsets with
+ * empty state. The metadata of the offsets shows whether it had internal topics. A reset removes that
+ * metadata.
  */
 export async function refuseLostManifest(preparation: Preparation, next: Manifest): Promise<void> {
   const { kafka, plan } = preparation;
@@ -21,7 +22,7 @@ export async function refuseLostManifest(preparation: Preparation, next: Manifes
     preparation,
     next.topics.map(({ topic }) => topic),
   );
-  // The reset that the remedy names must find the program, and those of its topics that remain.
+  // Record the program and its remaining topics, so that the reset that the remedy suggests can find them.
   await noteForReset(kafka.cluster, {
     name: plan.name,
     sources: next.inputs.map(({ topic }) => topic),

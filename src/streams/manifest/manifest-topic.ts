@@ -13,7 +13,7 @@ import { decodeManifest, encodeManifest, foreignManifest, type Manifest } from "
 import type { Preparation } from "./preparation.ts";
 import { refusal } from "./refusal.ts";
 
-/** An instance that dies while it writes the manifest holds up the others for this long. */
+/** An instance that crashes while it writes the manifest blocks the others for this long. */
 const TRANSACTION_TIMEOUT_MS = 10_000;
 const FENCED = [
   "PRODUCER_FENCED",
@@ -22,7 +22,7 @@ const FENCED = [
   "INVALID_PRODUCER_ID_MAPPING",
 ];
 
-/** The manifest of a program, once each write that has begun has ended. */
+/** Reads the manifest of a program, after all open writes have committed or aborted. */
 export async function readManifest({
   kafka,
   plan,
@@ -52,9 +52,9 @@ export async function readManifest({
 }
 
 /**
- * Writes the manifest if it follows the stored revision. All writers share one transactional id, so of two that have read
- * the same revision only the later one commits. `verify` runs while readers wait for the transaction: an instance that it
- * does not see in the group will see the new manifest.
+ * Writes the manifest if it follows the stored revision. All writers share one transactional id, so if two
+ * have read the same revision, only the later one commits. `verify` runs while readers wait for the
+ * transaction: an instance that it does not see in the group will see the new manifest.
  *
  * @throws KafkaError that is retriable, if another instance came first
  */

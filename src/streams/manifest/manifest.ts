@@ -8,7 +8,7 @@ import type { StepSettings } from "../topology/description.ts";
 import type { Plan } from "../topology/plan.ts";
 import { refusal } from "./refusal.ts";
 
-/** Rises when an older version of Moldau would misread the manifest or the topics that it lists. */
+/** Increment it when an older version of Moldau would misread the manifest or the topics that it lists. */
 const MANIFEST_VERSION = 2;
 
 /**
@@ -21,7 +21,7 @@ export function requiredVersion(topics: readonly InternalTopic[]): number {
 
 export interface KnownTopic {
   readonly topic: string;
-  /** Missing until an internal topic has been created. */
+  /** The topic id. It is missing until an internal topic has been created. */
   readonly topicId?: string | undefined;
   readonly partitions: number;
 }
@@ -36,7 +36,7 @@ export interface InternalTopic extends KnownTopic {
   /** The sources and changelogs that feed the sides of a join. A manifest may lack them until the next start. */
   readonly left?: readonly string[] | undefined;
   readonly right?: readonly string[] | undefined;
-  /** The topics of its stage that feed a store. Older manifests lack this field and the next two. */
+  /** The input topics of the stage that feed a store. Older manifests lack this field and the next two. */
   readonly inputs?: readonly string[] | undefined;
   /** The changelogs that a regroup or a join of tables follows, with the steps in between. */
   readonly tables?: readonly string[] | undefined;
@@ -61,10 +61,10 @@ export interface RetiredTopic extends InternalTopic {
   readonly retiredMs: number;
 }
 
-/** What all instances of a program agree on. */
+/** The topics and layout on which all instances of a program agree. */
 export interface Manifest {
   readonly version: number;
-  /** Counts the writes. */
+  /** A counter that grows with each write. */
   readonly revision: number;
   readonly layout: string;
   readonly formerLayouts: readonly string[];
@@ -144,7 +144,7 @@ export function foreignManifest(program: string): Error {
   );
 }
 
-/** Whether two manifests say the same, whatever the order of their fields. */
+/** Whether two manifests are equal, ignoring the revision and the order of fields. */
 export function isSameManifest(a: Manifest, b: Manifest): boolean {
   return canonical({ ...a, revision: 0 }) === canonical({ ...b, revision: 0 });
 }

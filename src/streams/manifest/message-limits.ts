@@ -1,4 +1,4 @@
-/** Chooses `max.message.bytes` for internal topics, so that they can take what the sources hold. */
+/** Chooses `max.message.bytes` for internal topics, so that they accept the largest records of the sources. */
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import {
   readMessageLimits,
@@ -14,7 +14,7 @@ import type { Preparation } from "./preparation.ts";
 const ROW_OVERHEAD_BYTES = 1_024;
 const INT32_MAX = 2 ** 31 - 1;
 
-/** The limits of those new internal topics that need another one than the brokers' default. */
+/** The limits of the new internal topics that need more than the brokers' default. */
 export async function decideMessageLimits(
   preparation: Preparation,
   manifest: Manifest,
@@ -28,7 +28,10 @@ export async function decideMessageLimits(
   return new Map(limits.filter(([, bytes]) => bytes > 0));
 }
 
-/** Raises the limits of existing topics. A refusal does no harm until a large record arrives. */
+/**
+ * Raises the limits of existing topics. A refusal is only logged, because it does no harm until a large
+ * record arrives.
+ */
 export async function raiseMessageLimits(
   preparation: Preparation,
   manifest: Manifest,

@@ -1,4 +1,7 @@
-/** A row lies in the partition from which its key was read. Another input may put the key elsewhere. */
+/**
+ * A row is in the partition from which its key was read. A different input topic may put the key in another
+ * partition.
+ */
 import { shortKey } from "../runtime/offsets/offset-metadata.ts";
 import type { ProgramOffset } from "./program-group.ts";
 import type { InternalTopic, ManifestChange } from "./manifest.ts";
@@ -6,11 +9,14 @@ import type { InternalTopic, ManifestChange } from "./manifest.ts";
 /** A store that gets its records from other topics than before. */
 export interface MovedStore {
   readonly changelog: InternalTopic;
-  /** Why its keys may miss their rows. It is missing if nothing speaks against the change. */
+  /** Why its keys may no longer reach their rows, or `undefined` if the change looks safe. */
   readonly danger: string | undefined;
 }
 
-/** A repartition encodes other keys again, such as JSON, and other bytes go to another partition. */
+/**
+ * Whether a repartition keeps the bytes of the keys. It re-encodes other keys, such as JSON, which may change
+ * their partition.
+ */
 export function keepsKeyBytes({ format }: Pick<InternalTopic, "format">): boolean {
   return ["string", "bytes", "int32", "int64", "float64"].includes(String(format["key"]));
 }

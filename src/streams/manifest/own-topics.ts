@@ -34,10 +34,7 @@ export async function openOwnTopics(preparation: Preparation): Promise<Manifest 
   return stored ?? (await readManifest(preparation));
 }
 
-/**
- * A topic such as `orders-status` may belong to an application. The program `orders` would write into it, and
- * `moldau streams delete` would delete it.
- */
+/** Refuses a topic of another application. ~ */
 async function refuseForeign(
   preparation: Preparation,
   topic: string,
@@ -66,7 +63,7 @@ async function whyForeign(
   const statuses = [...values.values()].map(statusIn);
   if (
     statuses.includes(undefined) ||
-    ranges.some((one) => one.partition > 0 && (one.latest ?? 0) > 0)
+    ranges.some((range) => range.partition > 0 && (range.latest ?? 0) > 0)
   )
     return "has records of another application";
   if (statuses.length > 0) return undefined;

@@ -2,7 +2,7 @@ import { largest } from "../../core/lists.ts";
 import type { Plan, RepartitionPlan, StagePlan } from "../topology/plan.ts";
 import { refusal } from "./refusal.ts";
 
-/** By the names that the plan has for the topics. */
+/** Partition counts by the topic names in the plan. */
 export type PartitionCounts = ReadonlyMap<string, number>;
 
 export function tasksOfStage(stage: StagePlan, counts: PartitionCounts): number {
@@ -10,8 +10,8 @@ export function tasksOfStage(stage: StagePlan, counts: PartitionCounts): number 
 }
 
 /**
- * Adds the repartition topics to the counts of the sources. A topic gets the count that the program or a joined topic
- * demands, or else the one that it has already, or else that of the topics before it.
+ * Adds the repartition topics to the counts of the sources. A topic gets the count that the program or a
+ * joined topic demands, or else its existing count, or else the count of its upstream topics.
  */
 export function partitionCounts(
   plan: Plan,
@@ -36,7 +36,7 @@ export function partitionCounts(
   return counts;
 }
 
-/** With unequal counts, equal keys would reach different tasks and never meet. */
+/** Refuses unequal partition counts, with which equal keys would reach different tasks. */
 function refuseUnequal(group: readonly string[], counts: PartitionCounts): void {
   const fixed = group.filter((topic) => counts.has(topic));
   if (new Set(fixed.map((topic) => counts.get(topic))).size <= 1) return;

@@ -2,7 +2,7 @@ import type { Deadline } from "../../client/cluster/deadline.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { Plan } from "../topology/plan.ts";
 
-/** What the steps of one start or one check share. */
+/** The context that the steps of one start or one check share. */
 export interface Preparation {
   readonly kafka: Kafka;
   readonly plan: Plan;

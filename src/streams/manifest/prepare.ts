@@ -4,7 +4,7 @@ import { assert } from "../../core/assert.ts";
 import { largest } from "../../core/lists.ts";
 import type { Changelog } from "../state/state.ts";
 import type { Plan } from "../topology/plan.ts";
-import { decideManifest, sourcesOf } from "./decide-manifest.ts";
+import { decideManifest, sourceTopics } from "./decide-manifest.ts";
 import { overtaken, readManifest, writeManifest } from "./manifest-topic.ts";
 import {
   isSameManifest,
@@ -29,12 +29,12 @@ import { refuseLostManifest } from "./lost-manifest.ts";
 import { decideMessageLimits, raiseMessageLimits } from "./message-limits.ts";
 import { readGroup, sumOffsets } from "./program-group.ts";
 
-/** Long enough for the coordinator to abort the transaction of an instance that died. */
+/** Long enough for the coordinator to abort the transaction of an instance that crashed. */
 const TIMEOUT_MS = 120_000;
 
 export interface PrepareOptions extends Pick<Preparation, "acceptOffsets" | "maxMessageBytes"> {
   readonly signal?: AbortSignal | undefined;
-  /** The replication factor of new topics. Default: that of the brokers. */
+  /** The replication factor of new topics. Default: the brokers' default. */
   readonly replicationFactor?: number | undefined;
 }
 
@@ -45,8 +45,8 @@ interface Agreement {
 }
 
 /**
- * Compares a plan with the program's manifest, records it there, and creates its topics. Any number of instances may do
- * that at once, and each may die at any point.
+ * Compares a plan with the program's manifest, records it there, and creates its topics. Any number of
+ * instances may do that at once, and each may crash at any point.
  *
  * @throws ProgramRefused with the remedy
  */
@@ -67,7 +67,7 @@ export async function prepareProgram(
   const preparation = begin();
   return await preparation.deadline.retry(async () => {
     const topics = await findNamedTopics(preparation);
-    // A program that could not even start for the first time leaves no topics behind.
+    // Validate the plan first, so that a program that can never start creates no topics.
     decideManifest(plan, { previous: undefined, topics, nowMs: 0 });
     const stored = await openOwnTopics(preparation);
     await createDeadLetterTopics(preparation);
@@ -109,7 +109,7 @@ export class PreparedProgram {
     this.#clusterId = begin().kafka.cluster.clusterId ?? undefined;
   }
 
-  /** Instances with different layouts must not share tasks. */
+  /** The hash of the program's layout. Instances with different layouts must not share tasks. */
   get layout(): string {
     return this.#agreement.manifest.layout;
   }
@@ -127,7 +127,7 @@ export class PreparedProgram {
     return this.#topics.get(topic)!.partitions;
   }
 
-  /** The most bytes of key, value and headers that a topic takes. */
+  /** Maximum size of the key, value and headers of a record in a topic. */
   recordBytesMax(topic: string): number | undefined {
     return this.#limits.get(topic)?.recordBytesMax;
   }
@@ -136,7 +136,7 @@ export class PreparedProgram {
     return this.#limits.get(topic);
   }
 
-  /** Reads the settings of the topics again, and returns whether a limit has changed. */
+  /** Reloads the settings of the topics, and returns whether a limit has changed. */
   async refreshLimits(): Promise<boolean> {
     const before = [...this.#limits];
     const uses = before.map(([topic]) => ({ topic }));
@@ -178,23 +178,25 @@ export class PreparedProgram {
   }
 
   /**
-   * Call it after each join, before any task runs, and when a source has more partitions. It updates the counts.
+   * Checks the manifest again, and updates the partition counts. Call it after each join, before any task
+   * runs, and when a source has more partitions.
    *
    * @throws ProgramRefused if this instance must stop
    */
   async check(): Promise<void> {
     const preparation = this.#begin();
     const { name } = this.#plan;
-    const idsOf = ({ topics }: Manifest): string => topics.map(({ topicId }) => topicId).join();
+    const joinTopicIds = ({ topics }: Manifest): string =>
+      topics.map(({ topicId }) => topicId).join();
     this.#agreement = await preparation.deadline.retry(async () => {
-      const isThere = (await findExpectedTopics(preparation, [manifestTopicOf(name)])).size > 0;
-      const stored = isThere ? await readManifest(preparation) : undefined;
+      const exists = (await findExpectedTopics(preparation, [manifestTopicOf(name)])).size > 0;
+      const stored = exists ? await readManifest(preparation) : undefined;
       if ((preparation.kafka.cluster.clusterId ?? undefined) !== this.#clusterId) {
         const message = `the cluster was restored or replaced after this instance of "${name}" had started`;
         throw refusal("PROGRAM_RESET", message, "Start the instance again.");
       }
       if (stored !== undefined && stored.layout !== this.layout) throw superseded(name);
-      if (stored === undefined || idsOf(stored) !== idsOf(this.#agreement.manifest)) {
+      if (stored === undefined || joinTopicIds(stored) !== joinTopicIds(this.#agreement.manifest)) {
         throw refusal(
           "PROGRAM_RESET",
           `the program "${name}" was reset after this instance had started`,
@@ -202,7 +204,7 @@ export class PreparedProgram {
         );
       }
       const topics = await findNamedTopics(preparation);
-      // Without its topic, a dead letter fails the commit each time that its record is processed.
+      // Without its topic, a dead letter would fail the commit each time that its record is processed.
       await createDeadLetterTopics(preparation);
       return { manifest: await agree(preparation, stored, topics), topics };
     });
@@ -230,7 +232,7 @@ async function findNamedTopics(preparation: Preparation): Promise<Map<string, Kn
   const { plan } = preparation;
   const globals = plan.globals.flatMap(({ inputs }) => inputs.map(({ topic }) => topic));
   const names = [
-    ...new Set([...sourcesOf(plan), ...globals, ...plan.sinks.map(({ name }) => name)]),
+    ...new Set([...sourceTopics(plan), ...globals, ...plan.sinks.map(({ name }) => name)]),
   ];
   const topics = await findExpectedTopics(preparation, names);
   const missing = names.filter((name) => !topics.has(name)).map((name) => `"${name}"`);
@@ -282,7 +284,7 @@ async function recordPlan(
   const { plan, deadline } = preparation;
   const isFormerLayout = previous?.formerLayouts.includes(layoutOf(plan)) === true;
   const group = isFormerLayout ? await readGroup(preparation) : undefined;
-  // This comes first, because the advice to drop the state of the newer version would be wrong.
+  // Check this first, because the advice to drop the state of the newer version would be wrong.
   if (group?.isRunning === true) throw superseded(plan.name);
   const listed = [...(previous?.topics ?? []), ...(previous?.suspended ?? [])].map(
     ({ topic }) => topic,
@@ -307,7 +309,8 @@ async function recordPlan(
   );
   if (previous === undefined) await verifyFirstStart(preparation, next);
   const verify = previous && (() => verifyUpgrade(preparation, { previous, next }));
-  // A refused instance that is restarted again and again must not fill the topic with aborted manifests.
+  // Verify before the write too, so that a refused instance in a restart loop does not fill the topic with
+  // aborted manifests.
   const warnings = new Set(await verify?.());
   await writeManifest(preparation, next, verify);
   for (const warning of warnings)

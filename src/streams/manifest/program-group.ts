@@ -8,7 +8,7 @@ import type { Preparation } from "./preparation.ts";
 
 export interface ProgramOffset extends TopicPartition {
   readonly offset: number;
-  /** It is missing if a consumer or an operator has committed the offset. */
+  /** The program's metadata. It is missing if a consumer or an operator has committed the offset. */
   readonly metadata: Pick<OffsetMetadata, "misplaced" | "ends" | "sent" | "awaited"> | undefined;
 }
 
@@ -24,7 +24,10 @@ export async function hasMembers({ kafka, plan, deadline }: Preparation): Promis
   );
 }
 
-/** A busy program always has an open transaction, so only a stopped one has stable offsets. */
+/**
+ * Requires stable offsets only if the program is stopped, because a busy program always has an open
+ * transaction.
+ */
 export async function readGroup(preparation: Preparation): Promise<GroupState> {
   const { kafka, plan, deadline } = preparation;
   const isRunning = await hasMembers(preparation);

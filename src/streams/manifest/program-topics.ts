@@ -29,10 +29,10 @@ export async function findTopics(
 }
 
 /**
- * Like {@link findTopics}, for topics whose absence stops the program. A broker may be behind, so the controller is asked
- * whether a missing one could be created.
+ * Like {@link findTopics}, for topics whose absence stops the program. A broker's metadata may lag, so the
+ * controller is asked whether a missing one could be created.
  *
- * @throws KafkaError that is retriable, if the broker is behind
+ * @throws KafkaError that is retriable, if the broker lags
  */
 export async function findExpectedTopics(
   preparation: Preparation,
@@ -51,7 +51,7 @@ export async function findExpectedTopics(
   return found;
 }
 
-/** Creates those of the topics that do not exist. */
+/** Creates the wanted topics that do not exist. */
 export async function createMissingTopics(
   preparation: Preparation,
   wanted: readonly NewTopic[],
@@ -107,7 +107,7 @@ async function create(
   );
   for (const { name, value, error } of outcomes) {
     const topicId = found.get(name)?.topicId;
-    // An operator may have created the topic for a user who cannot.
+    // An operator may have created the topic for a user who lacks the permission.
     if (topicId !== undefined && topicId === (value?.topicId ?? topicId)) continue;
     throw error === undefined || error.code === "TOPIC_ALREADY_EXISTS" ? notYetKnown(name) : error;
   }

@@ -26,12 +26,12 @@ export function resetRemedy(program: string): string {
   return `To compute all state again, stop the program and run \`moldau streams reset ${program} --to earliest\`.`;
 }
 
-/** Whether a kind of step follows other tables, so that it cannot start empty without them. */
+/** Whether a kind of step derives its rows from other tables, so that it cannot start empty without them. */
 export function isDerivedTable(kind: string): boolean {
   return kind === "regroup" || kind === "tableJoin" || kind === "foreignKeyJoin";
 }
 
-/** The end of a sentence that says how a step gets rid of its state. */
+/** The end of a remedy that says how to discard the state of a step. */
 export function startOverRemedy(plan: Plan, step: string): string {
   const isFromTable = plan.description.steps.some(({ id, kind, topic }) =>
     kind === "source" ? topic === step : id === step && isDerivedTable(kind),
@@ -46,6 +46,6 @@ export function changelogLoss(program: string, task: { readonly id: string }): M
   return refusal(
     "STATE_LOST",
     `program ${program}: a changelog of task ${task.id} has lost committed records`,
-    `${resetRemedy(program)} To go on without these changes, start once with acceptOffsets: true.`,
+    `${resetRemedy(program)} To continue without these changes, start once with acceptOffsets: true.`,
   );
 }

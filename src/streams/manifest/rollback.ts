@@ -25,7 +25,7 @@ export function findOutdatedStores(
     if (old?.role !== "changelog") return [];
     const input = upstreamTopics(plan, changelog, next.topics).find((topic) => {
       const sum = sums.find((entry) => entry.topic === topic)?.sum;
-      // The offsets of a topic that nobody reads expire. The task then continues at their copies.
+      // The offsets of a topic expire while it is not read. The task then continues at their copies.
       if (beingRead.has(topic) && (isRunning || sum === undefined)) return true;
       const before = old.offsetSums.find((entry) => entry.topic === topic)?.sum ?? 0;
       return sum !== undefined && sum !== before;

@@ -1,6 +1,6 @@
 /**
- * The store of a sorter comes and goes with the steps around it, so a program need not list it in
- * `dropped`. But the records that wait in it are committed input, which would be lost with it.
+ * A sorter's store is added and removed with the steps around it, so a program need not list it in `dropped`.
+ * But the records that wait in it are committed input, which would be lost with it.
  */
 import type { InternalTopic, ManifestChange } from "./manifest.ts";
 import type { GroupState } from "./program-group.ts";
@@ -10,7 +10,7 @@ export function isSorterStore({ format }: Pick<InternalTopic, "format">): boolea
   return format["holds"] === "order";
 }
 
-/** Returns warnings about the records that `acceptOffsets` gives up. */
+/** Refuses to remove a sorter that may have records. With `acceptOffsets` it returns warnings instead. */
 export function verifyRemovedSorters(
   { previous, next }: ManifestChange,
   group: GroupState,

@@ -8,7 +8,10 @@ import { refusal } from "./refusal.ts";
 const DAY_MS = 86_400_000;
 const LONG_MAX = "9223372036854775807";
 const DEFAULT_MESSAGE_BYTES_MAX = 1_048_588;
-/** More than a batch adds to the key and value of a single record, with a header for the due time. */
+/**
+ * An upper bound on what a batch adds to the key and value of a single record, including the header for the
+ * due time.
+ */
 const BATCH_OVERHEAD_BYTES = 256;
 
 /** Timestamps are event times. Small segments let compaction and deletion begin early. */
@@ -21,7 +24,8 @@ const data = {
 
 /** The settings with which a program creates its topics. */
 export const SETTINGS = {
-  // Retention would delete open windows while old records are processed, so rows leave by tombstones only.
+  // Rows are deleted only by tombstones, because retention would delete open windows while old records are
+  // processed.
   changelog: { ...data, "cleanup.policy": "compact", "delete.retention.ms": DAY_MS },
   repartition: { ...data, "cleanup.policy": "delete", "retention.ms": -1, "retention.bytes": -1 },
   manifest: { "cleanup.policy": "compact", "segment.bytes": 1024 * 1024 },
@@ -50,7 +54,10 @@ export interface TopicLimits {
   readonly timestampMsMax: { readonly before: number; readonly after: number };
 }
 
-/** Reads the limits of topics, and refuses unsafe settings. A user who may not read settings gets Kafka's defaults. */
+/**
+ * Reads the limits of topics, and refuses unsafe settings. Without the permission DescribeConfigs it assumes
+ * Kafka's defaults.
+ */
 export async function checkSettings(
   { kafka, deadline }: Preparation,
   uses: readonly TopicUse[],
@@ -97,7 +104,7 @@ export async function checkSettings(
   );
 }
 
-/** `undefined` if the user may not read settings. */
+/** Returns `undefined` if the user lacks the permission DescribeConfigs. */
 export async function cleanupPolicyOf(
   { kafka, deadline }: Preparation,
   topic: string,

@@ -12,10 +12,13 @@ import { hasMembers, readGroup, type GroupState, type ProgramOffset } from "./pr
 import { findOutdatedStores, repartitionsToDrain } from "./rollback.ts";
 import { verifyRemovedSorters } from "./sorter-stores.ts";
 
-/** By then each instance that used a dropped topic has joined the group again, and has stopped. */
+/** After this time, every instance that used a dropped topic has rejoined the group and stopped. */
 const RETIRED_MS_MIN = 3_600_000;
 
-/** The group may have offsets of consumers that had its name. After a reset, an operator has chosen them. */
+/**
+ * Refuses a new table if the group has offsets from earlier consumers with its name. After a reset the
+ * offsets are the operator's choice.
+ */
 export async function verifyFirstStart(preparation: Preparation, next: Manifest): Promise<void> {
   const { kafka, plan, deadline } = preparation;
   for (const topic of newTablesOf(next, [])) {
@@ -29,7 +32,7 @@ export async function verifyFirstStart(preparation: Preparation, next: Manifest)
   }
 }
 
-/** The sources of `app.table` whose changelogs are not among these topics. */
+/** The sources of `app.table` whose changelogs are not in `before`. */
 function newTablesOf({ topics, inputs }: Manifest, before: readonly InternalTopic[]): string[] {
   return topics
     .filter(
@@ -62,7 +65,8 @@ export async function verifyUpgrade(
   const { previous, next } = change;
   const group = await readGroup(preparation);
   if (previous.layout === next.layout) return verifyPlacement(preparation, change, group);
-  // A supervisor restarts the instances that an upgrade has stopped. They must not stop the new ones in turn.
+  // A supervisor restarts the instances that an upgrade has stopped. They must not then stop the new
+  // instances.
   if (group.isRunning && previous.formerLayouts.includes(next.layout))
     throw superseded(preparation.plan.name);
   await verifyNewTables(preparation, change, group);
@@ -211,7 +215,7 @@ async function offsetsIn(preparation: Preparation, topic: string): Promise<Progr
   return (await readGroup(preparation)).offsets.filter((offset) => offset.topic === topic);
 }
 
-/** Offsets cannot tell: markers and aborted records may follow the last record. */
+/** Reads the topic, because offsets cannot tell: markers and aborted records may follow the last record. */
 async function isDrained(preparation: Preparation, { topic }: InternalTopic): Promise<boolean> {
   const { kafka, deadline } = preparation;
   if (!(await findTopics(preparation, [topic])).has(topic)) return true;
@@ -221,7 +225,7 @@ async function isDrained(preparation: Preparation, { topic }: InternalTopic): Pr
     ...callOptions(deadline),
     readCommitted: true,
   });
-  // An open transaction hides the committed records behind it.
+  // An open transaction hides the committed records after it.
   if (ranges.some(({ latest }, at) => latest === null || latest !== stable[at]?.latest)) {
     throw brokerError(ErrorCode.UNSTABLE_OFFSET_COMMIT, { topic });
   }

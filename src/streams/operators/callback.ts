@@ -1,6 +1,6 @@
 import { MoldauError } from "../../core/errors.ts";
 
-/** A program uses the API wrongly. Each record would fail, so no error policy skips it. */
+/** The program uses the API incorrectly. Every record would fail, so no error policy skips this error. */
 export class UsageError extends MoldauError {
   override readonly name = "UsageError";
 
@@ -9,7 +9,7 @@ export class UsageError extends MoldauError {
   }
 }
 
-/** Refuses a promise, which would pass each filter and could change state after its commit. */
+/** Refuses a promise, which every filter would treat as true, and which could change state after its commit. */
 export function sync<T>(result: T | Promise<T>): T {
   if (!isThenable(result)) return result;
   if (result instanceof Promise) result.catch(() => undefined);

@@ -2,8 +2,8 @@ import { shareDigits } from "../../client/topics/json-numbers.ts";
 import { isRawNumber } from "../../core/exact-json.ts";
 
 /**
- * Makes a deep copy of plain data. Instances of classes are shared, because their private fields
- * cannot be copied. `copies` gets each object that was reached with its copy, or with itself.
+ * Makes a deep copy of plain data. Instances of classes are shared, because their private fields cannot be
+ * copied. `copies` maps each visited object to its copy, or to itself if it is shared.
  */
 export function copyValue(value: unknown, copies?: Map<object, object>): unknown {
   if (typeof value !== "object" || value === null) return value;
@@ -34,7 +34,7 @@ function copyObject(value: object, copies: Map<object, object>): object {
   return copy;
 }
 
-/** The copy of a `Map` or `Set` is still empty. */
+/** Returns an empty `Map` or `Set` for these types, which the caller fills. */
 function shallowCopy(value: object): object {
   const prototype: unknown = Object.getPrototypeOf(value);
   // jsonSchema() reads a large number as a frozen object without a prototype.

@@ -4,7 +4,7 @@ import type { Row } from "../state/state.ts";
 interface BusyKey {
   /** The times of the deferred records, in ascending order. */
   readonly times: number[];
-  /** The periods, each as long as a window, in which a record has updated its windows itself. */
+  /** The window-sized periods in which a record has updated its windows directly. */
   readonly periods: Set<number>;
 }
 
@@ -30,8 +30,8 @@ export class DeferredCounts {
   }
 
   /**
-   * Lets records near this time be deferred. Their windows are mostly changed rows already, so the
-   * limits on the size of a commit have accounted for them.
+   * Allows deferring records near this time. Most of their windows are already changed rows, so the limit on
+   * the size of a commit has accounted for them.
    */
   allow(key: ByteString, time: number): void {
     const busy = this.#keys.get(key) ?? { times: [], periods: new Set() };
@@ -43,7 +43,7 @@ export class DeferredCounts {
     return this.#keys.get(key)?.periods.has(this.#period(time)) === true;
   }
 
-  /** The record must be allowed. */
+  /** Defers a record. {@link allows} must be true for it. */
   add(key: ByteString, time: number): void {
     const { times } = this.#keys.get(key)!;
     const index = countUpTo(times, time);
@@ -63,9 +63,7 @@ export class DeferredCounts {
     return { ...row, value, time: Math.max(row.time, times[end - 1]!) };
   }
 
-  /**
-   * Yields disjoint ranges that cover all windows with deferred records, and then forgets these.
-   */
+  /** Yields disjoint ranges that cover all windows with deferred records, and then forgets those records. */
   *drain(): Generator<StartRange> {
     for (const [key, { times }] of this.#keys) {
       let first: number | undefined;

@@ -15,10 +15,10 @@ import { holdBefore, type OutputBounds } from "./stream-time.ts";
 import { JoinedTable, type JoinType } from "./table-join.ts";
 import { tableAt } from "./table.ts";
 
-/** A request is one of these and the left key. */
+/** A request is one of these prefixes followed by the left key. */
 const SUBSCRIBE = "+";
 const CANCEL = "-";
-/** One job sends at most this many responses, and none after this many bytes. */
+/** One job sends at most this many responses, and stops after this many bytes. */
 const PAGE_ROWS = 128;
 const PAGE_BYTES = 32 * 1024;
 
@@ -56,9 +56,10 @@ export class Subscriber extends Sender {
 }
 
 /**
- * Its inputs are the right table and the requests. A response is the pair of the right key and the
- * right value. The responses to a change are sent in pages. The subscription at which the next page
- * begins is a due row with the origin of the change, so it is committed together with each page.
+ * Stores the subscriptions to the right table, and sends the responses. Its inputs are the right table and
+ * the requests. A response is the pair of the right key and the right value. The responses to a change are
+ * sent in pages. The subscription at which the next page begins is a due row with the origin of the change,
+ * so it is committed together with each page.
  */
 export class Subscriptions extends Sender implements DueWork {
   readonly #right = tableAt(this.place, 0);
@@ -78,7 +79,10 @@ export class Subscriptions extends Sender implements DueWork {
     this.send(item, leftKey, [key, right?.value], Math.max(item.time, right?.time ?? 0));
   }
 
-  /** The offset of a change is committed with its first page, so lag does not show the others. */
+  /**
+   * Holds time back while pages remain. The offset of a change is committed with its first page, so lag does
+   * not show the other pages.
+   */
   holdBack(bounds: OutputBounds): void {
     const row = this.firstDue();
     if (row !== undefined) holdBefore(bounds, row.time);
@@ -110,7 +114,7 @@ export class Subscriptions extends Sender implements DueWork {
   }
 }
 
-/** Its inputs are the left table and the responses. */
+/** Produces the result of the join. Its inputs are the left table and the responses. */
 export class ForeignKeyJoin extends JoinedTable {
   readonly #foreignKey: ForeignKey;
 
@@ -122,10 +126,10 @@ export class ForeignKeyJoin extends JoinedTable {
   override receive(item: Item, side: number): void {
     if (!this.requireKey(item)) return;
     const left = this.left.read(item.rawKey)?.value;
-    // A left row without a foreign key gets no response, so its own change stands for one.
+    // A left row without a foreign key gets no response, so its own change acts as the response.
     const [rightKey, right] = side === 0 ? [null, undefined] : (item.value as Pair);
     const current = foreignKeyOf(this.task, this.#foreignKey, item, left);
-    // The response for a former foreign key may arrive last, and would then overwrite the current
+    // Ignore the response for a previous foreign key. It may arrive last, and would overwrite the current
     // result.
     if (
       !this.task.keys.areEqual(

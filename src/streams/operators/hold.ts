@@ -26,7 +26,7 @@ abstract class Holder extends TimedOperator {
   }
 }
 
-/** The first update of a key starts the wait, and later ones replace its value. */
+/** Implements `holdMs`. The first update of a key starts the wait, and later updates replace its value. */
 export class HoldUpdates extends Holder {
   override receive(item: Item): void {
     if (!this.requireKey(item)) return;

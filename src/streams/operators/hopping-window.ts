@@ -3,11 +3,13 @@ import { folded } from "./callback.ts";
 import type { KeyedItem } from "./item.ts";
 import type { StreamTime } from "./stream-time.ts";
 import { aggregateIn } from "./table.ts";
-import { slotOf, WindowOperator } from "./window.ts";
+import { windowSlot, WindowOperator } from "./window.ts";
 
 /** Tumbling and hopping windows. */
 export class HoppingWindow extends WindowOperator<HoppingWindows> {
-  /** Most records are in the window of their predecessor, and then share its slot. */
+  /**
+   * The last window's start and slot, cached because most records are in the same window as the previous one.
+   */
   #start = -1;
   #slot = "";
 
@@ -20,7 +22,7 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
       const end = start + windows.sizeMs;
       if (start !== this.#start) {
         this.#start = start;
-        this.#slot = slotOf(windows, start, end);
+        this.#slot = windowSlot(windows, start, end);
       }
       const row = this.store.get(item.rawKey, this.#slot);
       // The fold or a later step may change the value, which the next window still needs.
@@ -40,7 +42,10 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
   }
 }
 
-/** The start of the first open window that ends after a record. It may also start after it. */
+/**
+ * The rule for late records: the start of the first open window that ends after the record. If that start is
+ * after the record too, all its windows have closed and the record is late.
+ */
 function firstOpenWindow(windows: HoppingWindows, recordTime: number, time: StreamTime): number {
   return firstWindowEndingAfter(windows, Math.max(recordTime, time.closedUpTo));
 }

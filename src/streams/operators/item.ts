@@ -5,29 +5,29 @@ import type { Row } from "../state/state.ts";
 import { decodePlainData, encodePlainData } from "./plain-data.ts";
 import { decodeOptional, encodeOptional, type RowCodec } from "./row-codec.ts";
 
-/** The record of a topic from which an item stems. */
+/** The topic record from which an item derives. */
 export interface Origin {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
   readonly headers: Headers;
-  /** A stored item has these two only if they were kept for its dead letter. */
+  /** A stored item has `timestamp` and `valueBytes` only if they were kept for its dead letter. */
   readonly timestamp?: number;
   readonly valueBytes?: Buffer | null;
 }
 
-/** A record on its way through the steps of a task. Callbacks get it as their `Meta`. */
+/** A record that passes through the steps of a task. Callbacks get it as their `Meta`. */
 export class Item {
   readonly rawKey: ByteString | null;
   readonly key: unknown;
   readonly value: unknown;
   readonly time: number;
   readonly origin: Origin | undefined;
-  /** Tells apart the items of one origin. If it begins with "(", it is the whole id. */
+  /** Distinguishes the items of one origin. If it begins with "(", it is the whole id. */
   path = "";
-  /** In the change of a table, reads the former value or null. */
+  /** If the item is a change of a table, returns the previous value or null. */
   old: (() => unknown) | undefined = undefined;
-  /** In the update of a window, its slot. */
+  /** If the item is an update of a window, the slot of that window. */
   slot: ByteString = "";
 
   constructor(
@@ -79,7 +79,7 @@ export class Item {
     return item;
   }
 
-  /** One of several results of this item. */
+  /** Creates one of several results of this item. */
   branch(label: string | number, value: unknown, time = this.time): Item {
     const item = this.with(value, time);
     item.path = `${this.path}/${label}`;
@@ -113,7 +113,7 @@ type StoredOrigin = [
   content?: StoredContent,
 ];
 
-/** An item that waits in a store: a line of JSON with its path and origin, and then its value. */
+/** Encodes an item that waits in a store: a line of JSON with its path and origin, followed by its value. */
 export function encodeItem(
   { origin, path, value }: Item,
   codec: RowCodec,
@@ -142,7 +142,7 @@ export function decodeItem(row: Row, key: unknown, codec: RowCodec): Item {
   const end = row.value.indexOf("\n");
   const [path, origin] = decodePlainData(row.value.slice(0, end)) as [string, StoredOrigin?];
   const value = decodeOptional(codec, row.value.slice(end + 1));
-  const item = new Item(row.key, key, value, row.time, origin && originOf(origin));
+  const item = new Item(row.key, key, value, row.time, origin && decodeOrigin(origin));
   item.path = path;
   return item;
 }
@@ -150,10 +150,10 @@ export function decodeItem(row: Row, key: unknown, codec: RowCodec): Item {
 /** The id in the first line of an encoded item. */
 export function decodeId(line: ByteString): string {
   const [path, origin] = decodePlainData(line) as [string, StoredOrigin?];
-  return formatId(origin && originOf(origin), path);
+  return formatId(origin && decodeOrigin(origin), path);
 }
 
-function originOf([topic, partition, offset, stored, content]: StoredOrigin): Origin {
+function decodeOrigin([topic, partition, offset, stored, content]: StoredOrigin): Origin {
   const headers = stored.map(([key, value]) => ({
     key,
     value: value === null ? null : bytesOf(value),

@@ -9,11 +9,11 @@ import { SortedStream, type Sorter } from "./sorter.ts";
 import type { Callback } from "./stateless.ts";
 import { tableAt, valueIn, type HistoryReader, type TableReader } from "./table.ts";
 
-const TOO_OLD = "it is older than the history of the table, and goes on without a row";
+const TOO_OLD = "it is older than the history of the table, and continues without a row";
 const WAITING_REMEDY =
   ". If the table ran ahead while the record waited, give the lookup keepRows: true";
 
-/** Its inputs are a stream and a table. Only the stream has results and passes on its time. */
+/** Joins a stream with a table. Only the stream produces results and passes on its time. */
 export class Lookup extends Operator implements HistoryReader {
   limit = -1;
   /** The `changeTime` of the last commit before the task started. */
@@ -37,7 +37,7 @@ export class Lookup extends Operator implements HistoryReader {
     this.#table.keepFor?.(this);
   }
 
-  /** The largest time of a change of the table. A deleted row has left no other trace. */
+  /** The largest time of a change of the table. It is the only trace that a deleted row leaves. */
   get changeTime(): number {
     return Math.max(this.#committedChange, this.#table.newestChange ?? 0);
   }
@@ -46,10 +46,10 @@ export class Lookup extends Operator implements HistoryReader {
     this.#committedChange = time;
   }
 
-  /** Runs only after the earlier steps have released their due records, which need old versions. */
+  /** Runs only after the upstream steps have released their due records, which need old versions. */
   override updateTime(): void {
     super.updateTime();
-    // A quiet stream must not stop the whole history, so `isWaiting` covers the grace period.
+    // An idle stream must not block the expiry of the whole history, so `isWaiting` covers the grace period.
     const limit = this.#delay?.time.limit ?? this.bounds.limit;
     this.limit = Math.min(limit, this.#sorter?.oldestWaiting ?? Infinity);
   }

@@ -8,9 +8,9 @@ import { Operator, type Job, type Place } from "./operator.ts";
 import { Queue } from "./queue.ts";
 import { holdBefore } from "./stream-time.ts";
 
-/** The records that the step takes for each call that may run. A commit waits for all of them. */
+/** The records that the step accepts per unit of concurrency. A commit waits for all of them. */
 const RECORDS_PER_CALL_MAX = 4;
-/** The calls of one key run in turn. The step takes as many as are likely to end in this time. */
+/** The calls of one key run sequentially. The step accepts as many as are likely to finish in this time. */
 const KEY_BACKLOG_MS = 2_000;
 /** Limits the wait of a commit if calls suddenly become slow. */
 const KEY_BACKLOG_MAX = 64;
@@ -19,7 +19,7 @@ export const CALL_BYTES_MIN = 256;
 /** The weight of a new measurement in a moving average. */
 const NEW_WEIGHT = 1 / 4;
 
-/** The unfinished calls of one key at which the step takes no more records. */
+/** The number of unfinished calls of one key at which the step accepts no more records. */
 export function keyBacklogMax(callMs: number | undefined): number {
   const calls = callMs === undefined ? 0 : Math.floor(KEY_BACKLOG_MS / callMs);
   return Math.min(KEY_BACKLOG_MAX, Math.max(RECORDS_PER_CALL_MAX, calls));
@@ -38,7 +38,7 @@ export interface MapAsyncSettings {
 interface Call {
   readonly item: Item;
   readonly sequence: number;
-  /** The time of the input when the record came. Later steps see it until the result has left. */
+  /** The bounds of the input when the record arrived. Downstream steps see them until the result is emitted. */
   readonly bounds: TimeBounds;
   /** The identity of the key, which is the same for all its encodings. */
   readonly key: ByteString | null;
@@ -62,7 +62,7 @@ export class MapAsync extends Operator {
   readonly #settings: MapAsyncSettings;
   /** The calls of the current job. They start only if it succeeds. */
   readonly #added: Call[] = [];
-  /** The input's own bounds would not do: they advance before it has released its due records. */
+  /** A copy of the input's bounds. The originals advance before the input has released its due records. */
   readonly #inputBounds = { ...this.bounds };
   readonly #inOrder = new Queue<Call>();
   readonly #startable = new Queue<Call>();
@@ -95,7 +95,7 @@ export class MapAsync extends Operator {
     this.#resultBytes = movingAverage(this.#resultBytes, bytes);
   }
 
-  /** The number of the input record whose result leaves next, or `Infinity`. */
+  /** The sequence number of the input record whose result is emitted next, or `Infinity`. */
   get nextSequence(): number {
     return this.#inOrder.first?.sequence ?? Infinity;
   }

@@ -4,11 +4,11 @@ import { sortTimeOf } from "./sort-time.ts";
 import { StoredTable } from "./table.ts";
 
 /**
- * The table of a stream that several tasks or an outer join send. The largest time wins even if a
- * record comes too late to be sorted, so that live input gives the same rows as a backlog.
+ * The table of a stream that comes from several tasks or an outer join. The largest time wins even if a
+ * record arrives too late to be sorted, so that live input gives the same rows as a backlog.
  */
 export class NewestTable extends StoredTable {
-  /** The largest time of a deletion, because a deleted row has left no other trace. */
+  /** The largest time of a deletion. It is the only trace that a deleted row leaves. */
   changeTime = 0;
   readonly #order = new OrderWatch(this.place, "table");
 

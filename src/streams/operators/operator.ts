@@ -11,18 +11,18 @@ import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import { UNKNOWN_BOUNDS, type OutputBounds } from "./stream-time.ts";
 
-/** What the operators of a task share. */
+/** The context that the operators of a task share. */
 export interface TaskContext {
   readonly clock: Clock;
   readonly platform: ClientPlatform | undefined;
   readonly futureMsMax: number;
   /** Whether a failed step writes a dead letter, which has the bytes of the input record. */
   readonly writesDeadLetters: boolean;
-  /** The number of the input record that the current work stems from. */
+  /** The sequence number of the input record that caused the current work. */
   readonly sequence: number;
   /** The size of the outputs since the last commit. */
   readonly outputBytes: number;
-  /** The operator that is running, at which an error is counted. */
+  /** The running operator, for which an error is counted. */
   current: Operator | undefined;
   readonly keys: KeyContext;
   readonly warn: Warn | undefined;
@@ -30,29 +30,35 @@ export interface TaskContext {
   globalStore(name: string): Store;
   /** The name in the cluster of a repartition topic of the plan. */
   topicOf(planned: string): string;
-  /** The part of a record's id that tells a repartition topic from former ones of its name. */
+  /** The part of a record's id that distinguishes a repartition topic from earlier topics with its name. */
   idSuffixOf(topic: string): string;
   /** The codec as the program's client uses it. */
   codecAt(codec: AnyCodec): AnyCodec;
-  /** If the codec has to wait, these two throw, and the current work is undone and repeated afterwards. */
+  /**
+   * If the codec has to wait, `encodeKey` and `decodeKey` throw, and the current job is undone and retried
+   * afterwards.
+   */
   encodeKey(codec: AnyCodec, key: unknown): ByteString;
   decodeKey(codec: AnyCodec, bytes: ByteString): unknown;
-  /** An output replaces an earlier one of the same commit that has the same `row`. */
+  /** Sends an output. It replaces an earlier output of the same commit that has the same `row`. */
   send(output: Output, row?: UpdatedRow): void;
-  /** The task waits for the output. It calls `again` while a schema registry is unavailable. */
+  /**
+   * Sends an output that is still being encoded. The task waits for it, and retries with `again` while a
+   * schema registry is unavailable.
+   */
   sendLater(output: Promise<Output>, again: () => Output | Promise<Output>, row?: UpdatedRow): void;
   drop(kind: "late" | "skipped", operator: Operator, item: Item, reason: string): void;
   wake(): void;
 }
 
-/** The place of an operator in its task. */
+/** The position of an operator in its task. */
 export interface Place {
   readonly task: TaskContext;
   /** The id of the step. If the step has a store, this is also the store's name. */
   readonly id: string;
   readonly inputs: readonly Operator[];
   readonly keyCodec: AnyCodec;
-  /** Whether a later step depends on stream time, in this stage or another. */
+  /** Whether a downstream step depends on stream time, in this stage or another. */
   readonly feedsTime: boolean;
   readonly order: StepOrder;
 }
@@ -78,12 +84,12 @@ export interface Edge {
   readonly side: number;
 }
 
-/** A step in one task. As it is, it passes records and time on. */
+/** A step in one task. The base class passes records and time on unchanged. */
 export class Operator {
   readonly place: Place;
   readonly counters: StepCounters = { records: 0, late: 0, skipped: 0, failed: 0 };
   readonly bounds: OutputBounds = { ...UNKNOWN_BOUNDS };
-  /** Whether the current job runs again without this step, which has failed. */
+  /** Whether the current job is being retried without this step, which has failed. */
   isBypassed = false;
   protected readonly task: TaskContext;
   protected readonly edges: Edge[] = [];
@@ -117,7 +123,10 @@ export class Operator {
     this.bounds.drained = drained;
   }
 
-  /** An operator with state in memory saves it before each job, and goes back to it if the job fails. */
+  /**
+   * An operator with state in memory saves it in `mark` before each job, and restores it in `undo` if the job
+   * fails.
+   */
   mark?(): void;
   undo?(): void;
 
@@ -157,7 +166,7 @@ export class Operator {
     return copy;
   }
 
-  /** Gives all changes of a row one encoding of its key, which sinks and subscriptions rely on. */
+  /** Uses the stored encoding of the key for all changes of a row, which sinks and subscriptions rely on. */
   protected withStoredKey(item: Item, row: RowAddress | undefined): Item {
     if (row === undefined || row.key === item.rawKey) return item;
     return item.withKey(row.key, this.task.decodeKey(this.place.keyCodec, row.key));

@@ -32,7 +32,10 @@ export class OrderWatch {
   }
 }
 
-/** A lookup cannot know which rows are still to come, so it warns when its task starts. */
+/**
+ * Warns at the start of a task if a lookup's table gets rows late, because the lookup cannot know which rows
+ * are still to come.
+ */
 export function warnOfDelayedTable({ task, id, order }: Place): void {
   if (!order.hasDelayedTable) return;
   task.warn?.("a lookup may come before its row", {

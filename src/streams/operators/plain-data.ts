@@ -7,28 +7,34 @@ import { MoldauError } from "../../core/errors.ts";
 import { isRawNumber } from "../../core/exact-json.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
 
-/** No JSON text starts with this. After it, each array starts with the name of its type. */
+/**
+ * The prefix of the tagged form. No JSON starts with it. After it, each array starts with the name of its
+ * type.
+ */
 const TAGGED = "~";
 const NOT_ASCII = /[\u0080-\uffff]/;
 const DEPTH_MAX = 500;
 
-/** JSON if that keeps the value as it is. Otherwise a tagged form, so that a `Date` does not come back as text. */
+/**
+ * Encodes a value as JSON if that is lossless. Otherwise it uses a tagged form, so that a `Date` does not
+ * come back as a string.
+ */
 export function encodePlainData(value: unknown): ByteString {
-  return utf8Of(
+  return encodeUtf8(
     isJson(value, 0) ? JSON.stringify(value) : TAGGED + JSON.stringify(tagged(value, 0)),
   );
 }
 
 export function decodePlainData(bytes: ByteString): unknown {
-  const text = textOf(bytes);
+  const text = decodeUtf8(bytes);
   return text.startsWith(TAGGED) ? untagged(JSON.parse(text.slice(1))) : JSON.parse(text);
 }
 
-export function utf8Of(text: string): ByteString {
+export function encodeUtf8(text: string): ByteString {
   return NOT_ASCII.test(text) ? Buffer.from(text).toString("latin1") : text;
 }
 
-export function textOf(bytes: ByteString): string {
+export function decodeUtf8(bytes: ByteString): string {
   return NOT_ASCII.test(bytes) ? bytesOf(bytes).toString() : bytes;
 }
 

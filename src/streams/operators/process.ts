@@ -19,7 +19,7 @@ import { TimedOperator } from "./timed-operator.ts";
 
 export const WALL_TIMER_STORE = { suffix: "-wall-timers", slotBytes: 1 };
 
-/** The slots of a key. Those of waiting records go on with the time and a sequence number. */
+/** The slots of a key. The slot of a waiting record continues with its time and a sequence number. */
 const STATE = "";
 const STREAM_TIMER = "t";
 const WALL_TIMER = "w";
@@ -43,8 +43,8 @@ interface Shared extends ProcessSettings {
 }
 
 /**
- * A record that is ahead of stream time waits in the store. Otherwise, behind a repartition, it would overtake earlier
- * records of its key and the timers that those set.
+ * Runs the callbacks of `process`. A record that is ahead of stream time waits in the store. Otherwise,
+ * downstream of a repartition, it would overtake earlier records of its key and the timers that those set.
  */
 export class Process extends TimedOperator {
   readonly #shared: Shared;
@@ -100,7 +100,10 @@ export class Process extends TimedOperator {
     }
   }
 
-  /** Other steps do not wait for timers, because one quiet partition would then stop them. */
+  /**
+   * Only a strict sorter waits for timers. Other steps do not, because one idle partition would then stall
+   * them.
+   */
   override updateTime(): void {
     super.updateTime();
     if (!this.place.order.feedsStrictSorter) return;
@@ -120,7 +123,8 @@ export class Process extends TimedOperator {
     if (row.slot === STREAM_TIMER)
       return this.newItem(row, `${row.time}-${row.due / 2}`, null, row.due / 2);
     if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input);
-    // With the time of the wall clock, a result would close all later windows during a replay.
+    // Use stream time, because a result with the wall-clock time would close all downstream windows during a
+    // replay.
     return this.newItem(
       row,
       `${row.time}-w${row.due}`,
@@ -149,7 +153,7 @@ export class Process extends TimedOperator {
       emitted = cell.end();
     }
     const results = emitted.take();
-    // Later steps run outside the callback, where it cannot catch their errors.
+    // Downstream steps run outside the callback, so that it cannot catch their errors.
     for (let index = 0; index < results.length; index++)
       this.forward(item.branch(index, results[index]));
   }
@@ -216,7 +220,7 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
     const due = isWall ? Math.ceil(time) : timerDue(Math.ceil(time));
     if (this.#firedTimer?.slot === slot && due <= this.#firedTimer.due) {
       throw new RangeError(
-        "onTimer must set a later time than that of its own timer, or it would run for ever",
+        "onTimer must set a later time than that of its own timer, or it would run forever",
       );
     }
     this.cancelTimer();

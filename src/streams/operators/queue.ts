@@ -3,7 +3,7 @@ interface Link<T> {
   next: Link<T> | undefined;
 }
 
-/** First in, first out. `shift` of a long array would copy it. */
+/** A linked FIFO queue, because `shift` copies a long array. */
 export class Queue<T> {
   size = 0;
   #first: Link<T> | undefined;

@@ -4,7 +4,7 @@ import type { Output, SenderTime } from "../task/contract.ts";
 import { sync, type RowCallback } from "./callback.ts";
 import { isMissing, type Item, type Origin } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
-import { utf8Of } from "./plain-data.ts";
+import { encodeUtf8 } from "./plain-data.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { inheritedHeaders } from "./sink.ts";
 import { SORT_TIME_HEADER, sortTimeOf } from "./sort-time.ts";
@@ -25,9 +25,9 @@ export abstract class Sender extends Operator {
   /** The largest time sent. */
   #newest = -1;
   #trusted = new TrustedTime();
-  /** The results of one record cannot confirm each other's time. */
+  /** The origin of the last item. Several results of one record must not confirm each other's time. */
   #lastOrigin: Origin | undefined;
-  /** A time up to this is not too far ahead, so that the clock need not be read for each record. */
+  /** Times up to this are known not to be too far ahead, so that the clock need not be read for each record. */
   #plausibleUpTo = 0;
   #markedNewest = -1;
   readonly #markedTrusted = new TrustedTime();
@@ -94,19 +94,22 @@ export abstract class Sender extends Operator {
   }
 }
 
-/** The callback of `repartition`. `KeyBy` recognizes it, and converts the bytes of the key. */
+/**
+ * The key selector of `repartition`. `KeyBy` recognizes it, and converts the bytes of the key without
+ * decoding them.
+ */
 export const sameKey: Callback = (_value, { key }) => key;
 
 export class KeyBy extends Sender {
-  readonly #keyOf: Callback;
+  readonly #selectKey: Callback;
   readonly #route: Route;
-  readonly #hasTextKeys: boolean;
+  readonly #hasStringKeys: boolean;
 
-  constructor(place: Place, route: Route, keyOf: Callback) {
+  constructor(place: Place, route: Route, selectKey: Callback) {
     super(place, route);
-    this.#keyOf = keyOf;
+    this.#selectKey = selectKey;
     this.#route = route;
-    this.#hasTextKeys = route.key === codecOf("string");
+    this.#hasStringKeys = route.key === codecOf("string");
   }
 
   override receive(item: Item): void {
@@ -114,10 +117,10 @@ export class KeyBy extends Sender {
   }
 
   #newKey(item: Item): ByteString | null {
-    if (this.#keyOf === sameKey && item.rawKey !== null)
+    if (this.#selectKey === sameKey && item.rawKey !== null)
       return this.task.keys.recodeFor(this.#route, item.rawKey);
-    const key = this.#keyOf(item.value, item);
-    if (this.#hasTextKeys) return textKey(key);
+    const key = this.#selectKey(item.value, item);
+    if (this.#hasStringKeys) return encodeStringKey(key);
     if (isMissing(sync(key))) return null;
     return this.task.keys.encodeFor(this.#route, key);
   }
@@ -125,26 +128,27 @@ export class KeyBy extends Sender {
 
 /** Sends the change of a row to its old and its new group, as pairs of the values to remove and to add. */
 export class GroupChanges extends Sender {
-  readonly #keyOf: RowCallback;
+  readonly #selectKey: RowCallback;
 
-  constructor(place: Place, route: Route, keyOf: RowCallback) {
+  constructor(place: Place, route: Route, selectKey: RowCallback) {
     super(place, route);
-    this.#keyOf = keyOf;
+    this.#selectKey = selectKey;
   }
 
   override receive(item: Item): void {
     const old = item.old?.() ?? null;
-    const from = old === null ? null : textKey(this.#keyOf(old, () => item.key));
-    const to = item.value === null ? null : textKey(this.#keyOf(item.value, () => item.key));
+    const from = old === null ? null : encodeStringKey(this.#selectKey(old, () => item.key));
+    const to =
+      item.value === null ? null : encodeStringKey(this.#selectKey(item.value, () => item.key));
     if (from !== null && from !== to) this.send(item, from, [old, undefined]);
-    // Within a group both travel together, so that no result lacks the row (KIP-904).
+    // If the group stays the same, send both values in one record, so that no result lacks the row (KIP-904).
     if (to !== null) this.send(item, to, [from === to ? old : undefined, item.value]);
     else if (item.value !== null) this.task.drop("skipped", this, item, "its new key is null");
   }
 }
 
-function textKey(key: unknown): ByteString | null {
-  if (typeof key === "string") return utf8Of(key);
+function encodeStringKey(key: unknown): ByteString | null {
+  if (typeof key === "string") return encodeUtf8(key);
   if (isMissing(sync(key))) return null;
   throw new TypeError(`the new key must be a string or null, not of type ${typeof key}`);
 }

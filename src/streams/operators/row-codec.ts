@@ -36,7 +36,7 @@ export const countCodec: RowCodec = {
 };
 export const rawCodec: RowCodec = { name: "raw", encode: String, decode: String };
 
-/** The codec that a program gave, or else `fallback`. */
+/** The codec that the program specified, or else `fallback`. */
 export function rowCodec(given: AnyCodec | undefined, fallback = plainCodec): RowCodec {
   if (given === undefined) return fallback;
   const codec: AnyCodec = codecOf(given);
@@ -61,12 +61,15 @@ export function rowCodec(given: AnyCodec | undefined, fallback = plainCodec): Ro
 
 const SYMMETRIC: readonly CodecName[] = ["string", "bytes", "int32", "int64", "float64", "uuid"];
 
-/** Other codecs may transform a value, so that encoding it again would fail or change it. */
+/**
+ * Stores values with the source's codec only if it is symmetric. Other codecs may transform a value, so that
+ * re-encoding would fail or change it.
+ */
 export function rowCodecOfSource(codec: AnyCodec): RowCodec {
   return SYMMETRIC.some((name) => codecOf(name) === codec) ? rowCodec(codec) : plainCodec;
 }
 
-/** Two values that may each be `undefined`: the length of the first part, and the parts. */
+/** Encodes two values that may each be `undefined`: the length of the first part, followed by both parts. */
 export function pairCodec(left: RowCodec, right: RowCodec): RowCodec {
   return {
     name: `[${left.name}, ${right.name}]`,
@@ -81,7 +84,7 @@ export function pairCodec(left: RowCodec, right: RowCodec): RowCodec {
   };
 }
 
-/** Nothing for `undefined`, "0" for null, and otherwise "1" and the value. */
+/** Encodes `undefined` as nothing, null as "0", and any other value as "1" followed by its bytes. */
 export function encodeOptional(codec: RowCodec, value: unknown): ByteString {
   if (value === undefined) return "";
   return value === null ? "0" : `1${codec.encode(value)}`;

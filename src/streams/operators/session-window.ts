@@ -3,11 +3,11 @@ import type { SessionWindows } from "../topology/windows.ts";
 import { folded } from "./callback.ts";
 import type { KeyedItem } from "./item.ts";
 import { aggregateIn } from "./table.ts";
-import { slotOf, WindowOperator } from "./window.ts";
+import { windowSlot, WindowOperator } from "./window.ts";
 
 const LAST_END = int64(Number.MAX_SAFE_INTEGER);
 
-/** The time of a session's row is its end. */
+/** Session windows. The time of a session's row is the end of the session. */
 export class SessionWindow extends WindowOperator<SessionWindows> {
   protected add(item: KeyedItem): boolean {
     const { windows, fold } = this;
@@ -25,7 +25,7 @@ export class SessionWindow extends WindowOperator<SessionWindows> {
     let all = aggregateIn(fold, first);
     if (second !== undefined) all = folded(fold.merge?.(all, aggregateIn(fold, second), item));
     all = folded(fold.add(all, item.value, item));
-    const slot = slotOf(windows, start, end);
+    const slot = windowSlot(windows, start, end);
     for (const row of near) {
       if (row.slot !== slot) this.store.delete(key, row.slot);
       if (start !== end) this.emitUpdate(item, row.slot, null, row.time);

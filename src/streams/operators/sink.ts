@@ -15,10 +15,10 @@ import { SORT_TIME_HEADER } from "./sort-time.ts";
 import type { Callback } from "./stateless.ts";
 
 const NO_HEADERS: readonly NewHeader[] = [];
-/** These name the schemas of the source's bytes, so a consumer would misread the new bytes with them. */
+/** Headers that name the schemas of the source's bytes. A consumer would misread the new bytes with them. */
 const SCHEMA_HEADERS = new Set(["__key_schema_id", "__value_schema_id"]);
 
-/** The headers that a result takes over from its record. */
+/** The headers that a result inherits from its record. */
 export function inheritedHeaders(headers: Headers): readonly NewHeader[] {
   return headers.size === 0
     ? NO_HEADERS
@@ -41,7 +41,7 @@ export class Sink extends Operator {
   readonly #requiredHeaders: readonly string[];
   readonly #allowsNull: boolean;
   readonly #isCompacted: boolean;
-  /** Text goes to the producer as it is, which encodes it directly into its batch. */
+  /** Whether string keys go to the producer unchanged, which encodes them directly into its batch. */
   readonly #keepsTextKeys: boolean;
   readonly #keepsKeyBytes: boolean;
   readonly #isPlainJson: boolean;
@@ -81,7 +81,7 @@ export class Sink extends Operator {
     const key = this.#encodeKey(item);
     if (key === null && this.#isCompacted)
       throw new TypeError("the key is null, but the topic is compacted");
-    // The codec of the value may throw before anything waits for the key.
+    // Avoid an unhandled rejection, because the codec of the value may throw before the key is awaited.
     if (key instanceof Promise) key.catch(() => undefined);
     const value = this.#encodeValue(item);
     if (key instanceof Promise || value instanceof Promise) {
@@ -105,7 +105,7 @@ export class Sink extends Operator {
     }
     const { rawKey, key } = item;
     if (rawKey === null) return null;
-    // Only text in ASCII is its own bytes.
+    // Only an ASCII string equals its `ByteString`.
     if (this.#keepsTextKeys && key === rawKey) return rawKey;
     return this.#keepsKeyBytes || isRoundedFrom(this.#key, key, rawKey)
       ? bytesOf(rawKey)
@@ -142,7 +142,10 @@ function isLargeInteger(value: unknown): boolean {
   return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER;
 }
 
-/** A key or value that is a bare JSON number has no object that could remember its digits. */
+/**
+ * Whether `value` was rounded from `digits`. A bare JSON number has no enclosing object that could remember
+ * its digits.
+ */
 function isRoundedFrom(codec: AnyCodec, value: unknown, digits: string): boolean {
   return (
     isLargeInteger(value) &&

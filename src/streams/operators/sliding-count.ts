@@ -4,15 +4,15 @@ import { DeferredCounts } from "./deferred-counts.ts";
 import type { KeyedItem } from "./item.ts";
 import { SlidingWindow } from "./sliding-window.ts";
 import { LAST } from "./timed-operator.ts";
-import { slotOf } from "./window.ts";
+import { windowSlot } from "./window.ts";
 
 /** A key is busy if a record has at least this many windows around it. */
 const BUSY_WINDOWS = 8;
 
 /**
- * A sliding count that updates the windows of a busy key once in a commit, and not once for each
- * record. It commits the same rows as its base class. If a later step takes each update, nothing
- * can be deferred.
+ * A sliding count that updates the windows of a busy key once per commit instead of once per record. It
+ * commits the same rows as its base class. If a downstream step consumes each update, nothing can be
+ * deferred.
  */
 export class SlidingCount extends SlidingWindow {
   readonly #deferred = new DeferredCounts(this.windows.sizeMs);
@@ -61,13 +61,13 @@ export class SlidingCount extends SlidingWindow {
   protected override windowsAround(item: KeyedItem, first: number): Map<number, Row> {
     const rows = super.windowsAround(item, first);
     const isBusy = rows.size >= BUSY_WINDOWS && this.edges.length === 0;
-    // The record may spell its key differently than the stored rows do.
+    // Use the stored key, because the record may encode its key differently.
     if (isBusy) this.#deferred.allow(rows.values().next().value!.key, item.time);
     for (const [start, row] of rows) rows.set(start, this.#withLatestTime(row));
     return rows;
   }
 
-  /** The window at or before `start` that has the same records, unless there are none. */
+  /** The window at or before `start` that has the same records, or `undefined` if there are no such records. */
   #predecessor(key: ByteString, start: number): Row | undefined {
     const [stored] = this.store.scan(key, { to: int64(start) + LAST, reverse: true, limit: 1 });
     if (stored === undefined || !this.takesRecords(stored)) return undefined;
@@ -85,6 +85,6 @@ export class SlidingCount extends SlidingWindow {
     if (predecessor !== undefined && int64At(predecessor.slot, 0) === start) return;
     const end = start + this.windows.sizeMs;
     const { value, time } = predecessor ?? { value: int64(0), time: start };
-    this.store.put(key, slotOf(this.windows, start, end), value, time, this.closingTime(end));
+    this.store.put(key, windowSlot(this.windows, start, end), value, time, this.closingTime(end));
   }
 }

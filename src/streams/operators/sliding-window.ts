@@ -5,7 +5,7 @@ import { folded } from "./callback.ts";
 import type { Item, KeyedItem } from "./item.ts";
 import { aggregateIn } from "./table.ts";
 import { LAST } from "./timed-operator.ts";
-import { slotOf, WindowOperator } from "./window.ts";
+import { windowSlot, WindowOperator } from "./window.ts";
 
 /** The sequence number in the slot of a hidden window. */
 const HIDDEN = int32(1);
@@ -15,12 +15,12 @@ export function isHiddenSlot(slot: ByteString): boolean {
 }
 
 /**
- * There is a window at each start at which a record enters or leaves, unless it would be empty. So
- * a new window has the records of its predecessor, or none if all of those are before its start,
- * and no record needs to be stored.
+ * Sliding windows (KIP-450). There is a window at each start at which a record enters or leaves, unless it
+ * would be empty. So a new window has the records of its predecessor, or none if all of those are before its
+ * start, and no record needs to be stored.
  *
- * A closed window stays as a hidden copy while it can be such a predecessor. The copy takes records
- * that come out of order, so that they are not missing from open windows.
+ * A closed window stays as a hidden copy while it can be such a predecessor. The copy accepts records that
+ * come out of order, so that they are not missing from open windows.
  */
 export class SlidingWindow extends WindowOperator<SlidingWindows> {
   protected add(item: KeyedItem): boolean {
@@ -61,7 +61,7 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
     return row;
   }
 
-  /** False for a closed window that is only kept for queries. */
+  /** Whether a window still accepts records. A closed window that is only kept for queries does not. */
   protected takesRecords(row: Row): boolean {
     return isHiddenSlot(row.slot) || this.awaitsClosing(row);
   }
@@ -96,10 +96,10 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
   #put(item: KeyedItem, start: number, value: unknown, time: number): void {
     const end = start + this.windows.sizeMs;
     if (this.isClosed(start)) this.#hide(item.rawKey, start, this.fold.codec.encode(value), time);
-    else this.write(item, slotOf(this.windows, start, end), end, value, time);
+    else this.write(item, windowSlot(this.windows, start, end), end, value, time);
   }
 
-  /** The copy is needed until the window that starts just after its end has closed. */
+  /** Stores a hidden copy, which is needed until the window that starts just after its end has closed. */
   #hide(key: ByteString, start: number, value: ByteString, time: number): void {
     const due = this.closingTime(start + 2 * this.windows.sizeMs + 1);
     if (due > this.time.closedUpTo) this.store.put(key, int64(start) + HIDDEN, value, time, due);

@@ -17,18 +17,18 @@ import { TimedOperator } from "./timed-operator.ts";
 const RECORD_PREFIX = "\xff\xfd";
 const PROGRESS_SLOT = "\xffp";
 
-/** Of equal times, the change of a table comes first. */
+/** At equal times, the change of a table comes first. */
 const changeDue = (time: number): number => 2 * time;
 const recordDue = (time: number): number => 2 * time + 1;
 const timeOfDue = (due: number): number => Math.floor(due / 2);
 
 /**
- * Gives a step its inputs in the order of event time. A record waits in a store until no input can
- * bring an earlier one. It does not wait in its topic, because the task may itself have to send
- * the records that it is waiting for.
+ * Gives a step its inputs in the order of event time. A record waits in a store until no input can deliver an
+ * earlier one. It does not wait in its topic, because the task may itself have to send the records that it is
+ * waiting for.
  */
 export class Sorter extends TimedOperator {
-  /** The step reads these in the place of its inputs. */
+  /** The outputs that the step reads instead of its inputs. */
   readonly outputs: readonly SortedStream[];
   readonly #sides: readonly SortedSide[];
   readonly #isStrict: boolean;
@@ -61,7 +61,10 @@ export class Sorter extends TimedOperator {
     return this.#newest.reduce((newest, time) => Math.max(newest, time));
   }
 
-  /** A record with the time of the limit may still come, and could be the change of a table. */
+  /**
+   * The time up to which all records have arrived. A record exactly at the limit may still come, and could be
+   * the change of a table.
+   */
   get #completeUpTo(): number {
     let complete = Math.max(this.bounds.limit - 1, this.bounds.drained);
     for (let side = 0; side < this.#sides.length; side++) {
@@ -77,17 +80,17 @@ export class Sorter extends TimedOperator {
     const time = Math.max(this.#ownTime(item, side), this.#timeOfPredecessor(item, side));
     if (time <= this.#completeUpTo && time < this.oldestWaiting) return output.release(item);
     try {
-      this.#keep(item, side, time);
+      this.#buffer(item, side, time);
     } catch (thrown) {
       if (!isUnstorable(thrown)) throw thrown;
-      const reason = `it goes on without waiting for earlier records: ${thrown.message}. ${thrown.remedy}`;
+      const reason = `it continues without waiting for earlier records: ${thrown.message}. ${thrown.remedy}`;
       this.task.drop("late", this.outputs[0]!.step ?? this, item, reason);
       output.release(item);
     }
   }
 
   override firstDue(): Row | undefined {
-    // The remaining responses to a change must not show a later change.
+    // The remaining responses to a change must not see a later change.
     const { step } = this.outputs[0]!;
     if (step instanceof Subscriptions && step.firstDue() !== undefined) return undefined;
     return this.store.firstDue(Math.min(recordDue(this.#completeUpTo), Number.MAX_SAFE_INTEGER));
@@ -99,13 +102,13 @@ export class Sorter extends TimedOperator {
     this.#savedSequence = this.#sequence;
   }
 
-  /** The first waiting change of a key. Its value is that of the row before the change. */
+  /** The first waiting change of a key. Its value is the row's value before the change. */
   firstChange(key: ByteString, side: number): Item | undefined {
     const row = this.#changeAt(key, side, "first");
     return row && decodeItem(row, null, this.#sides[side]!.codec);
   }
 
-  /** The sorter has no stream time, so a record with a wrong clock is forgotten once it has left. */
+  /** The sorter has no stream time, so a record with a wrong clock has no effect once it has been released. */
   protected override advanceTime(): void {
     if (this.oldestWaiting === Infinity) this.#newest.fill(-1);
   }
@@ -128,7 +131,10 @@ export class Sorter extends TimedOperator {
     this.outputs[Number(row.slot[0])]!.release(item);
   }
 
-  /** Senders cap an implausible time, so such a change would wait longer than its own effects. */
+  /**
+   * The sort time of an item. Senders cap an implausible time, so a table change with such a time must not
+   * wait, or its own effects would overtake it.
+   */
   #ownTime(item: Item, side: number): number {
     const time = sortTimeOf(item);
     if (this.#sides[side]!.kind !== "table") return time;
@@ -148,7 +154,7 @@ export class Sorter extends TimedOperator {
     return this.store.scan(key, range)[0];
   }
 
-  #keep(item: Item, side: number, time: number): void {
+  #buffer(item: Item, side: number, time: number): void {
     const { kind, codec } = this.#sides[side]!;
     const { rawKey } = item;
     const sequence = int64(this.#sequence++);
@@ -175,7 +181,7 @@ export class SortedStream extends Operator {
     this.sorter = sorter;
   }
 
-  /** The step that gets the records. A lookup does not get the changes of its table. */
+  /** The step that receives the records. A lookup does not get the changes of its table. */
   get step(): Operator | undefined {
     return this.edges[0]?.operator;
   }
@@ -212,7 +218,8 @@ class SortedTable extends SortedStream implements TableReader {
   read(key: ByteString, time?: number): TableRow | undefined {
     const change = this.sorter.firstChange(key, this.#side);
     if (change === undefined) return this.#table.read(key, time);
-    // The time of the former row is not stored. A record that is in order has a later one.
+    // The time of the previous row is not stored. 0 is safe, because a record that is in order has a later
+    // time.
     return change.value === null ? undefined : { value: change.value, time: 0 };
   }
 

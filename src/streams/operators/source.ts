@@ -13,7 +13,7 @@ import { withoutLimit } from "./stream-time.ts";
 import { StoredTable } from "./table.ts";
 import { VersionedTable } from "./versioned-table.ts";
 
-const lengthOf = (_bytes: Buffer, start: number, end: number) => end - start;
+const rangeLength = (_bytes: Buffer, start: number, end: number) => end - start;
 const rawKeyOf = (record: ConsumerRecord) => record.keyThrough(byteStringAt) as ByteString | null;
 
 /** A record that cannot be decoded, for its error and its dead letter. */
@@ -58,13 +58,13 @@ export class Receiver extends Input {
 
   #newItem(record: ConsumerRecord, rawKey: ByteString | null, key: unknown, value: unknown): Item {
     const item = new Item(rawKey, key, value, record.timestamp, record);
-    // A reset creates the topic again, and its offsets then begin at 0.
+    // The suffix keeps ids unique, because a reset re-creates the topic and its offsets start at 0 again.
     item.path = this.#idSuffix ??= this.task.idSuffixOf(record.topic);
     return item;
   }
 }
 
-/** Follows a source in a stream that has asked for tombstones. */
+/** The step after a source if the stream was declared with `tombstones: true`. */
 export class WithTombstones extends Operator {}
 
 export interface SourceSettings {
@@ -76,7 +76,7 @@ export interface SourceSettings {
 export class Source extends Input {
   readonly #settings: SourceSettings;
   readonly #decoder: TopicDecoder;
-  readonly #hasTextKeys: boolean;
+  readonly #hasStringKeys: boolean;
   readonly #tombstoneEdges: Edge[] = [];
   /** Times up to this are valid, so that the clock need not be read for each record. */
   #validUpTo = 0;
@@ -84,7 +84,7 @@ export class Source extends Input {
   constructor(place: Place, settings: SourceSettings) {
     super(place);
     this.#settings = settings;
-    this.#hasTextKeys = settings.topic.key === codecOf("string");
+    this.#hasStringKeys = settings.topic.key === codecOf("string");
     this.#decoder = new TopicDecoder(
       { ...settings.topic, tombstones: true },
       place.task.platform,
@@ -106,8 +106,8 @@ export class Source extends Input {
   decode(record: ConsumerRecord): Item | Promise<Item> {
     const decoding = this.#decoder.decode(record);
     return decoding === undefined
-      ? this.#itemOf(record)
-      : decoding.then(() => this.#itemOf(record));
+      ? this.#createItem(record)
+      : decoding.then(() => this.#createItem(record));
   }
 
   override receive(item: Item): void {
@@ -115,11 +115,13 @@ export class Source extends Input {
     this.forward(item, takesAll || this.requireValue(item) ? this.edges : this.#tombstoneEdges);
   }
 
-  /** Text in ASCII is its own bytes, which saves a second string for each record. */
+  /** An ASCII string equals its `ByteString`, which saves a second string for each record. */
   #rawKeyOf(record: ConsumerRecord): ByteString | null {
     const key: unknown = record.key;
     const isAscii =
-      this.#hasTextKeys && typeof key === "string" && key.length === record.keyThrough(lengthOf);
+      this.#hasStringKeys &&
+      typeof key === "string" &&
+      key.length === record.keyThrough(rangeLength);
     if (isAscii) return key;
     const rawKey = rawKeyOf(record);
     const { schemaHeader } = this.place.keyCodec;
@@ -129,8 +131,8 @@ export class Source extends Input {
     return rawKey;
   }
 
-  #itemOf(record: ConsumerRecord): Item {
-    const time = this.#timeOf(record);
+  #createItem(record: ConsumerRecord): Item {
+    const time = this.#eventTime(record);
     if (this.#isValid(time))
       return new Item(this.#rawKeyOf(record), record.key, record.value, Math.floor(time), record);
     const why =
@@ -140,7 +142,7 @@ export class Source extends Input {
     throw new MoldauError(`its time ${String(time)} is ${why}`, { code: "INVALID_TIMESTAMP" });
   }
 
-  #timeOf({ value, timestamp }: ConsumerRecord): number {
+  #eventTime({ value, timestamp }: ConsumerRecord): number {
     const { time } = this.#settings;
     if (time === undefined)
       return this.place.feedsTime ? timestamp : Math.min(Math.max(0, timestamp), TIME_MS_MAX);

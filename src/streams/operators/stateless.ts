@@ -39,7 +39,7 @@ export class FlatMap extends CallbackOperator<Iterable<unknown>> {
 }
 
 export class Merge extends Operator {
-  /** One record may come through both sides, and then needs two ids. */
+  /** One record may arrive through both sides, and then needs two ids. */
   override receive(item: Item, side: number): void {
     this.forward(item.branch(side, item.value));
   }

@@ -7,17 +7,17 @@ import { decodeOptional, encodeOptional, type Pair, type RowCodec } from "./row-
 import { isOuterSide, type JoinType } from "./table-join.ts";
 import { LAST, TIMED_SLOT_BYTES, TimedOperator } from "./timed-operator.ts";
 
-/** The tag of the side, the time and a sequence number. */
+/** The length of a slot: the tag of the side, the time and a sequence number. */
 export const JOIN_SLOT_BYTES = 1 + TIMED_SLOT_BYTES;
 
-/** Begins the first line of a row that has only the id of its record. */
+/** The prefix of the first line of a row that stores only the id of its record. */
 const ID = "=";
 
 interface Side {
   readonly tag: "L" | "R";
   readonly codec: RowCodec;
   readonly isOuter: boolean;
-  /** How much later a partner may be. */
+  /** How much later than this side's record a partner may be. */
   readonly reachMs: number;
 }
 
@@ -28,9 +28,9 @@ interface StreamJoinSettings extends JoinWindow {
 }
 
 /**
- * Keeps the records of both sides while partners can come. A record that would leave without a
- * partner is stored with its origin in the first line. Other rows have their id there, or nothing
- * if an earlier version of Moldau wrote them.
+ * Joins two streams. It stores the records of both sides while partners can still arrive. A record that would
+ * be emitted without a partner is stored with its origin in the first line. Other rows have their id there,
+ * or nothing if an earlier version of Moldau wrote them.
  */
 export class StreamJoin extends TimedOperator {
   readonly #left: Side;
@@ -46,7 +46,7 @@ export class StreamJoin extends TimedOperator {
     const own = side === 0 ? this.#left : this.#right;
     const other = side === 0 ? this.#right : this.#left;
     if (!this.requireValue(item)) return;
-    if (item.rawKey === null && own.isOuter) return this.forward(alone(own, item));
+    if (item.rawKey === null && own.isOuter) return this.forward(unmatchedResult(own, item));
     if (!this.requireKey(item)) return;
     const { rawKey: key, time, id } = item;
     this.time.observe(time);
@@ -78,12 +78,12 @@ export class StreamJoin extends TimedOperator {
       const partnerId = storedId(row, row.value.slice(0, end));
       if (isUnmatched(row))
         this.store.put(key, row.slot, ID + partnerId + row.value.slice(end), row.time, row.due);
-      // A later step may have changed the value of the first pair in place.
+      // A downstream step may have changed the value of the first pair in place.
       const value =
         row === partners[0]
           ? item.value
           : decodeOptional(own.codec, stored.slice(stored.indexOf("\n") + 1));
-      const pair = pairOf(own, value, decodeOptional(other.codec, row.value.slice(end + 1)));
+      const pair = orderPair(own, value, decodeOptional(other.codec, row.value.slice(end + 1)));
       const result = item.with(pair, Math.max(time, row.time));
       result.path = side === 0 ? pairPath(id, partnerId) : pairPath(partnerId, id);
       this.forward(result);
@@ -102,11 +102,11 @@ export class StreamJoin extends TimedOperator {
   protected itemOf(row: Row): Item | undefined {
     if (!isUnmatched(row)) return undefined;
     const side = row.slot.startsWith(this.#left.tag) ? this.#left : this.#right;
-    return alone(side, this.storedItem(row, side.codec));
+    return unmatchedResult(side, this.storedItem(row, side.codec));
   }
 }
 
-/** Whether the record of a row is emitted alone unless a partner comes. */
+/** Whether the record of a row is emitted alone unless a partner arrives. */
 function isUnmatched({ value }: Row): boolean {
   return !value.startsWith(ID) && !value.startsWith("\n");
 }
@@ -117,10 +117,10 @@ function storedId(row: Row, firstLine: string): string {
   return `${row.time}.${int32At(row.slot, JOIN_SLOT_BYTES - 4)}`;
 }
 
-function pairOf(side: Side, value: unknown, partner: unknown): Pair {
+function orderPair(side: Side, value: unknown, partner: unknown): Pair {
   return side.tag === "L" ? [value, partner] : [partner, value];
 }
 
-function alone(side: Side, item: Item): Item {
-  return item.branch(side.tag, pairOf(side, item.value, undefined));
+function unmatchedResult(side: Side, item: Item): Item {
+  return item.branch(side.tag, orderPair(side, item.value, undefined));
 }

@@ -8,12 +8,12 @@ export type OutputBounds = { -readonly [Name in keyof TimeBounds]: number };
 /** The bounds of a repartition topic until its senders have reported their times. */
 export const UNKNOWN_BOUNDS: TimeBounds = { limit: -1, reached: -1, drained: -1 };
 
-/** The bounds of a topic whose records are taken in the order in which they were written. */
+/** The bounds of a topic whose records are processed in the order in which they were written. */
 export function withoutLimit(reached = -1): OutputBounds {
   return { limit: Infinity, reached, drained: Infinity };
 }
 
-/** Tells the later steps that a record with this time is still to come. */
+/** Tells the downstream steps that a record with this time is still to come. */
 export function holdBefore(bounds: OutputBounds, time: number): void {
   bounds.limit = Math.min(bounds.limit, time);
   bounds.drained = Math.min(bounds.drained, time - 1);
@@ -26,8 +26,8 @@ export class StreamTime {
   /** Stream time may not pass this, because other tasks may still send records from this time on. */
   limit = -1;
   /**
-   * Stream time less the grace period. It is stored and never falls, so that neither a restart nor
-   * a longer grace period opens a closed window again.
+   * Stream time minus the grace period. It is stored and never decreases, so that neither a restart nor a
+   * longer grace period reopens a closed window.
    */
   closedUpTo = -1;
   readonly graceMs: number;

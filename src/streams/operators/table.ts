@@ -13,9 +13,9 @@ export interface TableRow {
   readonly time: number;
 }
 
-/** A stream that is looked up in a versioned table. */
+/** A stream that looks up rows in a versioned table. */
 export interface HistoryReader {
-  /** Records from this time on may still be on their way. */
+  /** Records from this time on may still arrive. */
   readonly limit: number;
   /** Whether the table keeps the versions for waiting records beyond its history. */
   readonly keepsRows: boolean;
@@ -25,15 +25,15 @@ export interface HistoryReader {
 
 /** An operator whose output is the changes of a table. */
 export interface TableReader {
-  /** The largest time of a change since the task started. A versioned table has no need of it. */
+  /** The largest time of a change since the task started. A versioned table does not need it. */
   readonly newestChange?: number;
   /** The current row, or in a versioned table the row that was valid at `time`. */
   read(key: ByteString, time?: number): TableRow | undefined;
-  /** The value that `read` gives, for a table that has a faster way to it. */
+  /** The same value as `read` returns, for tables that have a faster path. */
   lookUp?(key: ByteString): unknown;
   /** Whether versions that were valid at this time may have been deleted. */
   hasForgotten?(time: number): boolean;
-  /** Keeps the versions that the records which are still on their way to `stream` need. */
+  /** Keeps the versions that are needed by records that have not reached `stream` yet. */
   keepFor?(stream: HistoryReader): void;
 }
 
@@ -73,7 +73,12 @@ function isTable(operator: Operator): operator is Operator & TableReader {
   return "read" in operator;
 }
 
-export function changeOf(item: Item, next: TableRow, old: Row | undefined, codec: RowCodec): Item {
+export function createTableChange(
+  item: Item,
+  next: TableRow,
+  old: Row | undefined,
+  codec: RowCodec,
+): Item {
   const change = item.with(next.value ?? null, next.time);
   change.old = () => (old === undefined ? null : codec.decode(old.value));
   return change;
@@ -111,7 +116,9 @@ export class StoredTable extends Operator implements TableReader {
     if (isMissing(value)) this.store.delete(item.rawKey, "");
     else this.store.put(item.rawKey, "", this.#codec.encode(value), time);
     if (isFollowed)
-      this.forward(changeOf(this.withStoredKey(item, old), { value, time }, old, this.#codec));
+      this.forward(
+        createTableChange(this.withStoredKey(item, old), { value, time }, old, this.#codec),
+      );
   }
 }
 

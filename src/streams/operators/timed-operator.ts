@@ -14,11 +14,14 @@ export const TIMED_SLOT_BYTES = 12;
 interface Timing {
   readonly graceMs: number;
   readonly slotBytes: number;
-  /** Default: the id of the step. */
+  /** The name of the store. Default: the id of the step. */
   readonly store?: string;
 }
 
-/** The row with a step's time has the empty key, and only its slot starts with the byte 255. */
+/**
+ * Whether a slot holds the step's stream time. That row has the empty key, and no other slot starts with the
+ * byte 255.
+ */
 export function isTimeSlot(slot: ByteString): boolean {
   return slot.startsWith("\xff");
 }
@@ -26,7 +29,7 @@ export function isTimeSlot(slot: ByteString): boolean {
 /** An operator with a stream time, and with rows that become due as that time passes. */
 export abstract class TimedOperator extends Operator {
   readonly time: StreamTime;
-  /** The timers of these earlier steps fire before this step closes their time. */
+  /** Upstream steps whose timers must fire before this step's stream time passes them. */
   readonly bypassedTimers: readonly TimerStep[] = findBypassedTimers(this);
   protected readonly store: Store;
   readonly #timeSlot: ByteString;
@@ -64,7 +67,7 @@ export abstract class TimedOperator extends Operator {
     return this.store.firstDue(this.time.closedUpTo);
   }
 
-  /** Takes a due row out of the index before its job, so that a failed job is not repeated. */
+  /** Removes a due row from the index before its job, so that a failed job is not repeated. */
   take(row: Row): Job | undefined {
     const item = this.itemOf(row);
     this.retire(row);
@@ -77,7 +80,10 @@ export abstract class TimedOperator extends Operator {
     };
   }
 
-  /** Keeps the time of `output` behind the results to come, so that they are not late there. */
+  /**
+   * Keeps the time of an operator behind the results that are still to come, so that they are not late
+   * downstream.
+   */
   holdBack({ place, bounds }: Operator): void {
     if (!place.feedsTime && !place.order.feedsSorter) return;
     const { closedUpTo, limit, graceMs } = this.time;
@@ -95,7 +101,7 @@ export abstract class TimedOperator extends Operator {
     return closedUpTo;
   }
 
-  /** The result of a due row, if it has one. It changes nothing. */
+  /** The result of a due row, if it has one. It has no side effects. */
   protected abstract itemOf(row: Row): Item | undefined;
 
   protected retire(row: Row): void {
@@ -133,7 +139,7 @@ export abstract class TimedOperator extends Operator {
     return decodeItem(row, this.task.decodeKey(this.place.keyCodec, row.key), codec);
   }
 
-  /** An item that stems from no single record. */
+  /** Creates an item that does not derive from a single record. */
   protected newItem(row: Row, label: string, value: unknown, time = row.time): Item {
     const key = this.task.decodeKey(this.place.keyCodec, row.key);
     const item = new Item(row.key, key, value, time, undefined);

@@ -1,9 +1,9 @@
-/** A record that moves time further than this may come from a wrong clock. */
+/** A record that advances time by more than this may come from a wrong clock. */
 const STEP_MS_MAX = 60_000;
 
 /**
- * The largest time in a series of records, without single records that are far ahead of the rest.
- * Only this time spreads to other partitions, where one wrong clock would close all windows.
+ * The largest time in a series of records, ignoring single records that are far ahead of the rest. Only this
+ * time is propagated to other partitions, where one wrong clock would close all windows.
  */
 export class TrustedTime {
   #trusted: number;
@@ -18,7 +18,7 @@ export class TrustedTime {
     return this.#trusted;
   }
 
-  /** The next record confirms a jump or contradicts it. */
+  /** Observes the next record, which confirms or contradicts a pending jump. */
   observe(time: number): void {
     if (this.#jump > time + STEP_MS_MAX) this.#trusted = Math.max(this.#trusted, time);
     else if (this.#jump > this.#trusted) this.#trusted = this.#jump;
@@ -27,7 +27,7 @@ export class TrustedTime {
     if (!isJump && time > this.#trusted) this.#trusted = time;
   }
 
-  /** Without a next record, the wall clock confirms a jump, as after a quiet night. */
+  /** If no further record arrives, the wall clock confirms a jump, as after a night without traffic. */
   confirmAt(wallMs: number): void {
     if (this.#jump <= wallMs + STEP_MS_MAX) this.#trusted = Math.max(this.#trusted, this.#jump);
   }

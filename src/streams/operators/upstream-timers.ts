@@ -10,8 +10,8 @@ export interface TimerStep extends DueWork {
 }
 
 /**
- * Finds the steps with timers whose results meet records of another input in `operator`. Those
- * records do not pass the timers, so they could close the windows that the results belong to.
+ * Finds the steps with timers whose results are combined with records of another input in `operator`. Those
+ * records bypass the timers, so they could close the windows that the results belong to.
  */
 export function findBypassedTimers(operator: Operator): TimerStep[] {
   return [...upstreamOperators(operator)]

@@ -3,7 +3,7 @@ import type { Row, Store } from "../state/state.ts";
 import { isMissing, type Item } from "./item.ts";
 import type { Place } from "./operator.ts";
 import { decodeOptional, encodeOptional, type RowCodec } from "./row-codec.ts";
-import { changeOf, type HistoryReader, type TableReader, type TableRow } from "./table.ts";
+import { createTableChange, type HistoryReader, type TableReader, type TableRow } from "./table.ts";
 import { TimedOperator } from "./timed-operator.ts";
 
 export const HISTORY_STORE = { suffix: "-history", slotBytes: 8 };
@@ -18,7 +18,10 @@ const keptSlot = (time: number): ByteString => `\x01${int64(time).slice(1)}`;
 interface VersionedSettings {
   readonly codec: RowCodec;
   readonly historyMs: number;
-  /** If so, a tombstone has only its timestamp, which may be much later than the deletion. */
+  /**
+   * Whether the time comes from the values. A tombstone then has only its timestamp, which may be much later
+   * than the deletion.
+   */
   readonly hasTimeInValues: boolean;
 }
 
@@ -77,7 +80,7 @@ export class VersionedTable extends TimedOperator implements TableReader {
     } else {
       this.#current.put(key, "", this.#codec.encode(value), time);
     }
-    this.forward(changeOf(this.withStoredKey(item, current), item, current, this.#codec));
+    this.forward(createTableChange(this.withStoredKey(item, current), item, current, this.#codec));
   }
 
   read(key: ByteString, time = Infinity): TableRow | undefined {
@@ -101,7 +104,7 @@ export class VersionedTable extends TimedOperator implements TableReader {
     this.#streams.push(stream);
   }
 
-  /** Only the records of the table move its time, and the slowest stream limits it. */
+  /** Only the table's own records advance its time, and the slowest stream limits it. */
   protected override advanceTime(): void {
     let { limit } = this.bounds;
     for (const stream of this.#streams) limit = Math.min(limit, stream.limit);
@@ -117,7 +120,7 @@ export class VersionedTable extends TimedOperator implements TableReader {
     super.retire(row);
     const { key, value, time, due } = row.slot > LAST_VERSION ? versionInKeptRow(row) : row;
     if (!this.#streams.some((stream) => stream.isWaiting(key, { from: time, before: due }))) return;
-    // It is checked again after the length of another history.
+    // Check the version again after another `historyMs`.
     const checkAt = this.time.closedUpTo + this.time.graceMs;
     this.store.put(key, keptSlot(time), int64(due) + value, time, checkAt);
   }
@@ -150,7 +153,7 @@ export class VersionedTable extends TimedOperator implements TableReader {
     return row && versionInKeptRow(row);
   }
 
-  /** The current row stays, so later steps get no change (KIP-914). */
+  /** Inserts an older version. The current row stays, so downstream steps get no change (KIP-914). */
   #insertVersion(key: ByteString, { value, time }: Item, nextTime: number): void {
     this.#endVersionAt(key, time);
     const bytes = encodeOptional(this.#codec, value ?? null);

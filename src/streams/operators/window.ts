@@ -21,16 +21,16 @@ export interface WindowSettings<W extends Windows> {
 
 const FIRST = int32(0);
 
-export function slotBytesOf({ kind }: Windows): number {
+export function windowSlotBytes({ kind }: Windows): number {
   return kind === "session" ? 16 : TIMED_SLOT_BYTES;
 }
 
 /** The slot of a window has the same format as in the changelogs of Kafka Streams. */
-export function slotOf({ kind }: Windows, start: number, end: number): ByteString {
+export function windowSlot({ kind }: Windows, start: number, end: number): ByteString {
   return kind === "session" ? int64(end) + int64(start) : int64(start) + FIRST;
 }
 
-export function extentOf(windows: Windows, slot: ByteString): Extent {
+export function windowExtent(windows: Windows, slot: ByteString): Extent {
   const first = int64At(slot, 0);
   return windows.kind === "session"
     ? { start: int64At(slot, 8), end: first }
@@ -45,7 +45,10 @@ export class FinalResults extends Operator {
   }
 }
 
-/** An open window is due when it closes. A closed one that is kept for queries is due later. */
+/**
+ * The base class of windows. The row of an open window is due when the window closes. A closed window that is
+ * kept for queries is due later.
+ */
 export abstract class WindowOperator<W extends Windows> extends TimedOperator {
   protected readonly windows: W;
   protected readonly fold: Folding;
@@ -55,7 +58,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
   readonly #lateEdges: Edge[] = [];
 
   constructor(place: Place, { windows, fold, keepMs }: WindowSettings<W>) {
-    super(place, { graceMs: windows.graceMs, slotBytes: slotBytesOf(windows) });
+    super(place, { graceMs: windows.graceMs, slotBytes: windowSlotBytes(windows) });
     this.windows = windows;
     this.fold = fold;
     this.#keepMs = keepMs;
@@ -75,14 +78,14 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
     this.forward(item, this.#lateEdges);
   }
 
-  /** Returns whether an open window took the record. */
+  /** Adds a record to its windows. Returns false if the record is late. */
   protected abstract add(item: KeyedItem): boolean;
 
   /** The value of `closedUpTo` at which a window with this end closes. */
   protected abstract closingTime(end: number): number;
 
   protected awaitsClosing(row: Row): boolean {
-    return row.due === this.closingTime(extentOf(this.windows, row.slot).end);
+    return row.due === this.closingTime(windowExtent(this.windows, row.slot).end);
   }
 
   protected write(
@@ -99,7 +102,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
 
   protected emitUpdate(item: Item, slot: ByteString, value: unknown, time: number): void {
     if (this.edges.length === 0) return;
-    const { start, end } = extentOf(this.windows, slot);
+    const { start, end } = windowExtent(this.windows, slot);
     const distance = item.time - start;
     const update = item.branch(
       value === null ? `${distance}x` : distance,
@@ -112,7 +115,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
 
   protected itemOf(row: Row): Item | undefined {
     if (this.#finalEdges.length === 0 || !this.awaitsClosing(row)) return undefined;
-    const { start, end } = extentOf(this.windows, row.slot);
+    const { start, end } = windowExtent(this.windows, row.slot);
     return this.newItem(row, `${start}-${end}`, {
       start,
       end,

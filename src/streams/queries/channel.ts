@@ -45,7 +45,7 @@ export class Channel {
     this.#receiver.frameBytesMax = FRAME_BYTES_MAX;
   }
 
-  /** Resolves when the system has the frame, or the connection has ended. */
+  /** Resolves when the operating system has accepted the frame, or the connection has closed. */
   send(frame: Buffer): Promise<void> {
     if (this.isClosed) return Promise.resolve();
     const length = Buffer.alloc(4);

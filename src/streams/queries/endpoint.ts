@@ -9,7 +9,7 @@ import { acceptLogin, logIn, type Login } from "./login.ts";
 import { QueryError } from "./query-error.ts";
 
 const SECRET_LENGTH_MIN = 16;
-/** After this time without an answer a connection is closed, and the query looks for the owner again. */
+/** After this time without a response, the connection is closed and the query looks up the owner again. */
 const ANSWER_MS_MAX = 5_000;
 const LOGINS_AT_ONCE_MAX = 256;
 const ALL_INTERFACES = ["", "0.0.0.0", "::"];
@@ -17,13 +17,13 @@ const ALL_INTERFACES = ["", "0.0.0.0", "::"];
 export const endpointOptions = declareOptions({
   /** The address to listen on. */
   host: text().required(),
-  /** 0 is any free port. Default 0. */
+  /** The port to listen on. 0 picks a free port. Default 0. */
   port: whole({ max: 65_535 }).or(0),
   /** The name under which other instances reach this one. Default: `host`. */
   advertisedHost: text(),
-  /** Default: the port that it listens on. */
+  /** The port under which other instances reach this one. Default: the port that it listens on. */
   advertisedPort: whole({ min: 1, max: 65_535 }),
-  /** The same for all instances, with at least 16 characters. It is never sent. */
+  /** The secret that all instances share, with at least 16 characters. It is never sent. */
   secret: text().required(),
   /** `cert` and `key` of this instance, and the `ca` of the others. Without it rows are sent unencrypted. */
   tls: unchecked<TlsOptions>("options of TLS"),
@@ -99,7 +99,7 @@ export class Endpoint {
     this.address = parts.address;
   }
 
-  /** Connections that come before this call are closed. */
+  /** Starts answering requests. Connections that arrive before this call are closed. */
   serve(answer: (request: Buffer) => Buffer): void {
     this.#answer = answer;
   }
@@ -109,7 +109,7 @@ export class Endpoint {
     if (answer === undefined || this.#logins >= LOGINS_AT_ONCE_MAX) return connection.destroy();
     const channel = new Channel(connection);
     this.#accepted.add(channel);
-    this.#converse(channel, connection.remoteAddress, answer).catch((error: unknown) => {
+    this.#serveConnection(channel, connection.remoteAddress, answer).catch((error: unknown) => {
       if (!channel.isClosed)
         this.#parts.cluster.logger.warn("a query of another instance failed", { error });
       channel.close();
@@ -121,7 +121,7 @@ export class Endpoint {
   async ask(address: string, request: Buffer): Promise<Buffer> {
     const channel = await this.#channelTo(address);
     void channel.send(request);
-    return this.#inTime(channel, channel.receive());
+    return this.#withTimeout(channel, channel.receive());
   }
 
   close(): Promise<void> {
@@ -130,17 +130,17 @@ export class Endpoint {
     return (this.#closing ??= this.#parts.listener.close());
   }
 
-  async #converse(
+  async #serveConnection(
     channel: Channel,
     client: string,
     answer: (request: Buffer) => Buffer,
   ): Promise<never> {
     this.#logins++;
-    const login = this.#inTime(channel, acceptLogin(channel, this.#parts.login));
+    const login = this.#withTimeout(channel, acceptLogin(channel, this.#parts.login));
     if (!(await login.finally(() => this.#logins--))) {
       this.#parts.cluster.logger.warn("the endpoint refused a wrong secret", { client });
       // The peer closes the connection when it has read the refusal.
-      await this.#inTime(channel, channel.receive());
+      await this.#withTimeout(channel, channel.receive());
       throw new QueryError("ENDPOINT_REFUSED", `${client} has not logged in`);
     }
     for (;;) await channel.send(answer(await channel.receive()));
@@ -164,7 +164,7 @@ export class Endpoint {
     );
     this.#opened.set(address, channel);
     if (this.#closing !== undefined) channel.close();
-    if (await this.#inTime(channel, logIn(channel, login))) return channel;
+    if (await this.#withTimeout(channel, logIn(channel, login))) return channel;
     channel.close();
     throw new QueryError(
       "ENDPOINT_REFUSED",
@@ -172,7 +172,7 @@ export class Endpoint {
     );
   }
 
-  #inTime<T>(channel: Channel, waiting: Promise<T>): Promise<T> {
+  #withTimeout<T>(channel: Channel, waiting: Promise<T>): Promise<T> {
     const giveUp = (): void => channel.close(`no answer within ${ANSWER_MS_MAX} ms`);
     const timer = this.#parts.cluster.platform.clock.setTimer(ANSWER_MS_MAX, giveUp);
     return waiting.finally(() => timer.cancel());

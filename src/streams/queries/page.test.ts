@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { int32 } from "../state/byte-string.ts";
 import { openStore } from "../state/state.fixture.ts";
-import { frameOf, pageIn, readPage } from "./page.ts";
+import { encodeQueryFrame, decodePage, readPage } from "./page.ts";
 
 for (const [rows, rowBytes, expected] of [
   [500, 8, 500],
@@ -16,7 +16,9 @@ for (const [rows, rowBytes, expected] of [
     for (let n = 0; n < rows; n++) store.put(int32(n), slot, value, 0);
     commit();
     store.advance(3, 17);
-    const page = pageIn(frameOf(readPage(store.committed, { store: "sales", partition: 3 })))!;
+    const page = decodePage(
+      encodeQueryFrame(readPage(store.committed, { store: "sales", partition: 3 })),
+    )!;
     const next = expected < rows ? { key: int32(expected), slot } : undefined;
     assert.deepEqual(page.rows[0], { key: int32(0), slot, value });
     assert.deepEqual([page.rows.length, page.next, page.offset], [expected, next, 17]);

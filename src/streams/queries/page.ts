@@ -1,18 +1,18 @@
-/** The one request between instances: some committed rows of a store. */
+/** The only request between instances. It reads a page of committed rows from a store. */
 import { findCommittedKey, type KeySearch } from "../keys/key-index.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { CommittedStore, RowAddress } from "../state/state.ts";
 
 const PAGE_ROWS_MAX = 500;
-/** A page ends with the row that exceeds this. */
+/** A page ends with the row that exceeds this size. */
 const PAGE_BYTES_MAX = 1024 * 1024;
 
 export interface PageRequest {
   readonly store: string;
   readonly partition: number;
-  /** Asks for this row alone. */
+  /** Requests only this row. */
   readonly only?: RowAddress | undefined;
-  /** Asks for the bytes under which a key is stored. The page has one row with them, or none. */
+  /** Requests the bytes under which a key is stored. The page has one row with those bytes, or none. */
   readonly find?: KeySearch | undefined;
   readonly from?: RowAddress | undefined;
   readonly before?: RowAddress | undefined;
@@ -27,7 +27,7 @@ export interface Page {
   readonly rows: readonly StoredRow[];
   /** Where the next page begins; missing on the last one. */
   readonly next?: RowAddress | undefined;
-  /** The rows are the result of the changelog before this offset. */
+  /** The rows reflect the changelog up to this offset, exclusive. */
   readonly offset: number;
 }
 
@@ -53,15 +53,18 @@ export function readPage(
   return { rows, offset };
 }
 
-/** `null` is the answer of an instance that does not have the task. Names of stores are ASCII. */
-export function frameOf(message: PageRequest | Page | null): Buffer {
+/**
+ * An instance that does not have the task responds with `null`. Latin-1 is safe, because store names are
+ * ASCII.
+ */
+export function encodeQueryFrame(message: PageRequest | Page | null): Buffer {
   return Buffer.from(JSON.stringify(message), "latin1");
 }
 
-export function requestIn(frame: Buffer): PageRequest {
+export function decodePageRequest(frame: Buffer): PageRequest {
   return JSON.parse(frame.toString("latin1")) as PageRequest;
 }
 
-export function pageIn(frame: Buffer): Page | null {
+export function decodePage(frame: Buffer): Page | null {
   return JSON.parse(frame.toString("latin1")) as Page | null;
 }

@@ -5,7 +5,7 @@ import { callback, duration, isObject } from "../../client/options/kinds.ts";
 import { declareOptions, invalidArgument } from "../../client/options/options.ts";
 import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import { messageOf } from "../../core/errors.ts";
-import { keyFormOf, type KeyForm } from "../keys/key-form.ts";
+import { createKeyForm, type KeyForm } from "../keys/key-form.ts";
 import type { InstanceView } from "../runtime/view.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { Queryable, Windowed } from "../topology/api.ts";
@@ -33,7 +33,7 @@ export const windowsOptions = declareOptions({
   ...queryOptions.fields,
   /** The earliest start of a window, in milliseconds since 1970. */
   from: duration({ min: -Infinity }),
-  /** The latest start. */
+  /** The latest start of a window. */
   to: duration(),
 });
 
@@ -62,7 +62,10 @@ export interface WindowRow<V> {
   readonly value: V;
 }
 
-/** Queries see committed rows only. One that cannot give its whole answer fails with a {@link QueryError}. */
+/**
+ * Queries see committed rows only. A query that cannot return a complete result fails with a {@link
+ * QueryError}.
+ */
 export interface TableQueries {
   /** The value of a key; `undefined` if the table has no such row. */
   get<K, V>(
@@ -70,7 +73,9 @@ export interface TableQueries {
     key: NoInfer<K>,
     options?: QueryOptions,
   ): Promise<V | undefined>;
-  /** Each row once, in no particular order. Commits go on meanwhile, so the rows are not of one moment. */
+  /**
+   * Yields each row once, in no particular order. Commits continue meanwhile, so the rows are not a snapshot.
+   */
   all<K, V>(table: Queryable<K, V>, options?: QueryOptions): AsyncIterableIterator<TableRow<K, V>>;
   /** The windows of a key, ordered by their start. */
   windows<K, V>(
@@ -78,7 +83,9 @@ export interface TableQueries {
     key: NoInfer<K>,
     options?: WindowsOptions,
   ): Promise<WindowRow<V>[]>;
-  /** The rows, then their changes, until the instance is closed. The value of a deleted row is null. */
+  /**
+   * Yields the rows and then their changes, until the instance is closed. The value of a deleted row is null.
+   */
   watch<K, V>(
     table: Queryable<K, V>,
     options?: WatchOptions,
@@ -94,7 +101,7 @@ interface KeyPlace {
   readonly partition: number;
 }
 
-/** Turns the keys and values of a program into those of its stores, and back. */
+/** Implements queries. It encodes the keys of a program for its stores, and decodes the rows. */
 export class Queries implements TableQueries {
   readonly #view: InstanceView;
   readonly #stores: StoreDirectory;
@@ -116,9 +123,9 @@ export class Queries implements TableQueries {
     options?: QueryOptions,
   ): Promise<V | undefined> {
     const call = queryOptions.read(options);
-    const plan = this.#planOf(table);
-    const window = plan.isWindowed ? windowIn(wanted) : undefined;
-    const { key, partition } = await this.#placeOf(
+    const plan = this.#bindQueryPlan(table);
+    const window = plan.isWindowed ? parseWindowKey(wanted) : undefined;
+    const { key, partition } = await this.#locateKey(
       plan,
       window === undefined ? wanted : window.key,
       call,
@@ -132,7 +139,7 @@ export class Queries implements TableQueries {
 
   async *all<K, V>(table: Queryable<K, V>, options?: QueryOptions): AsyncGenerator<TableRow<K, V>> {
     const call = queryOptions.read(options);
-    const plan = this.#planOf(table);
+    const plan = this.#bindQueryPlan(table);
     for (let partition = 0; partition < this.#stores.tasksOf(plan.store); partition++) {
       for await (const { rows } of this.#reader.pages({ store: plan.store, partition }, call)) {
         yield* (await decoded<K, V>(plan, rows)).filter(isPresent);
@@ -146,13 +153,13 @@ export class Queries implements TableQueries {
     options?: WindowsOptions,
   ): Promise<WindowRow<V>[]> {
     const { from = -Infinity, to = Infinity, ...call } = windowsOptions.read(options);
-    const plan = this.#planOf(table);
+    const plan = this.#bindQueryPlan(table);
     if (!plan.isWindowed)
       throw invalidArgument({
         message: `the table "${plan.store}" has no windows`,
         remedy: "Use get.",
       });
-    const { key, partition } = await this.#placeOf(plan, wanted, call);
+    const { key, partition } = await this.#locateKey(plan, wanted, call);
     const range = windowRange(plan, key, { from, to });
     const found: WindowRow<V>[] = [];
     for await (const { rows } of this.#reader.pages(
@@ -172,10 +179,10 @@ export class Queries implements TableQueries {
     options?: WatchOptions,
   ): AsyncIterableIterator<TableRow<K, V | null>> {
     const stop = new AbortController();
-    const rows = this.#watch<K, V>(this.#planOf(table), watchOptions.read(options), stop);
+    const rows = this.#watch<K, V>(this.#bindQueryPlan(table), watchOptions.read(options), stop);
     const iterator: AsyncIterableIterator<TableRow<K, V | null>> = {
       next: () => rows.next(),
-      // A generator alone would return only after the next change.
+      // Abort first, because a plain generator would return only after the next change.
       return: () => {
         stop.abort();
         return rows.return(undefined);
@@ -185,7 +192,7 @@ export class Queries implements TableQueries {
     return iterator;
   }
 
-  /** Ends all queries and closes the endpoint. With the error that has stopped the instance, watches fail too. */
+  /** Ends all queries and closes the endpoint. If `cause` is given, watches fail with it instead of ending. */
   async close(cause?: unknown): Promise<void> {
     const why = cause === undefined ? "is closed" : `has failed: ${messageOf(cause)}`;
     this.#failure ??= new QueryError(
@@ -225,17 +232,17 @@ export class Queries implements TableQueries {
       signal?.removeEventListener("abort", abort);
       this.#watches.delete(stop);
     }
-    // A quiet end before the last row would look like a whole table.
+    // Ending without an error before the last row would look like a complete table.
     const reason: unknown = stop.signal.reason;
     if (reason instanceof QueryError && (!isLoaded || reason.cause !== undefined)) throw reason;
   }
 
-  #planOf(table: Queryable<unknown, unknown>): BoundPlan {
+  #bindQueryPlan(table: Queryable<unknown, unknown>): BoundPlan {
     const plan = queryPlanOf(this.#view.plan, table);
-    return { ...plan, keys: keyFormOf(plan.keyCodec, this.#stores.cluster.platform) };
+    return { ...plan, keys: createKeyForm(plan.keyCodec, this.#stores.cluster.platform) };
   }
 
-  async #placeOf(plan: BoundPlan, key: unknown, call: CallOptions): Promise<KeyPlace> {
+  async #locateKey(plan: BoundPlan, key: unknown, call: CallOptions): Promise<KeyPlace> {
     if (key === null || key === undefined) {
       throw invalidArgument({
         message: `the key for "${plan.store}" is ${key}`,
@@ -280,7 +287,7 @@ async function decoded<K, V>(
     const { start, end, value } = plan.rowOf(key, row.slot, row.value);
     rows.push({ key: plan.isWindowed ? { key, start, end } : key, value });
   }
-  // The codecs of the table have decoded them.
+  // The cast is safe, because the codecs of the table have decoded the rows.
   return rows as TableRow<K, V>[];
 }
 
@@ -288,7 +295,7 @@ function isPresent({ value }: TableRow<unknown, unknown>): boolean {
   return value !== null;
 }
 
-function windowIn(wanted: unknown): Windowed<unknown> {
+function parseWindowKey(wanted: unknown): Windowed<unknown> {
   const { key, start, end } = isObject(wanted) ? wanted : {};
   if (typeof start === "number" && typeof end === "number") return { key, start, end };
   throw invalidArgument({

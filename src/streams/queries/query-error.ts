@@ -1,19 +1,19 @@
 import { MoldauError } from "../../core/errors.ts";
 
 const remedies = {
-  STATE_UNAVAILABLE: "Ask again, or give the query a longer timeoutMs.",
+  STATE_UNAVAILABLE: "Retry, or give the query a longer timeoutMs.",
   NO_ENDPOINT: "Start every instance with the option endpoint.",
   ENDPOINT_REFUSED: "Give every instance of the program the same endpoint.secret.",
   KEYS_MISPLACED:
     "Use all or watch. Or put repartition or keyBy before the table, and reset the program so that its rows move.",
-  WATCH_TOO_SLOW: "Forget the rows that this watch has given, and watch again.",
-  NOT_RUNNING: "Ask an instance that runs.",
+  WATCH_TOO_SLOW: "Discard the rows that this watch has returned, and start a new watch.",
+  NOT_RUNNING: "Query a running instance.",
 } as const;
 
 /** Why a query has failed. Only `STATE_UNAVAILABLE` is retriable. */
 export type QueryErrorCode = keyof typeof remedies;
 
-/** A query cannot give its whole answer. */
+/** A query cannot return a complete result. */
 export class QueryError extends MoldauError {
   override readonly name = "QueryError";
   declare readonly code: QueryErrorCode;

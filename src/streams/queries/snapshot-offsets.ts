@@ -2,9 +2,9 @@ import type { RowAddress } from "../state/state.ts";
 import type { Page } from "./page.ts";
 
 /**
- * The offsets at which the pages of one partition were read. They differ, because commits go on between the pages, and
- * a task may move. A watch follows the changelog from the lowest, and leaves out what a page has contained already.
- * So it misses no change, and no row goes back to an older value.
+ * The offsets at which the pages of one partition were read. They differ, because commits continue between
+ * the pages, and a task may move. A watch follows the changelog from the lowest, and skips the changes that a
+ * page already contained. So it misses no change, and no row goes back to an older value.
  */
 export class SnapshotOffsets {
   readonly #pages: Pick<Page, "next" | "offset">[] = [];

@@ -6,7 +6,14 @@ import { NetworkError, TlsError } from "../../platform/network.ts";
 import { nextTurn } from "../../platform/next-turn.ts";
 import type { CommittedStore } from "../state/state.ts";
 import type { Endpoint } from "./endpoint.ts";
-import { frameOf, pageIn, readPage, requestIn, type Page, type PageRequest } from "./page.ts";
+import {
+  encodeQueryFrame,
+  decodePage,
+  readPage,
+  decodePageRequest,
+  type Page,
+  type PageRequest,
+} from "./page.ts";
 import { QueryError } from "./query-error.ts";
 import type { StoreDirectory } from "./store-directory.ts";
 
@@ -22,10 +29,10 @@ export class StoreReader {
   constructor(stores: StoreDirectory, endpoint: Endpoint | undefined) {
     this.stores = stores;
     this.#endpoint = endpoint;
-    endpoint?.serve((frame) => frameOf(this.#localPage(requestIn(frame))));
+    endpoint?.serve((frame) => encodeQueryFrame(this.#localPage(decodePageRequest(frame))));
   }
 
-  /** All further reads fail with this error. */
+  /** Makes all further reads fail with this error. */
   stop(error: QueryError): void {
     this.#stopped ??= error;
   }
@@ -104,7 +111,7 @@ export class StoreReader {
         `another instance has ${describePartition(request)}, and ${which} instance has no endpoint`,
       );
     }
-    const page = pageIn(await this.#endpoint.ask(owner.endpoint, frameOf(request)));
+    const page = decodePage(await this.#endpoint.ask(owner.endpoint, encodeQueryFrame(request)));
     if (page === null)
       throw new QueryError("STATE_UNAVAILABLE", `its task is not running at ${owner.endpoint}`);
     return page;
@@ -112,8 +119,8 @@ export class StoreReader {
 }
 
 /**
- * The DNS name of a killed instance may be gone, so each network error is transient, except a
- * refused certificate.
+ * The DNS name of a killed instance may be gone, so every network error is transient, except a refused
+ * certificate.
  */
 function isTransient(thrown: unknown): boolean {
   return (

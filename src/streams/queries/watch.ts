@@ -14,7 +14,7 @@ import { SnapshotOffsets } from "./snapshot-offsets.ts";
 import type { StoreTopic } from "./store-directory.ts";
 import type { StoreReader } from "./store-reader.ts";
 
-/** A slow watcher holds no more than this. The changes behind it wait in the topic. */
+/** Maximum bytes buffered for a slow watcher. Later changes wait in the topic. */
 const PREFETCH_BYTES_MAX = 4 * MIB;
 const POLL_MS = 1_000;
 
@@ -93,14 +93,17 @@ export async function watchGlobal(
   };
 }
 
-/** Returns a function that reads the topic of a store from an offset for each partition, until the signal ends it. */
+/**
+ * Returns a function that reads the topic of a store from an offset for each partition, until the signal
+ * aborts.
+ */
 function follower(
   { stores }: StoreReader,
   { topic, deleteRetentionMs }: StoreTopic,
   { signal }: CallOptions,
 ): (offsets: readonly number[]) => AsyncGenerator<readonly ConsumerRecord[]> {
   const { clock } = stores.cluster.platform;
-  // Half, because what the consumer knows about the end may be as old as its last pause.
+  // Allow half of the retention, because the consumer's view of the log end may be as old as its last pause.
   const behindMsMax = Math.max(deleteRetentionMs / 2, 10 * POLL_MS);
   let atEndMs = clock.monotonicMs();
   return async function* follow(starts) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { slotOf, type Extent } from "../operators/window.ts";
+import { windowSlot, type Extent } from "../operators/window.ts";
 import { isInRange } from "../state/row-order.ts";
 import { session, tumbling } from "../topology/windows.ts";
 import { windowRange } from "./window-range.ts";
@@ -19,10 +19,10 @@ for (const [windows, from, to, expected] of [
   [sessions, 20, 20, [20, 30]],
 ] as const) {
   test(`a query of ${windows.kind} windows from ${from} to ${to} reads ${expected.length} rows`, () => {
-    const plan = { slotOf: ({ start, end }: Extent) => slotOf(windows, start, end) };
+    const plan = { slotOf: ({ start, end }: Extent) => windowSlot(windows, start, end) };
     const range = { ...windowRange(plan, "k", { from, to }), limit: 9 };
     const isRead = (start: number): boolean =>
-      isInRange({ key: "k", slot: slotOf(windows, start, start + 5) }, range);
+      isInRange({ key: "k", slot: windowSlot(windows, start, start + 5) }, range);
     assert.deepEqual([0, 10, 20, 30].filter(isRead), expected);
   });
 }

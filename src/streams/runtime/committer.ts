@@ -13,7 +13,7 @@ import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
 import { DUE_HEADER } from "../state/changelog-record.ts";
 import type { ChangelogRecord } from "../state/state.ts";
 import type { Output } from "../task/contract.ts";
-import { atMost } from "./conditions.ts";
+import { waitBestEffort } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
 import { hasTimedOut, type CommitReport } from "./pace/commit-limit.ts";
 import { byPartition } from "./reading/partition-map.ts";
@@ -21,18 +21,18 @@ import { findRefusal } from "./refused-results.ts";
 import { inBackground, isTransient, pause, retry } from "./retries.ts";
 import type { TaskCommit } from "./tasks/active-task.ts";
 
-/** A commit sends many records at once, and a request has one batch for each partition. */
+/** Batches are large, because a commit sends many records at once and a request has one batch per partition. */
 const BATCH_BYTES = 256 * KIB;
-/** Other events get a turn after this many records. */
+/** The commit yields to the event loop after this many records. */
 const SLICE_RECORDS = 4_096;
 
 export interface CommitterOwner {
   /** The group member as of its last applied assignment, or `undefined` if it was fenced. */
   member(): Promise<GroupMetadata | undefined>;
   onCommitted(commits: readonly TaskCommit[]): void;
-  /** The transaction was aborted, or its outcome is unknown. */
+  /** Called if the transaction was aborted, or its outcome is unknown. */
   onFailed(commits: readonly TaskCommit[]): void;
-  /** Follows `onFailed` if a broker has refused a record. Rejects if a retry would not help. */
+  /** Called after `onFailed` if a broker has refused a record. Rejects if a retry would not help. */
   onRefused(refusal: KafkaError): Promise<void>;
 }
 
@@ -43,7 +43,7 @@ export class Committer {
   readonly #owner: CommitterOwner;
   #producer: TransactionalProducer | undefined;
   /**
-   * The next transaction, unless one is under way. The coordinator learns of it with its first
+   * The next transaction, or `undefined` while one is running. The coordinator learns of it with its first
    * record.
    */
   #next: Transaction | undefined;
@@ -133,7 +133,7 @@ export class Committer {
     const timeout = hasTimedOut(report, transactionTimeoutMs)
       ? `writing ${report.bytes} bytes${report.isThrottled ? " under a quota" : ""} took too long for transactionTimeoutMs (${transactionTimeoutMs}), so the next commits are smaller: `
       : "";
-    cluster.logger[level]("a commit failed, so its tasks go on from their committed offsets", {
+    cluster.logger[level]("a commit failed, so its tasks continue from their committed offsets", {
       program: plan.name,
       reason: timeout + messageOf(thrown),
     });
@@ -194,8 +194,8 @@ export class Committer {
 
   async #commitOffsets(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
     const metadata = await this.#owner.member();
-    // The coordinator checks the generation, but not whether the member has had the task all the
-    // time.
+    // The coordinator checks the generation, but not whether the member has owned the task without
+    // interruption.
     if (metadata === undefined || commits.some(({ task }) => task.closed.aborted)) {
       throw kafkaError("the instance has lost a task of the transaction", {
         code: "ILLEGAL_GENERATION",
@@ -206,9 +206,9 @@ export class Committer {
   }
 
   /**
-   * A former coordinator may have given a task old offsets, so that it has processed records again.
-   * The coordinator that has just stored offsets is the present one, and it is asked before the
-   * task's first commit.
+   * Checks the start offsets before a task's first commit. A former coordinator may have returned stale
+   * offsets, so that the task has reprocessed records. The coordinator that has just stored the offsets is
+   * certainly the current one.
    */
   async #checkStarts(commits: readonly TaskCommit[]): Promise<void> {
     const { cluster, plan, stopped: signal } = this.#context;
@@ -226,7 +226,7 @@ export class Committer {
     }
   }
 
-  /** A new producer ends the open transaction of its predecessor, also after a restart. */
+  /** A new producer aborts or completes the open transaction of its predecessor, also after a restart. */
   async #replaceProducer(): Promise<Transaction> {
     const { cluster, settings, stopped: signal } = this.#context;
     const { transactionTimeoutMs } = settings;
@@ -250,7 +250,7 @@ export class Committer {
     this.#producer = undefined;
     this.#next = undefined;
     if (producer === undefined) return;
-    if (timeoutMs > 0) await atMost(this.#context.cluster, timeoutMs, producer.close());
+    if (timeoutMs > 0) await waitBestEffort(this.#context.cluster, timeoutMs, producer.close());
     await Promise.allSettled([engineOf(producer).close({ drainMs: 0 })]);
   }
 }

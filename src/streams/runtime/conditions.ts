@@ -1,6 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 
-/** Lets callers wait for states that the processing loop brings about. */
+/** Lets callers wait for conditions that the processing loop makes true. */
 export class Conditions {
   readonly #waiting = new Map<() => void, () => boolean>();
 
@@ -20,8 +20,8 @@ export class Conditions {
   }
 }
 
-/** Waits for work that may fail or take too long without harm. */
-export async function atMost(
+/** Waits up to `timeoutMs` for work whose failure or timeout is harmless. */
+export async function waitBestEffort(
   cluster: Cluster,
   timeoutMs: number,
   work: Promise<unknown>,

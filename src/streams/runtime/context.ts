@@ -4,7 +4,7 @@ import type { Settings } from "./options.ts";
 import type { Pace } from "./pace/pace.ts";
 import type { StuckTasks } from "./pace/stuck-tasks.ts";
 
-/** What all parts of an instance share. */
+/** The context that all parts of an instance share. */
 export interface RuntimeContext {
   readonly cluster: Cluster;
   readonly plan: Plan;

@@ -20,10 +20,13 @@ import { Processors } from "./tasks/processors.ts";
 import type { InstanceView, Phase, TaskView } from "./view.ts";
 import { WriteGate } from "./write-gate.ts";
 
-/** A turn of the loop ends after this time or this many slices, so that heartbeats and responses are not held up. */
+/**
+ * A turn of the loop ends after this time or this many slices, so that heartbeats and responses are not
+ * delayed.
+ */
 const TURN_MS = 5;
 const TURN_SLICES = 8;
-/** A disk that damages files more often than this stops the instance. */
+/** The instance stops if its state files are damaged more often than this. */
 const DAMAGES_MAX = 10;
 
 export interface InstanceParts {
@@ -35,11 +38,11 @@ export interface InstanceParts {
   readonly program: PreparedProgram | undefined;
   readonly globals: readonly GlobalSource[];
   readonly endpoint: string | undefined;
-  /** Ends what reads the instance, before its state is closed. */
+  /** Stops the queries and the status, before the instance's state is closed. */
   readonly onStopped: (cause: unknown) => Promise<unknown>;
 }
 
-/** One running instance of a program: its processing loop, and its way from start to close. */
+/** One running instance of a program: its processing loop and its lifecycle. */
 export class Instance implements InstanceView {
   readonly kafka: Kafka;
   readonly plan: Plan;
@@ -54,7 +57,7 @@ export class Instance implements InstanceView {
   readonly #processors: Processors;
   #manager: TaskManager | undefined;
   #globals: readonly GlobalTable[] = [];
-  #life: "open" | "reopening" | "closing" | "closed" = "open";
+  #lifecycle: "open" | "reopening" | "closing" | "closed" = "open";
   #failure: { readonly error: unknown } | undefined;
   #isWoken = false;
   #damages = 0;
@@ -84,7 +87,7 @@ export class Instance implements InstanceView {
     this.ended = this.#conditions
       .until(() => this.#stop.signal.aborted)
       .then(() => this.#release());
-    // A failure must not end the process of a user who does not wait for the promise.
+    // A failure must not crash the process of a user who does not await the promise.
     this.ended.catch(() => undefined);
     dependentsOf(kafka.cluster).add(this);
     settings.signal?.addEventListener("abort", this.#closeOnSignal);
@@ -123,9 +126,9 @@ export class Instance implements InstanceView {
 
   /** Commits, leaves the group and releases the folder. Errors go to {@link ended}. */
   async close(): Promise<void> {
-    if (this.#life === "open" || this.#life === "reopening") {
-      const mayCommit = this.#life === "open";
-      this.#life = "closing";
+    if (this.#lifecycle === "open" || this.#lifecycle === "reopening") {
+      const mayCommit = this.#lifecycle === "open";
+      this.#lifecycle = "closing";
       if (mayCommit) await this.#manager?.finish();
       this.#halt();
     }
@@ -140,7 +143,7 @@ export class Instance implements InstanceView {
 
   get phase(): Phase {
     const manager = this.#manager;
-    if (this.#life === "closing" || this.#life === "closed") return this.#life;
+    if (this.#lifecycle === "closing" || this.#lifecycle === "closed") return this.#lifecycle;
     if (!this.#areGlobalsLoaded) return "restoring";
     if (manager === undefined) return this.#parts.program === undefined ? "running" : "starting";
     if (manager.group.isRebalancing) return "rebalancing";
@@ -168,7 +171,7 @@ export class Instance implements InstanceView {
   changelogOf(store: string): string {
     const { globals, program } = this.#parts;
     const topic =
-      globals.find((one) => one.store === store)?.topic ?? program?.changelogOf(store).topic;
+      globals.find((source) => source.store === store)?.topic ?? program?.changelogOf(store).topic;
     assert(topic !== undefined, "each store must have a changelog", { store });
     return topic;
   }
@@ -182,13 +185,13 @@ export class Instance implements InstanceView {
 
   task(stage: string, partition: number): TaskView | undefined {
     const task = this.#manager?.tasks.find(taskId(stage, partition));
-    return task === undefined ? this.#global(stage)?.view() : this.#viewOf(task);
+    return task === undefined ? this.#global(stage)?.view() : this.#taskView(task);
   }
 
   tasks(): TaskView[] {
-    return this.#life === "closed"
+    return this.#lifecycle === "closed"
       ? []
-      : (this.#manager?.tasks.all.map((task) => this.#viewOf(task)) ?? []);
+      : (this.#manager?.tasks.all.map((task) => this.#taskView(task)) ?? []);
   }
 
   globals(): TaskView[] {
@@ -199,7 +202,7 @@ export class Instance implements InstanceView {
     return this.#processors.counters();
   }
 
-  #viewOf(task: LocalTask): TaskView {
+  #taskView(task: LocalTask): TaskView {
     const view = task.view();
     const isInDoubt = view.role === "active" && this.#manager?.group.isInSession !== true;
     return isInDoubt ? { ...view, role: "restoring", inputs: [], restoreLag: undefined } : view;
@@ -242,7 +245,7 @@ export class Instance implements InstanceView {
     this.kafka.cluster.platform.clock.defer(() => {
       this.#isWoken = false;
       try {
-        if (!this.#stop.signal.aborted && this.#life !== "reopening") this.#turn();
+        if (!this.#stop.signal.aborted && this.#lifecycle !== "reopening") this.#turn();
       } catch (thrown) {
         this.#fail(thrown);
       }
@@ -272,7 +275,7 @@ export class Instance implements InstanceView {
   #fail(error: unknown): void {
     const { cluster, stopped } = this.#context;
     if (stopped.aborted) return;
-    if (isDamage(error) && this.#life === "open" && ++this.#damages <= DAMAGES_MAX) {
+    if (isDamage(error) && this.#lifecycle === "open" && ++this.#damages <= DAMAGES_MAX) {
       cluster.logger.warn("damaged state is restored from its changelogs", {
         program: this.plan.name,
         error,
@@ -286,16 +289,16 @@ export class Instance implements InstanceView {
   }
 
   async #reopen(): Promise<void> {
-    this.#life = "reopening";
+    this.#lifecycle = "reopening";
     await Promise.all([this.#manager?.tasks.reopen(), this.#closeGlobals()]);
     if (this.#stop.signal.aborted) return;
     this.#openGlobals();
-    this.#life = "open";
+    this.#lifecycle = "open";
   }
 
   #halt(): void {
     if (this.#stop.signal.aborted) return;
-    this.#life = "closing";
+    this.#lifecycle = "closing";
     this.#stop.abort();
     this.#conditions.check();
   }
@@ -304,7 +307,7 @@ export class Instance implements InstanceView {
     const { settings, state, onStopped } = this.#parts;
     settings.signal?.removeEventListener("abort", this.#closeOnSignal);
     await Promise.allSettled([onStopped(this.#failure?.error), this.#manager?.close()]);
-    this.#life = "closed";
+    this.#lifecycle = "closed";
     const closed = await Promise.allSettled([this.#closeGlobals(), state.close()]);
     dependentsOf(this.kafka.cluster).delete(this);
     if (this.#failure !== undefined) throw this.#failure.error;

@@ -4,7 +4,10 @@ import type { Changelog, StoreSpec } from "../state/state.ts";
 import type { InputPlan, Plan, RepartitionPlan, StagePlan } from "../topology/plan.ts";
 
 export interface InputSpec extends TopicPartition, Pick<InputPlan, "kind"> {
-  /** Whether it is a table whose time moves no step. Only such an input may be busy while its task is idle. */
+  /**
+   * Whether it is a table whose time advances no step. Only such an input may be busy while its task counts
+   * as idle.
+   */
   readonly isTable: boolean;
   /** The partition count against which keys are checked, for a source whose rows can be queried. */
   readonly checkedPartitions?: number | undefined;
@@ -19,7 +22,10 @@ export interface TaskSpec {
   readonly id: string;
   readonly stage: StagePlan;
   readonly partition: number;
-  /** Tables come first. An input with fewer partitions than the stage has tasks is missing in the last ones. */
+  /**
+   * The inputs, tables first. An input with fewer partitions than the stage has tasks is missing from the
+   * last tasks.
+   */
   readonly inputs: readonly InputSpec[];
   readonly stores: readonly LoggedStore[];
 }
@@ -34,10 +40,10 @@ export class Layout {
   readonly repartitions: readonly RepartitionPlan[];
 
   constructor(plan: Plan, program: PreparedProgram) {
-    this.repartitions = plan.repartitions.map((one) => ({
-      ...one,
-      topic: program.topicOf(one.topic),
-      upstream: one.upstream.map((topic) => program.topicOf(topic)),
+    this.repartitions = plan.repartitions.map((repartition) => ({
+      ...repartition,
+      topic: program.topicOf(repartition.topic),
+      upstream: repartition.upstream.map((topic) => program.topicOf(topic)),
     }));
     this.tasks = plan.stages.flatMap((stage) => {
       const stores = stage.stores.map(({ name, slotBytes }) => ({

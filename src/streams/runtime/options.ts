@@ -19,28 +19,31 @@ export const startOptions = declareOptions({
    * it from the changelogs.
    */
   folder: unchecked<string | StateFolder>("a path"),
-  /** The shortest time between two commits. Results become visible with a commit. Default 100. */
+  /** The minimum time between two commits. Results become visible with a commit. Default 100. */
   commitMs: duration({ max: 3_600_000 }).or(100),
-  /** The memory for rows in front of the folder. Default 128 MiB. */
+  /** The size of the in-memory cache of rows. Default 128 MiB. */
   cacheBytes: bytes({ min: 1 }).or(DEFAULT_CACHE_BYTES),
   /** How many other instances keep a copy of each task's state. Default 0. */
   standbys: count(0).or(0),
-  /** Where this instance answers the queries of the others. */
+  /** Where this instance answers the queries of other instances. */
   endpoint: unchecked<EndpointOptions>("the options of an endpoint"),
-  /** For the topics that the program creates. Default: that of the broker. */
+  /** The replication factor of the topics that the program creates. Default: the broker's default. */
   replicationFactor: count(),
   /**
-   * `max.message.bytes` of the changelog and repartition topics, which limits the size of a row.
-   * Existing topics are only raised. Default: that of the broker, or of a source that allows more.
+   * `max.message.bytes` of the changelog and repartition topics, which limits the size of a row. The limit of
+   * an existing topic is only raised. Default: the broker's limit, or a source's limit if that is higher.
    */
   maxMessageBytes: whole({ min: 1_024 }),
-  /** The tasks of an instance that has been silent for this long go to the others. Default 10,000. */
+  /** If an instance sends no heartbeat for this long, its tasks move to other instances. Default 10,000. */
   sessionTimeoutMs: whole({ min: 100 }).or(10_000),
-  /** How long one commit may take. The open transaction of a dead instance holds up readers this long. Default 10,000. */
+  /**
+   * How long one commit may take. The open transaction of a crashed instance blocks readers for this long.
+   * Default 10,000.
+   */
   transactionTimeoutMs: whole({ min: 100 }).or(10_000),
   /**
-   * Goes on although the group's offsets were changed or lost, or input was deleted before it was read. Records may then
-   * count twice or not at all, so set it for one start only. Default false.
+   * Continues although the group's offsets were changed or lost, or input was deleted before it was read.
+   * Records may then be processed twice or skipped, so set it for one start only. Default false.
    */
   acceptOffsets: flag().or(false),
   /** Cancels the start, or closes the instance. */

@@ -11,8 +11,8 @@ const REFUSALS: ReadonlySet<string> = new Set([
   "RECORD_LIST_TOO_LARGE",
 ]);
 /**
- * How far a timestamp must be within its limits after each further refusal. A result ages until it
- * is sent, and the clock of the broker may differ.
+ * The safety margin for timestamps after each successive refusal. A result ages until it is sent, and the
+ * broker's clock may differ.
  */
 const MARGINS_MS = [0, 1_000, 8_000, 64_000];
 /** A refusal counts as the first if there was none for this long. */
@@ -25,9 +25,9 @@ export function findRefusal(thrown: unknown): KafkaError | undefined {
 }
 
 /**
- * A broker refuses a whole batch, long after the job of the bad result. So the tasks repeat their
- * work and apply the broker's rules to each result, where `onError` can handle it. They do so only
- * after a refusal, because a wrong local clock alone must not discard results.
+ * A broker refuses a whole batch, long after the job that produced the bad result. So the tasks repeat their
+ * work and apply the broker's rules to each result, where `onError` can handle it. They do so only after a
+ * refusal, because a wrong local clock alone must not discard results.
  */
 export class RefusedResults {
   readonly #clock: Clock;

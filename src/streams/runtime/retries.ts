@@ -6,7 +6,7 @@ import type { RuntimeContext } from "./context.ts";
 
 const WARN_EVERY_MS = 30_000;
 
-/** These end a request, a transaction or a producer, but a new one can succeed. */
+/** Errors that end a request, a transaction or a producer, but after which a new one can succeed. */
 const transientCodes: ReadonlySet<string> = new Set([
   "FENCED_INSTANCE_ID",
   "GROUP_ID_NOT_FOUND",
@@ -20,11 +20,15 @@ const transientCodes: ReadonlySet<string> = new Set([
   "TRANSACTION_COORDINATOR_FENCED",
   "UNKNOWN_PRODUCER_ID",
   "UNKNOWN_SERVER_ERROR",
-  // A broker that lags behind says this too. Readers and the check of the manifest report topics that stay away.
+  // A broker with stale metadata returns this too. Readers and the manifest check report topics that remain
+  // missing.
   "UNKNOWN_TOPIC_OR_PARTITION",
 ]);
 
-/** Whether failing brokers or a rebalance explain an error or one of its causes, so that the instance goes on. */
+/**
+ * Whether broker failures or a rebalance explain an error or one of its causes, so that the instance
+ * continues.
+ */
 export function isTransient(thrown: unknown): boolean {
   if (!(thrown instanceof MoldauError)) return false;
   if (thrown.retriable) return true;
@@ -38,7 +42,7 @@ export async function pause(cluster: Cluster, delayMs: number, signal: AbortSign
   signal.throwIfAborted();
 }
 
-/** Repeats an attempt for as long as its errors are transient. Rejects when the signal is aborted. */
+/** Retries an attempt for as long as its errors are transient. Rejects when the signal is aborted. */
 export async function retry<T>(
   { cluster, plan }: RuntimeContext,
   what: string,
@@ -68,7 +72,7 @@ export async function retry<T>(
   }
 }
 
-/** Lets work go on by itself. Its error stops the instance, unless the signal has cancelled the work. */
+/** Runs work in the background. Its error stops the instance, unless the signal has cancelled the work. */
 export function inBackground(
   context: RuntimeContext,
   signal: AbortSignal,

@@ -17,13 +17,16 @@ import { findGlobalSources } from "./tasks/global-sources.ts";
 
 export type { StartOptions };
 
-/** A running instance of a stream program. It waits for brokers that fail, however long that takes. */
+/** A running instance of a stream program. It waits indefinitely for unavailable brokers. */
 export interface Running extends TableQueries, AsyncDisposable {
   /** Resolves when the instance is closed. Rejects with the error that has stopped it, which also goes to the client's logger. */
   readonly ended: Promise<void>;
   /** The tasks of this instance, with their lag and state, and the counters of its steps. */
   status(): ReturnType<StatusPublisher["status"]>;
-  /** Commits what has been processed, and leaves the tasks to the other instances. Closing the client does this too. */
+  /**
+   * Commits what has been processed, and hands the tasks over to the other instances. Closing the client does
+   * this too.
+   */
   close(): Promise<void>;
 }
 
@@ -63,7 +66,7 @@ async function run(
   const publisher = new StatusPublisher(instance);
   await instance.start();
   let isReported = parts.kafka.cluster.logger !== silentLogger;
-  // Otherwise a program without a logger, which does not wait for `ended`, would stop without a message.
+  // Otherwise a program that has no logger and does not await `ended` would stop silently.
   instance.ended.catch((error: unknown) => {
     if (isReported) return;
     const fields = { program: parts.plan.name, error };
@@ -95,7 +98,7 @@ async function openState(
   if (typeof given === "string" ? given === "" : !(isObject(given) && "instanceId" in given)) {
     throw invalidArgument({
       message: "folder must be a path",
-      remedy: "Give one as text, or leave it out to keep the state in memory.",
+      remedy: "Give the path as a string, or leave it out to keep the state in memory.",
     });
   }
   const onDiscard = (message: string): void => cluster.logger.warn(message, { program });

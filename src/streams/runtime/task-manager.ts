@@ -6,9 +6,9 @@ import type { PreparedProgram } from "../manifest/prepare.ts";
 import type { InstanceState } from "../state/state.ts";
 import type { QueryPlan } from "../topology/plan.ts";
 import { Committer } from "./committer.ts";
-import { atMost, type Conditions } from "./conditions.ts";
+import { waitBestEffort, type Conditions } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
-import { signatureOf } from "./group/assign-tasks.ts";
+import { taskSignature } from "./group/assign-tasks.ts";
 import { TaskGroup } from "./group/task-group.ts";
 import { Layout, type TaskSpec } from "./layout.ts";
 import { MisplacedKeys } from "./offsets/misplaced-keys.ts";
@@ -25,7 +25,7 @@ import { advanceIdleTasks } from "./time/idle-time.ts";
 import { TimeWatch } from "./time/time-watch.ts";
 import type { WriteGate } from "./write-gate.ts";
 
-/** With this many bytes of outputs, a commit does not wait for its time. */
+/** With this many bytes of outputs, a commit starts before its interval has passed. */
 const OUTPUT_BYTES_MAX = 4 * MIB;
 /**
  * How long revoked tasks may take for their last commit. After that their next owner repeats their
@@ -63,7 +63,7 @@ export class TaskManager {
   #times: TimeWatch;
   #checked: Promise<void> = Promise.resolve();
   #commitAtMs = 0;
-  /** The ids of the tasks that are being given up. */
+  /** The ids of the tasks that are being revoked or closed. */
   readonly #finishing = new Set<string>();
   #isClosing = false;
 
@@ -120,7 +120,7 @@ export class TaskManager {
     const tickMs = (wantedMs: number): number =>
       Math.min(TICK_MS_MAX, Math.max(TICK_MS_MIN, context.settings.commitMs, wantedMs));
     if (this.#layout.repartitions.length > 0) {
-      // Each round fetches all offsets, so a program with many partitions asks less often.
+      // Each round fetches all offsets, so a program with many partitions polls less often.
       every(
         context,
         tickMs(this.#layout.partitions.length),
@@ -128,7 +128,7 @@ export class TaskManager {
         () => this.#times.round(this.tasks.active),
       );
       every(context, PURGE_EVERY_MS, "deleting processed records", () =>
-        this.#purger.purge(receiversOf(this.tasks.active), context.stopped),
+        this.#purger.purge(repartitionInputs(this.tasks.active), context.stopped),
       );
     }
     if (idleMs !== undefined)
@@ -162,7 +162,7 @@ export class TaskManager {
       task.isFinishing ||= this.#isClosing || this.#finishing.has(task.spec.id);
     const { pace } = this.#context;
     pace.beginSlice(active.reduce((sum, { processor }) => sum + processor.commitBytes, 0));
-    const mayGrow = areGlobalsLoaded && outputBytesOf(active) < OUTPUT_BYTES_MAX;
+    const mayGrow = areGlobalsLoaded && totalOutputBytes(active) < OUTPUT_BYTES_MAX;
     const { hasMore, hasRestored } = this.tasks.step(() => mayGrow && gate.hasRoom);
     if (hasRestored) gate.rowsCommitted();
     return hasMore || pace.isTimeUp;
@@ -175,7 +175,7 @@ export class TaskManager {
   async #onRefused(refusal: KafkaError): Promise<void> {
     const context = this.#context;
     const { program, processors } = this.#parts;
-    // The tasks outside of the failed commit have unchecked results too.
+    // Restart all tasks, because those outside the failed commit have unchecked results too.
     this.#restartActiveTasks();
     const haveChanged = await retry(context, "reading topic settings", context.stopped, () =>
       program.refreshLimits(),
@@ -183,7 +183,10 @@ export class TaskManager {
     processors.refusedResults.note(refusal, haveChanged);
   }
 
-  /** A global table lacks rows while it is reloaded, so results of calls must not look it up. */
+  /**
+   * Restarts the tasks with running calls, whose results must not look up a global table that lacks rows
+   * during its reload.
+   */
   #dropRunningCalls(): void {
     const unsettled = this.tasks.all.filter(({ active }) => active?.processor.isSettled === false);
     if (unsettled.length > 0) this.tasks.restart(unsettled);
@@ -208,7 +211,7 @@ export class TaskManager {
       this.group.rejoin("standbys have caught up");
   }
 
-  /** A task with running calls joins a later commit, so that it does not hold up the others. */
+  /** A task with running calls joins a later commit, so that it does not delay the others. */
   #commitIfDue(touched: readonly ActiveTask[]): void {
     if (touched.length === 0) return;
     const { cluster, settings, pace, wake } = this.#context;
@@ -217,7 +220,7 @@ export class TaskManager {
       nowMs >= this.#commitAtMs ||
       pace.isFull ||
       this.#parts.state.needsCommit ||
-      outputBytesOf(touched) >= OUTPUT_BYTES_MAX;
+      totalOutputBytes(touched) >= OUTPUT_BYTES_MAX;
     if (!isDue) this.#timer.wakeAt(this.#commitAtMs);
     const commits: TaskCommit[] = [];
     for (const task of touched) {
@@ -228,8 +231,8 @@ export class TaskManager {
       if (commit !== undefined) commits.push(commit);
     }
     if (commits.length === 0) return;
-    // The first commit of a task mostly has no records, and its first results should not wait for
-    // the interval.
+    // The first commit of a task usually has no records, and its first results should not wait for the
+    // interval.
     if (isDue && commits.some(({ task }) => task.hasCommitted))
       this.#commitAtMs = nowMs + settings.commitMs;
     this.tasks.preferNext();
@@ -271,7 +274,7 @@ export class TaskManager {
     this.#checked = this.#checked.then(async () => {
       await retry(context, "checking the manifest", context.stopped, () => program.check());
       const layout = new Layout(context.plan, program);
-      if (signatureOf(layout.tasks) === signatureOf(this.#layout.tasks)) return;
+      if (taskSignature(layout.tasks) === taskSignature(this.#layout.tasks)) return;
       this.#layout = layout;
       this.#times = new TimeWatch(context, layout);
       this.#assign();
@@ -287,7 +290,7 @@ export class TaskManager {
       const task = this.tasks.find(id)?.active;
       return task === undefined || (!task.isTouched && !task.isCommitting);
     };
-    await atMost(
+    await waitBestEffort(
       this.#context.cluster,
       FINISH_MS,
       this.#parts.conditions.until(() => specs.every(isDone)),
@@ -320,7 +323,7 @@ export class TaskManager {
     this.#parts.conditions.check();
     const gaveUp = new AbortController();
     await Promise.all([
-      atMost(
+      waitBestEffort(
         cluster,
         CLOSE_STEP_MS,
         copies.write(
@@ -328,7 +331,11 @@ export class TaskManager {
           "final",
         ),
       ),
-      atMost(cluster, CLOSE_STEP_MS, this.#purger.purge(receiversOf(settled), gaveUp.signal)),
+      waitBestEffort(
+        cluster,
+        CLOSE_STEP_MS,
+        this.#purger.purge(repartitionInputs(settled), gaveUp.signal),
+      ),
       this.#committer.close(CLOSE_STEP_MS),
     ]);
     gaveUp.abort();
@@ -341,10 +348,10 @@ export class TaskManager {
   }
 }
 
-function outputBytesOf(tasks: readonly ActiveTask[]): number {
+function totalOutputBytes(tasks: readonly ActiveTask[]): number {
   return tasks.reduce((sum, { processor }) => sum + processor.outputBytes, 0);
 }
 
-function receiversOf(tasks: readonly ActiveTask[]): TaskInput[] {
+function repartitionInputs(tasks: readonly ActiveTask[]): TaskInput[] {
   return tasks.flatMap(({ inputs }) => inputs.filter(({ start }) => start.kind === "repartition"));
 }

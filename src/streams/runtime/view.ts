@@ -7,54 +7,54 @@ import type { Plan, QueryPlan } from "../topology/plan.ts";
 export type Phase = "starting" | "rebalancing" | "restoring" | "running" | "closing" | "closed";
 
 export interface InputLag extends TopicPartition {
-  /** Offsets up to the high watermark; `undefined` while no broker has answered. */
+  /** The unread offsets up to the high watermark, or `undefined` until a broker has responded. */
   readonly lag: number | undefined;
 }
 
 /** A task or a global table of this instance. It is valid until the next `await`. */
 export interface TaskView {
   readonly stage: string;
-  /** 0 for a global table. */
+  /** The partition number of the task, or 0 for a global table. */
   readonly partition: number;
   /** Only the state of an active task is complete. No task is active once the session may have expired. */
   readonly role: "active" | "restoring" | "standby";
   readonly state: Pick<TaskState, "committed">;
-  /** Empty unless the task is active. */
+  /** The lag of each input. Empty unless the task is active. */
   readonly inputs: readonly InputLag[];
-  /** The offsets of its changelogs that it has not read; `undefined` if that is unknown. */
+  /** The number of unread offsets in the task's changelogs, or `undefined` if it is unknown. */
   readonly restoreLag: number | undefined;
   readonly streamTime?: number | undefined;
   /** The partition for which the stream time waits. */
   readonly heldBackBy?: TopicPartition | undefined;
 }
 
-/** What queries and the status see of a running instance. */
+/** The view that queries and the status have of a running instance. */
 export interface InstanceView {
   readonly kafka: Kafka;
   readonly plan: Plan;
   readonly instanceId: string;
-  /** Empty outside of the group. */
+  /** The member id, or an empty string while the instance is not in the group. */
   readonly memberId: string;
   readonly phase: Phase;
   /** The number of tasks of a stage. */
   tasksOf(stage: string): number;
-  /** Of a source or repartition topic, by its name in the plan. */
+  /** The partition count of a source or repartition topic, by its name in the plan. */
   partitionsOf(planned: string): number;
   /** A source of the table whose keys are not partitioned by murmur2, so that the task of a key is unknown. */
   misplacedSourceOf(table: Pick<QueryPlan, "stage" | "inputs">): Promise<string | undefined>;
-  /** A renamed repartition keeps its topic. */
+  /** The real name of a topic of the plan. A renamed repartition keeps its topic. */
   topicOf(planned: string): string;
-  /** For a global table this is its source. */
+  /** The changelog topic of a store, or the source topic of a global table. */
   changelogOf(store: string): string;
-  /** As of the last rebalance; `undefined` while the task moves. */
+  /** The owner of a task as of the last rebalance, or `undefined` while the task moves. */
   ownerOf(
     stage: string,
     partition: number,
   ): { readonly isLocal: boolean; readonly endpoint: string | undefined } | undefined;
-  /** Also finds a global table, by the name of its stage and partition 0. */
+  /** Finds a local task. It also finds a global table, by the name of its stage and partition 0. */
   task(stage: string, partition: number): TaskView | undefined;
   tasks(): TaskView[];
   globals(): TaskView[];
-  /** By the id of the step, since the instance started. Records that are processed again count again. */
+  /** The counters by step id, since the instance started. Reprocessed records count again. */
   counters(): ReadonlyMap<string, Readonly<StepCounters>>;
 }

@@ -2,7 +2,7 @@ import type { InstanceState } from "../state/state.ts";
 import type { RuntimeContext } from "./context.ts";
 import { inBackground } from "./retries.ts";
 
-/** Holds up processing and restoring while the cache is full of rows that are not in the state folder yet. */
+/** Pauses processing and restoring while the cache is full of rows that are not in the state folder yet. */
 export class WriteGate {
   readonly #context: RuntimeContext;
   readonly #state: InstanceState;

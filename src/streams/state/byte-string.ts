@@ -1,7 +1,6 @@
 /**
- * Bytes as a string with one character from 0 to 255 for each byte. Unlike a `Buffer` it cannot be
- * changed, keeps no fetched batch alive, is a key for a `Map`, and `<` compares it in the order of
- * its bytes.
+ * Bytes as a string with one character from 0 to 255 for each byte. Unlike a `Buffer` it is immutable, keeps
+ * no fetched batch alive, works as a `Map` key, and `<` compares it bytewise.
  */
 export type ByteString = string;
 
@@ -27,7 +26,7 @@ export function byteStringAt(bytes: Buffer, start: number, end: number): ByteStr
   return String.fromCharCode.apply(null, codes);
 }
 
-/** Returns the end of the text in `bytes`. */
+/** Returns the position after the written bytes. */
 export function writeByteString(bytes: Buffer, start: number, text: ByteString): number {
   if (text.length > SHORT_BYTES) return start + bytes.write(text, start, "latin1");
   for (let at = 0; at < text.length; at++) bytes[start + at] = text.charCodeAt(at);
@@ -45,7 +44,7 @@ export function int32(value: number): ByteString {
   return String.fromCharCode(value >>> 24, (value >>> 16) & 255, (value >>> 8) & 255, value & 255);
 }
 
-/** Eight big-endian bytes of a safe integer. Numbers from 0 on keep their order. */
+/** Eight big-endian bytes of a safe integer. Non-negative numbers sort in numeric order. */
 export function int64(value: number): ByteString {
   const high = Math.floor(value / TWO_TO_32);
   return String.fromCharCode(

@@ -7,9 +7,9 @@ const CELL_BYTES = 130;
 const ROW_BYTES = 116;
 const DUE_BYTES = 72;
 
-/** The flags of a cell. Written since the changes were last taken. */
+/** The flags of a cell. This one means that it was written since the changes were last taken. */
 export const CHANGED = 1;
-/** Part of the transaction that is being committed. */
+/** The cell is part of the transaction that is being committed. */
 export const TAKEN = 2;
 /** The committed row is not in the file yet. */
 export const UNWRITTEN = 4;
@@ -43,7 +43,7 @@ export class Cell implements RowAddress {
   /** The size of the row in the file. */
   storedBytes: number;
   flags = 0;
-  /** Its index in a `CellSet`. */
+  /** The cell's index in a `CellSet`. */
   place = 0;
 
   constructor(parent: CachedKey, slot: ByteString, stored: Row | undefined) {
@@ -74,9 +74,9 @@ export class CachedKey {
   readonly key: ByteString;
   /** The first chunk of cells, ordered by slot. Unless `hasManyCells`, there is no other chunk. */
   cells: Cell[] = [];
-  /** If there are later chunks, no chunk is empty. */
+  /** The further chunks. If there are any, no chunk is empty. */
   #laterChunks: Cell[][] | undefined = undefined;
-  /** False if the key has too many rows, so that the file has rows without a cell. */
+  /** Whether all rows of the key are cached. If it has too many, the file has rows without a cell. */
   isComplete = true;
   /** The number of cells with flags. While there is one, the key cannot be evicted. */
   pins = 0;
@@ -84,10 +84,10 @@ export class CachedKey {
   wasUsed = false;
   /** The decoded row of a table, which lookups copy; `null` if it cannot be copied. */
   decoded: object | null | undefined = undefined;
-  /** Its neighbours in the cache's queue. */
+  /** The key's neighbours in the cache's queue. */
   previous: CachedKey | undefined = undefined;
   next: CachedKey | undefined = undefined;
-  /** False once it is packed or evicted. */
+  /** Whether the key is still in the cache as objects, and not packed or evicted. */
   isCached = true;
   /** Avoids a read of `cells`, which is a CPU cache miss if the store has many keys. */
   #lastFound: Cell | undefined = undefined;
@@ -172,7 +172,7 @@ export function indexAfter(cells: readonly Cell[], slot: ByteString): number {
 
 function findCell(cells: readonly Cell[], slot: ByteString): Cell | undefined {
   if (cells.length < FEW_CELLS) {
-    // Most calls pass the very string that the cell has, so that no characters are compared.
+    // Most calls pass the same string instance that the cell has, so no characters are compared.
     for (let at = cells.length - 1; at >= 0; at--) if (cells[at]!.slot === slot) return cells[at];
     return undefined;
   }

@@ -36,7 +36,7 @@ import {
 } from "./state.ts";
 import type { UndoLog } from "./undo-log.ts";
 
-/** A commit copies the map of keys only if it has fewer keys than this for each changed row. */
+/** A commit copies the map of keys only if it has fewer than this many keys per changed row. */
 const MAP_COPY_RATIO = 4;
 
 const WHOLE_KEY: SlotRange = { limit: WHOLE_KEY_ROWS_MAX + 1 };
@@ -63,7 +63,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   readonly #changes: Parts["changes"];
   readonly #rowBytesMax: number;
   /**
-   * A cached key is in exactly one of these two. It is packed only while all its rows are
+   * A cached key is in exactly one of `#keys` and `#packed`. It is packed only while all its rows are
    * committed.
    */
   #keys = new Map<ByteString, CachedKey>();
@@ -118,7 +118,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     return this.#changed.length > 0;
   }
 
-  /** While this holds, a key that is not cached has no rows. */
+  /** Whether all keys are cached, so that a key that is not cached has no rows. */
   get #hasAllKeys(): boolean {
     return this.#hasKeptKeys && !this.#packed.hasEvicted;
   }
@@ -187,7 +187,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
 
   offerDueRows(rows: DueRows): number {
     const lists = [this.#changed, this.#taken, this.#unwritten.cells];
-    // A cell can be in all three lists. It is offered from the first.
+    // A cell can be in all three lists. It is offered only from the first list that has it.
     const earlier = [0, CHANGED, CHANGED | TAKEN];
     lists.forEach((cells, list) => {
       for (const { row, flags } of cells)
@@ -226,12 +226,12 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
       this.#commitRow(cell, this.#takenRows[at]);
       if (packs) this.pack(cell.parent);
     }
-    // V8 links each outgrown table of a map to the next. Once one is old, all later ones keep their
-    // objects alive.
+    // Copy the map, because V8 links each outgrown hash table to the next. Once one is in the old generation,
+    // all later ones keep their objects alive.
     if (packs && this.#keys.size < MAP_COPY_RATIO * this.#taken.length)
       this.#keys = new Map(this.#keys);
     this.#cache.uncommittedRows -= this.#taken.length;
-    this.#packAgain();
+    this.#repack();
     this.#taken = [];
     this.#takenRows = [];
   }
@@ -258,7 +258,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     this.setRow(cell, rowOfRecord(cell, record));
     this.#commitRow(cell, cell.row);
     if (this.#packsCommitted) this.pack(cell.parent);
-    this.#packAgain();
+    this.#repack();
   }
 
   advance(partition: number, offset: number): void {
@@ -272,9 +272,8 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   }
 
   /**
-   * Writes the committed rows, and yields after each slice. The offsets go last, and are those from
-   * before the first slice. So after a crash in between, the replay of the changelog repairs every
-   * row.
+   * Writes the committed rows, and yields after each slice. The offsets are written last, with their values
+   * from before the first slice. So after a crash in between, the replay of the changelog repairs every row.
    */
   *write(sliceRows: number): Generator<void> {
     const progress = this.#progress;
@@ -283,7 +282,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
       reached.offsets === this.#written.offsets && reached.caughtUpMs === this.#written.caughtUpMs;
     if (isWritten && this.#unwritten.cells.length === 0 && !this.#packed.hasUnwritten) return;
     const addresses = Array.from(this.#unwrittenRows(), ({ key, slot }) => ({ key, slot }));
-    // In order, a slice touches few pages of the file.
+    // Sorted slices touch few pages of the file.
     for (const { slice, isLast } of inSlices(addresses, sliceRows)) {
       this.#writeSlice(slice, isLast ? reached : this.#written);
       yield;
@@ -340,18 +339,18 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   }
 
   /**
-   * Once a store has outgrown its objects, each key is packed right after its commit. Objects that
-   * lived longer would be moved to the old generation of the heap.
+   * Whether keys are packed right after their commit, as they are once a store has too many objects. Objects
+   * that lived longer would be promoted to the old generation of the heap.
    */
   get #packsCommitted(): boolean {
     return this.#packed.size > 0 || this.#cache.hasTooManyObjects;
   }
 
   /**
-   * Afterwards the caller must not change a key that it got before, unless that key has uncommitted
-   * rows.
+   * Repacks keys and trims the cache. Afterwards the caller must not change a key that it got before, unless
+   * that key has uncommitted rows.
    */
-  #packAgain(): void {
+  #repack(): void {
     while (this.#unpacked.length > 0) this.pack(this.#unpacked.pop()!);
     this.#cache.trim();
   }
@@ -373,7 +372,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
       ((this.#peek(key)?.find(slot)?.flags ?? 0) & UNWRITTEN) !== 0;
     const unwritten = this.#unwrittenRows();
     const rows = scanCommitted({ stored: this.#stored, unwritten, isOutdated }, range);
-    this.#packAgain();
+    this.#repack();
     return rows;
   }
 
@@ -388,13 +387,13 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
       cached.wasUsed = true;
       return cached;
     }
-    this.#packAgain();
+    this.#repack();
     const unpacked = this.#unpack(key);
     if (unpacked !== undefined || this.#hasAllKeys) return unpacked;
     return this.#load(key, this.#stored.scan(key, WHOLE_KEY));
   }
 
-  /** Neither reads the file nor evicts a key. */
+  /** Finds a cached key without reading the file or evicting another key. */
   #peek(key: ByteString): CachedKey | undefined {
     return this.#keys.get(key) ?? this.#unpack(key);
   }
@@ -461,7 +460,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     cell.committed = row;
     this.#cache.resize(cell.parent, cell.memoryBytes - memoryBytes);
     if (row === undefined && cell.storedBytes === NOT_STORED) {
-      // A row that comes and goes between two writes never reaches the file.
+      // A row that is created and deleted between two writes never reaches the file.
       this.#unflag(cell, TAKEN | UNWRITTEN);
       return;
     }
@@ -492,7 +491,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
       if (cell.parent.hasManyCells) cell.parent.isComplete = false;
       this.#unflag(cell, UNWRITTEN);
     }
-    this.#packAgain();
+    this.#repack();
   }
 
   /** Returns whether the flag is new. */
@@ -530,7 +529,7 @@ function emptyCheckpoint(spec: StoreSpec, nowMs: number): Checkpoint {
 
 function rowTooLarge({ name, changelog }: StoreSpec, bytes: number): MoldauError {
   return new MoldauError(
-    `a row of the store "${name}" has ${bytes} bytes, but its changelog takes at most ${changelog?.rowBytesMax}`,
+    `a row of the store "${name}" has ${bytes} bytes, but its changelog accepts at most ${changelog?.rowBytesMax}`,
     {
       code: "ROW_TOO_LARGE",
       remedy: `Keep less in one row, for example with the maps and lists of process, or raise max.message.bytes of the topic "${changelog?.topic}" and start the program again. The option maxMessageBytes of start raises it.`,

@@ -1,8 +1,8 @@
 import type { Cell } from "./cached-key.ts";
 
 /**
- * Cells in no order. A cell knows its place, so it can be in only one such set, but needs no hash
- * as in a `Set`.
+ * An unordered set of cells. Each cell stores its index, so it can be in only one such set, but needs no
+ * hashing as in a `Set`.
  */
 export class CellSet {
   readonly cells: Cell[] = [];

@@ -15,8 +15,8 @@ export const DUE_HEADER = "due";
 type Layout = Pick<StoreSpec, "slotBytes">;
 
 /**
- * The record of a row. It makes its buffers when they are read: those of a whole commit would live
- * long enough to be moved to the old generation of the heap.
+ * The changelog record of a row. It creates its buffers on access, because the buffers of a whole commit
+ * would live long enough to be promoted to the old generation of the heap.
  */
 export class RowRecord implements ChangelogRecord {
   readonly #store: Layout;
@@ -28,7 +28,7 @@ export class RowRecord implements ChangelogRecord {
   }
 
   get key(): Buffer {
-    return keyOf(this.#store, this.#row);
+    return encodeChangelogKey(this.#store, this.#row);
   }
 
   get value(): Buffer {
@@ -46,12 +46,12 @@ export class RowRecord implements ChangelogRecord {
 }
 
 export function tombstoneOfRow(store: Layout, row: Row): ChangelogRecord {
-  return { key: keyOf(store, row), value: null, timestamp: row.time, due: undefined };
+  return { key: encodeChangelogKey(store, row), value: null, timestamp: row.time, due: undefined };
 }
 
-function keyOf(store: Layout, { key, slot }: RowAddress): Buffer {
+function encodeChangelogKey(store: Layout, { key, slot }: RowAddress): Buffer {
   const prefix = store.slotBytes === "any" ? int32(key.length) : "";
-  // A joined string would be copied once more.
+  // Write the parts separately, because a concatenated string would be copied once more.
   const bytes = Buffer.allocUnsafe(prefix.length + key.length + slot.length);
   const keyAt = writeByteString(bytes, 0, prefix);
   writeByteString(bytes, writeByteString(bytes, keyAt, key), slot);
@@ -65,7 +65,7 @@ export function addressOfRecord({ slotBytes }: Layout, key: Buffer): RowAddress 
   return { key: key.toString("latin1", start, end), slot: key.toString("latin1", end) };
 }
 
-/** `undefined` for a tombstone. */
+/** Returns `undefined` for a tombstone. */
 export function rowOfRecord({ key, slot }: RowAddress, record: ChangelogRecord): Row | undefined {
   if (record.value === null) return undefined;
   const due = record.due === undefined ? NEVER : int64At(byteString(record.due), 0);

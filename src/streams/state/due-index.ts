@@ -4,7 +4,9 @@ import { NEVER, type Row, type Store } from "./state.ts";
 
 export const DUE_PAGE_ENTRIES = 256;
 
-/** A search takes about this share of the rows, so that its cost for each row is constant. */
+/**
+ * A search moves about this share of the rows into the heap, so that its amortised cost per row is constant.
+ */
 const SEARCH_SHARE = 1 / 8;
 /** One in this many due times is sampled to find the earliest ones. */
 const SAMPLE_STRIDE = 16;
@@ -16,10 +18,7 @@ export interface DueRows {
 }
 
 export interface IndexedStore extends Pick<Store, "get"> {
-  /**
-   * Offers each row that may differ from the file. Returns about how many rows or keys it had to
-   * pass.
-   */
+  /** Offers each row that may differ from the file. Returns about how many rows or keys it has visited. */
   offerDueRows(rows: DueRows): number;
 }
 
@@ -54,7 +53,7 @@ export class DueIndex {
     else if (row.due < this.#firstLeftOut) this.#firstLeftOut = row.due;
   }
 
-  /** A row with this due time equals the file again. */
+  /** Called when a row with this due time equals the file again. */
   markStored(due: number): void {
     if (due <= this.#bound || due === NEVER) return;
     this.#readAgainFrom(due);
@@ -78,7 +77,7 @@ export class DueIndex {
     }
   }
 
-  /** Raises the bound, and takes in the rows below it. */
+  /** Raises the bound, and adds the rows below it to the heap. */
   #search(): void {
     const above = this.#bound;
     const samples: number[] = [];
@@ -119,7 +118,7 @@ export class DueIndex {
   }
 
   #push({ key, slot, due }: DueEntry): void {
-    // A copy keeps no value alive.
+    // Copy the fields, so that the entry does not keep the row's value alive.
     const entry = { key, slot, due };
     const heap = this.#heap;
     let at = heap.length;

@@ -1,12 +1,12 @@
 import { holdsRoundedNumber } from "../../client/topics/json-numbers.ts";
 
-/** What V8 needs for an object, and for each property besides its characters. */
+/** The memory that V8 needs for an object, and for each property besides its characters. */
 const OBJECT_BYTES = 32;
 const PROPERTY_BYTES = 48;
 /** V8 copies objects with more properties slowly. */
 const PROPERTIES_MAX = 64;
 
-/** The memory of a value, if `{ ...value }` is a full copy of it. */
+/** The memory of a value, or `undefined` unless `{...value}` is a complete copy of it. */
 export function flatBytesOf(value: object): number | undefined {
   if (Object.getPrototypeOf(value) !== Object.prototype || holdsRoundedNumber(value))
     return undefined;

@@ -2,7 +2,7 @@ import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { nextTurn } from "../../platform/next-turn.ts";
-import { hashOf } from "./key-table.ts";
+import { seededKeyHash } from "./key-table.ts";
 import { RowCache } from "./row-cache.ts";
 import { isDamage } from "./state-error.ts";
 import type { StateFolder } from "./state-folder.ts";
@@ -27,7 +27,7 @@ export interface InstanceStateOptions {
   readonly cacheBytes?: number | undefined;
   readonly sliceRows?: number | undefined;
   /**
-   * Gets a line for the log when local rows are given up, so that they must come from the
+   * Called with a log message when local rows are discarded, so that they must be restored from the
    * changelog.
    */
   readonly onDiscard?: ((message: string) => void) | undefined;
@@ -44,7 +44,7 @@ class OpenTasks implements InstanceState {
   readonly #tasks = new Map<string, TaskStores>();
   /** The errors of writes, by task. Such a task is not written again. */
   readonly #failures = new Map<string, unknown>();
-  /** Writes run one after the other, so that a checkpoint never overtakes rows. */
+  /** Writes run sequentially, so that a checkpoint is never written before its rows. */
   #writes: Promise<void> = Promise.resolve();
   #writingAll: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -55,7 +55,7 @@ class OpenTasks implements InstanceState {
     this.#options = options;
     this.#cache = new RowCache({
       bytesMax: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
-      hashSeed: hashOf(this.instanceId, 0),
+      hashSeed: seededKeyHash(this.instanceId, 0),
     });
   }
 
@@ -116,7 +116,7 @@ class OpenTasks implements InstanceState {
         onProgress: () => this.#writeLater(),
         onDiscard: (store, reason) =>
           onDiscard?.(`discarding the local rows of "${store}" in task ${task}, because ${reason}`),
-        close: () => this.#inTurn(() => this.#closeTask(task, stores)),
+        close: () => this.#enqueueWrite(() => this.#closeTask(task, stores)),
       });
       this.#tasks.set(task, stores);
       return stores;
@@ -148,7 +148,7 @@ class OpenTasks implements InstanceState {
   }
 
   #writeAll(): Promise<void> {
-    return (this.#writingAll ??= this.#inTurn(async () => {
+    return (this.#writingAll ??= this.#enqueueWrite(async () => {
       this.#timer?.cancel();
       this.#timer = undefined;
       for (const [task, stores] of this.#tasks) await this.#write(task, stores);
@@ -156,7 +156,7 @@ class OpenTasks implements InstanceState {
     }));
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
+  #enqueueWrite(work: () => Promise<void>): Promise<void> {
     return (this.#writes = this.#writes.then(work, work));
   }
 

@@ -31,7 +31,10 @@ const HAS_DUE = 16;
 export const REMOVED = 8;
 export const USED = 16;
 
-/** A row that the file lacks. If it is `undefined`, the file still has a row that was deleted. */
+/**
+ * A row that is not in the file yet. If `committed` is `undefined`, the file still has a row that was
+ * deleted.
+ */
 export type UnwrittenRow = Pick<Cell, "key" | "slot" | "committed">;
 
 /** The size of a key's entry, or `Infinity` if an entry cannot hold the key. */

@@ -18,7 +18,7 @@ export class LargeValues {
   readonly #select: StatementSync;
   readonly #delete: StatementSync;
   readonly #clear: StatementSync;
-  /** A store with small rows only needs no second statement for each write. */
+  /** Whether the store has large values. If not, each write saves a second statement. */
   #isUsed: boolean;
 
   constructor(database: DatabaseSync, storeId: number) {

@@ -5,7 +5,7 @@ import { folderInUse, StateError, stateClosed } from "./state-error.ts";
 import type { Checkpoint, StateFolder, StoredRows, TaskFile } from "./state-folder.ts";
 import { NEVER, type Row, type RowAddress } from "./state.ts";
 
-/** A crash takes back at most so many writes of a file. */
+/** A crash loses at most this many writes of a file. */
 const UNSYNCED_WRITES_MAX = 16;
 
 interface MemoryStore {
@@ -15,7 +15,7 @@ interface MemoryStore {
 
 interface MemoryFile {
   readonly stores: Map<string, MemoryStore>;
-  /** For each of the latest writes, a function that takes it back. */
+  /** For each of the latest writes, a function that undoes it. */
   readonly unsynced: (() => void)[];
 }
 
@@ -63,8 +63,8 @@ export class MemoryFolder {
   }
 
   /**
-   * Ends the process that has the folder open: its later reads and writes fail. With `random` the
-   * machine loses power too, so that each file loses some of its latest slices.
+   * Simulates a crash of the process that has the folder open: its later reads and writes fail. With `random`
+   * the machine loses power too, so that each file loses some of its latest slices.
    */
   crash(random?: Pick<Random, "below">): void {
     this.#holder = undefined;

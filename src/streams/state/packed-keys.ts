@@ -2,9 +2,9 @@ import type { ByteString } from "./byte-string.ts";
 import { UNWRITTEN, type CachedKey } from "./cached-key.ts";
 import type { DueRows } from "./due-index.ts";
 import { entryBytesOf, KeySegment, REMOVED, USED, type UnwrittenRow } from "./key-segment.ts";
-import { hashOf, KeyTable, NOWHERE, TABLE_ENTRY_BYTES } from "./key-table.ts";
+import { seededKeyHash, KeyTable, NOWHERE, TABLE_ENTRY_BYTES } from "./key-table.ts";
 
-/** An address is the id of a segment and a place in it, with 16 bits each. */
+/** An address is the id of a segment and a position in it, with 16 bits each. */
 export const SEGMENT_BYTES_MAX = 2 ** 16;
 const SEGMENTS_MAX = 60_000;
 /**
@@ -14,10 +14,10 @@ const SEGMENTS_MAX = 60_000;
 const ENTRIES_PER_SEGMENT_MIN = 16;
 /** Removed entries may take this share of the memory while the cache has room. */
 const REMOVED_SHARE_MAX = 1 / 3;
-/** To free a smaller share of the memory, too much of it would have to be copied. */
+/** Minimum share of the memory that is worth freeing. For a smaller share, too much would have to be copied. */
 const FREEABLE_SHARE_MIN = 1 / 8;
 
-/** What the packed keys of all stores have in common. */
+/** The settings and counters that the packed keys of all stores share. */
 export interface PackedMemory {
   readonly segmentBytes: number;
   readonly hashSeed: number;
@@ -36,12 +36,12 @@ export class PackedKeys {
   hasEvicted = false;
   readonly #memory: PackedMemory;
   readonly #table = new KeyTable((address, key) =>
-    this.#segmentOf(address).isKeyAt(entryOf(address), key),
+    this.#segmentOf(address).isKeyAt(entryPosition(address), key),
   );
-  /** The first id is not used, so that no address is `NOWHERE`. */
+  /** The segments by id. Id 0 is not used, so that no address is `NOWHERE`. */
   readonly #byId: (KeySegment | undefined)[] = [undefined];
   readonly #freeIds: number[] = [];
-  /** The oldest is the first. */
+  /** The segments, oldest first. */
   readonly #segments: KeySegment[] = [];
   #spare: KeySegment | undefined;
   #bytes = 0;
@@ -60,24 +60,22 @@ export class PackedKeys {
     return this.#unwrittenBytes > 0;
   }
 
-  /** What `shrink` can free, if that is worth its cost. */
+  /** The bytes that `shrink` can free, or 0 if that is not worth the cost. */
   get freeableBytes(): number {
     const freeable = this.#bytes - this.#unwrittenBytes;
     return freeable > this.#bytes * FREEABLE_SHARE_MIN ? freeable : 0;
   }
 
-  /**
-   * Adds a key that is not here. Returns false if the key is too large, or has uncommitted rows.
-   */
+  /** Adds a key that is not packed yet. Returns false if the key is too large, or has uncommitted rows. */
   add(cached: CachedKey): boolean {
     const size = entryBytesOf(cached);
     if (size > this.#memory.segmentBytes / ENTRIES_PER_SEGMENT_MIN) return false;
     if (this.#segments.length >= SEGMENTS_MAX) return false;
     if (this.#segments.length > 1 && this.#removedBytes > this.#bytes * REMOVED_SHARE_MAX)
       this.#freeOldest(false);
-    const hash = hashOf(cached.key, this.#memory.hashSeed);
+    const hash = seededKeyHash(cached.key, this.#memory.hashSeed);
     const segment = this.#segmentFor(size);
-    this.#table.add(hash, addressOf(segment, segment.append(cached, hash)));
+    this.#table.add(hash, entryAddress(segment, segment.append(cached, hash)));
     this.#count(size + TABLE_ENTRY_BYTES);
     if (cached.pins > 0) this.#countUnwritten(size + TABLE_ENTRY_BYTES);
     return true;
@@ -85,12 +83,14 @@ export class PackedKeys {
 
   /** The address of a key, or `NOWHERE`. It is valid until the next change. */
   find(key: ByteString): number {
-    return this.size === 0 ? NOWHERE : this.#table.find(hashOf(key, this.#memory.hashSeed), key);
+    return this.size === 0
+      ? NOWHERE
+      : this.#table.find(seededKeyHash(key, this.#memory.hashSeed), key);
   }
 
   /** Moves the rows at an address into `cached`. */
   take(address: number, cached: CachedKey): void {
-    const [segment, entry] = [this.#segmentOf(address), entryOf(address)];
+    const [segment, entry] = [this.#segmentOf(address), entryPosition(address)];
     const size = segment.sizeAt(entry);
     cached.cells = segment.cellsAt(entry, cached);
     if (segment.has(entry, UNWRITTEN)) this.#countUnwritten(-size - TABLE_ENTRY_BYTES);
@@ -100,11 +100,11 @@ export class PackedKeys {
   /** The value of a table's row. */
   valueAt(address: number): ByteString | undefined {
     const segment = this.#segmentOf(address);
-    segment.set(entryOf(address), USED, true);
-    return segment.tableValueAt(entryOf(address));
+    segment.set(entryPosition(address), USED, true);
+    return segment.tableValueAt(entryPosition(address));
   }
 
-  /** Nothing may change the keys before the last row is read. */
+  /** The keys must not change until the iteration has ended. */
   *unwrittenRows(): Generator<UnwrittenRow> {
     if (this.hasUnwritten) for (const segment of this.#segments) yield* segment.unwrittenRows();
   }
@@ -119,7 +119,7 @@ export class PackedKeys {
     this.#freeOldest(this.#removedBytes <= this.#bytes * FREEABLE_SHARE_MIN);
   }
 
-  /** Gives back the memory. The keys must not be used afterwards. */
+  /** Releases the memory. The keys must not be used afterwards. */
   release(): void {
     this.#count(-this.#bytes);
     this.#countUnwritten(-this.#unwrittenBytes);
@@ -140,8 +140,8 @@ export class PackedKeys {
       }
       if (evicts) oldest.set(entry, USED, false);
       const newest = this.#segmentFor(size);
-      const to = addressOf(newest, newest.appendCopy(oldest, entry));
-      this.#table.move(oldest.hashAt(entry), { from: addressOf(oldest, entry), to });
+      const to = entryAddress(newest, newest.appendCopy(oldest, entry));
+      this.#table.move(oldest.hashAt(entry), { from: entryAddress(oldest, entry), to });
     }
     this.#retire(oldest);
   }
@@ -156,7 +156,7 @@ export class PackedKeys {
   }
 
   #remove(segment: KeySegment, entry: number): void {
-    this.#table.remove(segment.hashAt(entry), addressOf(segment, entry));
+    this.#table.remove(segment.hashAt(entry), entryAddress(segment, entry));
     segment.set(entry, REMOVED, true);
     this.#removedBytes += segment.sizeAt(entry);
     this.#count(-TABLE_ENTRY_BYTES);
@@ -186,19 +186,19 @@ export class PackedKeys {
   #countUnwritten(bytes: number): void {
     const before = this.#unwrittenBytes;
     this.#unwrittenBytes += bytes;
-    this.#memory.pinnedPackedBytes += pinnedOf(this.#unwrittenBytes) - pinnedOf(before);
+    this.#memory.pinnedPackedBytes += pinnedBytesFor(this.#unwrittenBytes) - pinnedBytesFor(before);
   }
 }
 
 /** The share that is not worth freeing counts as pinned too. */
-function pinnedOf(unwrittenBytes: number): number {
+function pinnedBytesFor(unwrittenBytes: number): number {
   return Math.ceil(unwrittenBytes / (1 - FREEABLE_SHARE_MIN));
 }
 
-function addressOf({ id }: KeySegment, entry: number): number {
+function entryAddress({ id }: KeySegment, entry: number): number {
   return id * SEGMENT_BYTES_MAX + entry;
 }
 
-function entryOf(address: number): number {
+function entryPosition(address: number): number {
   return address & (SEGMENT_BYTES_MAX - 1);
 }

@@ -7,10 +7,7 @@ const SPARE_SHARE = 0.7;
  * objects.
  */
 const OBJECT_SHARE = 1 / 8;
-/**
- * Uncommitted rows are objects. Beyond this share they would displace six times as many packed
- * rows.
- */
+/** Maximum share for uncommitted rows. They are objects, so they displace six times as many packed rows. */
 const UNCOMMITTED_SHARE = 1 / 4;
 /** About the memory of a small uncommitted row with its key. */
 const UNCOMMITTED_ROW_BYTES = 640;
@@ -18,8 +15,8 @@ const SEGMENT_BYTES_MIN = 4096;
 const SEGMENTS_PER_CACHE = 256;
 
 /**
- * Counts the memory of all stores of an instance, and evicts keys: first from objects to packed
- * keys, and then from there. A key that was used gets a second chance.
+ * Accounts for the memory of all stores of an instance. It first packs keys that are objects, and then evicts
+ * packed keys. A recently used key gets a second chance.
  */
 export class RowCache implements PackedMemory {
   readonly bytesMax: number;
@@ -58,7 +55,7 @@ export class RowCache implements PackedMemory {
     return this.packedBytes > 0 && uncommittedBytes >= this.bytesMax * UNCOMMITTED_SHARE;
   }
 
-  /** Whether there is so much room that decoded values displace no rows. */
+  /** Whether there is enough free memory that decoded values displace no rows. */
   get hasSpare(): boolean {
     return this.#objectBytes < this.bytesMax * OBJECT_SHARE * SPARE_SHARE;
   }
@@ -97,20 +94,23 @@ export class RowCache implements PackedMemory {
     this.#enqueue(cached);
   }
 
-  /** Afterwards the caller must not change a key that it got before, unless that key is pinned. */
+  /**
+   * Packs or evicts keys until the cache fits. Afterwards the caller must not change a key that it got
+   * before, unless that key is pinned.
+   */
   trim(): void {
     for (;;) {
       const isFull = this.bytes > this.bytesMax;
       const unpinnedBytes = this.#objectBytes - this.#pinnedObjectBytes;
-      if (unpinnedBytes > this.bytesMax * OBJECT_SHARE) this.#passFirst();
+      if (unpinnedBytes > this.bytesMax * OBJECT_SHARE) this.#packOrEvictOldest();
       else if (!isFull) return;
       else if (this.#shrinkPacked(unpinnedBytes)) continue;
       else if (this.#first === undefined) return;
-      else this.#passFirst();
+      else this.#packOrEvictOldest();
     }
   }
 
-  #passFirst(): void {
+  #packOrEvictOldest(): void {
     const cached = this.#first!;
     if (cached.wasUsed) {
       cached.wasUsed = false;

@@ -27,9 +27,9 @@ export function addressAfter({ key, slot }: RowAddress): RowAddress {
 }
 
 /**
- * Yields distinct addresses in order, at most `size` at a time. It is a quicksort that goes only as
- * far as the next slice needs, because sorting a full cache at once would block the event loop. It
- * yields at least one slice.
+ * Yields distinct addresses in order, at most `size` at a time. It is a lazy quicksort that sorts only as
+ * much as the next slice needs, because sorting a full cache at once would block the event loop. It yields at
+ * least one slice.
  */
 export function* inSlices<T extends RowAddress>(
   addresses: T[],

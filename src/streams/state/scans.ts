@@ -17,7 +17,7 @@ export function scanKey(
   const rows = scanCells(cached, range, version);
   if (cached.isComplete) return rows;
   const { reverse = false, limit = Infinity } = range;
-  // If the cells fill the result, only the rows before the last of them can still get into it.
+  // If the cells fill the result, only file rows before the last cell can still be part of it.
   const end = rows[limit - 1]?.slot;
   const narrowed = end === undefined ? range : { ...range, [reverse ? "from" : "to"]: end };
   const all = rows.concat(scanUncached(cached, stored, narrowed)).sort(byAddress);

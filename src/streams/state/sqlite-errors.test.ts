@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskError } from "../../platform/disk.ts";
-import { stateErrorOf } from "./sqlite-errors.ts";
+import { toStateError } from "./sqlite-errors.ts";
 import { isDamage } from "./state-error.ts";
 
 const sqlite = (errcode: number): Error =>
@@ -19,11 +19,11 @@ for (const [cause, code, remedy] of [
   ["a string", "STATE_UNAVAILABLE", /local disk/],
 ] as const) {
   test(`${String(cause)} is reported as ${code}, with the path and a remedy`, () => {
-    const error = stateErrorOf(cause, "the-path");
+    const error = toStateError(cause, "the-path");
     const isDamaged = code === "STATE_DAMAGED";
     assert.deepEqual([error.code, error.retriable, isDamage(error)], [code, isDamaged, isDamaged]);
     assert.match(error.message, /the-path/);
     assert.match(error.remedy ?? "", remedy);
-    assert.equal(stateErrorOf(error, "another"), error);
+    assert.equal(toStateError(error, "another"), error);
   });
 }

@@ -3,8 +3,8 @@ import { DiskError } from "../../platform/disk.ts";
 import { folderInUse, StateError } from "./state-error.ts";
 
 /**
- * Primary result codes of SQLite. The statements are fixed, so the general error means that a table
- * is not as written.
+ * Primary result codes of SQLite. The statements are fixed, so the general error means that a table does not
+ * have the expected schema.
  */
 const SQLITE_ERROR = 1;
 const SQLITE_BUSY = 5;
@@ -21,8 +21,8 @@ export function damaged(path: string, cause: unknown): StateError {
   });
 }
 
-/** Decides what an error of SQLite or of the disk means. */
-export function stateErrorOf(cause: unknown, path: string): StateError {
+/** Converts an error of SQLite or of the disk into a `StateError`. */
+export function toStateError(cause: unknown, path: string): StateError {
   if (cause instanceof StateError) return cause;
   const result = cause instanceof Error && "errcode" in cause ? Number(cause.errcode) & 255 : 0;
   if ([SQLITE_ERROR, SQLITE_CORRUPT, SQLITE_NOTADB].includes(result)) return damaged(path, cause);

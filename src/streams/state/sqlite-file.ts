@@ -2,7 +2,7 @@ import type { DatabaseSync, SQLOutputValue, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { byteString, bytesOf, int64, type ByteString } from "./byte-string.ts";
 import { isLargeRow, LargeValues } from "./large-values.ts";
-import { damaged, stateErrorOf } from "./sqlite-errors.ts";
+import { damaged, toStateError } from "./sqlite-errors.ts";
 import { isDamage, stateClosed } from "./state-error.ts";
 import type { Checkpoint, DueEntry, Slice, StoredRows, TaskFile } from "./state-folder.ts";
 import { NEVER, type Row, type RowAddress, type RowRange, type SlotRange } from "./state.ts";
@@ -14,7 +14,7 @@ const FORMAT_VERSION = 1;
 const LARGE_VALUES_VERSION = 2;
 const PAGE_CACHE_KIB = 1024;
 
-/** Node binds an empty buffer as NULL unless it has memory behind it. */
+/** Node binds an empty buffer as NULL unless it is backed by memory. */
 const EMPTY = Buffer.allocUnsafeSlow(1).subarray(0, 0);
 
 type Columns = Record<string, SQLOutputValue>;
@@ -101,7 +101,7 @@ export class SqliteFile implements TaskFile {
     try {
       return work();
     } catch (cause) {
-      const error = stateErrorOf(cause, this.path);
+      const error = toStateError(cause, this.path);
       this.#isDamaged ||= isDamage(error);
       throw error;
     }
@@ -126,7 +126,7 @@ export class SqliteFile implements TaskFile {
   }
 }
 
-function statementsOf(id: number) {
+function buildStatements(id: number) {
   const columns = "slot, time, due, crc, value";
   const ofKey = `SELECT ${columns} FROM rows_${id} WHERE key = ? AND slot >= ?`;
   // With a bare parameter as its limit, SQLite compiles a statement again for each call.
@@ -147,7 +147,7 @@ function statementsOf(id: number) {
   };
 }
 
-type Statements = Record<keyof ReturnType<typeof statementsOf>, StatementSync>;
+type Statements = Record<keyof ReturnType<typeof buildStatements>, StatementSync>;
 
 class SqliteRows implements StoredRows {
   readonly #file: SqliteFile;
@@ -157,7 +157,7 @@ class SqliteRows implements StoredRows {
   constructor(file: SqliteFile, database: DatabaseSync, id: number) {
     this.#file = file;
     this.#largeValues = new LargeValues(database, id);
-    const prepared = Object.entries(statementsOf(id)).map(([name, text]) => [
+    const prepared = Object.entries(buildStatements(id)).map(([name, text]) => [
       name,
       database.prepare(text),
     ]);
@@ -184,7 +184,7 @@ class SqliteRows implements StoredRows {
         to === undefined
           ? (reverse ? sql.down : sql.up).all(blob(key), blob(from), count(limit))
           : (reverse ? sql.downFrom : sql.upTo).all(blob(key), blob(from), blob(to), count(limit));
-      return found.map((columns) => this.#rowOf(key, columns));
+      return found.map((columns) => this.#decodeRow(key, columns));
     });
   }
 
@@ -197,7 +197,7 @@ class SqliteRows implements StoredRows {
     return this.#file.guarded(() =>
       statement
         .all(...bounds, count(limit))
-        .map((columns) => this.#rowOf(this.#bytes(columns["key"]), columns)),
+        .map((columns) => this.#decodeRow(this.#bytes(columns["key"]), columns)),
     );
   }
 
@@ -236,7 +236,7 @@ class SqliteRows implements StoredRows {
     this.#largeValues.release(key, slot);
     const value = isLargeRow(row) ? this.#largeValues.add(bytes) : bytes;
     const due = row.due === NEVER ? null : row.due;
-    this.#sql.put.run(key, slot, row.time, due, checksumOf(row), value);
+    this.#sql.put.run(key, slot, row.time, due, rowChecksum(row), value);
   }
 
   #delete(address: RowAddress): void {
@@ -245,7 +245,7 @@ class SqliteRows implements StoredRows {
     this.#sql.delete.run(key, slot);
   }
 
-  #rowOf(key: ByteString, columns: Columns | SQLOutputValue[]): Row {
+  #decodeRow(key: ByteString, columns: Columns | SQLOutputValue[]): Row {
     const [slot, time, due, crc, value] = Array.isArray(columns) ? columns : Object.values(columns);
     const row = {
       key,
@@ -256,7 +256,7 @@ class SqliteRows implements StoredRows {
     };
     // SQLite has no checksums, and a wrong value would spread to the changelog with the next
     // update.
-    if (checksumOf(row) !== crc) throw damaged(this.#file.path, "a row has a wrong checksum");
+    if (rowChecksum(row) !== crc) throw damaged(this.#file.path, "a row has a wrong checksum");
     return row;
   }
 
@@ -275,6 +275,6 @@ function count(limit: number): number {
   return limit === Infinity ? -1 : limit;
 }
 
-function checksumOf({ key, slot, value, time, due }: Row): number {
+function rowChecksum({ key, slot, value, time, due }: Row): number {
   return crc32(bytesOf(key + slot + value + int64(time) + (due === NEVER ? "" : int64(due))));
 }

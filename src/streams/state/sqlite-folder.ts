@@ -5,7 +5,7 @@ import { writeFileAtomically } from "../../platform/disk.ts";
 import { nodeDisk } from "../../platform/node/disk.ts";
 import { identityOfFile, type FileIdentity } from "../../platform/node/file-identity.ts";
 import { nodeRandom } from "../../platform/node/random.ts";
-import { stateErrorOf } from "./sqlite-errors.ts";
+import { toStateError } from "./sqlite-errors.ts";
 import { SqliteFile } from "./sqlite-file.ts";
 import { isDamage, StateError } from "./state-error.ts";
 import type { StateFolder, TaskFile } from "./state-folder.ts";
@@ -20,7 +20,7 @@ interface Instance extends FileIdentity {
 }
 
 export interface StateFolderOptions {
-  /** Each program has a folder of its name in it. */
+  /** The parent folder. Each program has a subfolder with its name. */
   readonly path: string;
   readonly program: string;
   readonly onDiscard?: ((message: string) => void) | undefined;
@@ -91,7 +91,7 @@ class SqliteFolder implements StateFolder {
       const { tasks } = this.#instance;
       if (!tasks.includes(task))
         this.#instance = this.#save({ ...this.#instance, tasks: [...tasks, task] });
-      const path = this.#pathOf(task);
+      const path = this.#taskFilePath(task);
       return new SqliteFile(new this.#Database(path), path, () => this.remove(task));
     });
   }
@@ -104,7 +104,7 @@ class SqliteFolder implements StateFolder {
     this.#guarded(() => {
       // SQLite ignores a write-ahead log without its database, but would trust a database without
       // its log.
-      for (const suffix of ["", "-wal"]) nodeDisk.remove(this.#pathOf(task) + suffix);
+      for (const suffix of ["", "-wal"]) nodeDisk.remove(this.#taskFilePath(task) + suffix);
       this.#instance = this.#save({
         ...this.#instance,
         tasks: this.tasks().filter((other) => other !== task),
@@ -117,7 +117,7 @@ class SqliteFolder implements StateFolder {
   }
 
   /**
-   * An open transaction on an empty database is a lock that ends with its process, and needs no
+   * An open transaction on an empty database is a lock that is released when its process exits, and needs no
    * native addon.
    */
   #takeLock(): DatabaseSync {
@@ -128,7 +128,7 @@ class SqliteFolder implements StateFolder {
       return lock;
     } catch (error) {
       lock.close();
-      if (!isDamage(stateErrorOf(error, path)) || nodeDisk.status(path)?.sizeBytes === 0)
+      if (!isDamage(toStateError(error, path)) || nodeDisk.status(path)?.sizeBytes === 0)
         throw error;
       nodeDisk.remove(path);
       return this.#takeLock();
@@ -164,8 +164,8 @@ class SqliteFolder implements StateFolder {
     return instance;
   }
 
-  /** The hash keeps names apart that a file system would confuse or refuse. */
-  #pathOf(task: string): string {
+  /** The hash distinguishes names that a file system would confuse or refuse. */
+  #taskFilePath(task: string): string {
     const hash = createHash("sha256").update(task).digest("hex").slice(0, 16);
     return join(this.#path, `task-${task.replaceAll(/[^\w-]/g, "_").slice(0, 60)}-${hash}.sqlite`);
   }
@@ -174,12 +174,12 @@ class SqliteFolder implements StateFolder {
     try {
       return work();
     } catch (error) {
-      throw stateErrorOf(error, this.#path);
+      throw toStateError(error, this.#path);
     }
   }
 }
 
-/** `undefined` if the file is missing or damaged. */
+/** Returns `undefined` if the file is missing or damaged. */
 function readInstance(path: string): Instance | undefined {
   if (nodeDisk.status(path) === undefined) return undefined;
   const text = nodeDisk.readFile(path).toString();

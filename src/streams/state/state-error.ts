@@ -8,10 +8,7 @@ export class StateError extends MoldauError {
   override readonly name = "StateError";
 }
 
-/**
- * Whether closing the task and opening it again helps, because its rows then come from the
- * changelogs.
- */
+/** Whether reopening the task helps, because its rows are then restored from the changelogs. */
 export function isDamage(error: unknown): error is StateError {
   return error instanceof StateError && error.code === "STATE_DAMAGED";
 }

@@ -19,7 +19,7 @@ export interface TaskFile {
   store(name: string): StoredRows;
   /** Deletes all other stores. */
   keepOnly(names: readonly string[]): void;
-  /** A file that has turned out to be damaged is deleted. */
+  /** Closes the file, and deletes it if it was found to be damaged. */
   close(): void;
 }
 
@@ -33,7 +33,7 @@ export interface DueEntry extends RowAddress {
  */
 export interface Checkpoint extends StoreSize {
   readonly topicId: string;
-  /** Older files lack it until their next write. */
+  /** The id of the cluster. Older files lack it until their next write. */
   readonly clusterId?: string | undefined;
   /** The next offset to read, by partition. */
   readonly offsets: Readonly<Record<number, number>>;
@@ -52,7 +52,7 @@ export interface StoredRows {
   checkpoint(): Checkpoint | undefined;
   scan(key: ByteString, range: SlotRange): Row[];
   range(range: RowRange): Row[];
-  /** In the order of due time, key and slot. */
+  /** Lists due entries in the order of due time, key and slot. */
   dueAfter(after: DueEntry | undefined, limit: number): DueEntry[];
   write(slice: Slice): void;
   /** Deletes the rows and the checkpoint. */

@@ -3,19 +3,22 @@ import type { ByteString } from "./byte-string.ts";
 /** The due time of a row that is not in the index of due times. */
 export const NEVER = Infinity;
 
-/** A store has any number of rows for a key. Their slots tell them apart and order them. */
+/** A store has any number of rows for a key. Their slots distinguish and order them. */
 export interface RowAddress {
   readonly key: ByteString;
-  /** Empty in a table. Otherwise, for example, the start of a window or the time of a version. */
+  /**
+   * The slot is empty in a table. Otherwise it is, for example, the start of a window or the time of a
+   * version.
+   */
   readonly slot: ByteString;
 }
 
-/** A row never changes, so a caller may keep it. */
+/** A row is immutable, so a caller may keep it. */
 export interface Row extends RowAddress {
   readonly value: ByteString;
-  /** A whole number from 0 on. It is the timestamp of the row's changelog record. */
+  /** The timestamp of the row's changelog record, a non-negative integer. */
   readonly time: number;
-  /** A safe integer, or {@link NEVER}. */
+  /** The due time: a safe integer, or {@link NEVER}. */
   readonly due: number;
 }
 
@@ -26,7 +29,7 @@ export interface StoreSpec {
    * it is "any".
    */
   readonly slotBytes: number | "any";
-  /** Absent in tests without a broker. For a global table it is the source topic. */
+  /** The changelog, which is absent in tests without a broker. For a global table it is the source topic. */
   readonly changelog?: Changelog | undefined;
 }
 
@@ -43,11 +46,11 @@ export interface Changelog {
    * may be gone.
    */
   readonly deleteRetentionMs: number;
-  /** `put` refuses a row whose key, slot and value are larger together. */
+  /** Maximum total size of a row's key, slot and value. `put` refuses a larger row. */
   readonly rowBytesMax: number;
 }
 
-/** Both ends are included. */
+/** A range of slots. Both ends are inclusive. */
 export interface SlotRange {
   readonly from?: ByteString | undefined;
   readonly to?: ByteString | undefined;
@@ -56,14 +59,14 @@ export interface SlotRange {
 }
 
 /**
- * What a step sees: the committed rows with the task's own changes. Each method may throw a
+ * A step's view of a store: the committed rows with the task's own changes. Each method may throw a
  * `StateError`.
  */
 export interface Store {
   get(key: ByteString, slot: ByteString): Row | undefined;
   /**
-   * Returns a copy of the value of a table's row, mostly without decoding. `decode` must give plain
-   * data, and be the same in each call.
+   * Returns a copy of the value of a table's row, usually without decoding. `decode` must return plain data,
+   * and be the same in each call.
    */
   lookUp(key: ByteString, decode: (bytes: ByteString) => unknown): unknown;
   /** @throws MoldauError `ROW_TOO_LARGE`, which is an error of the record and not a `StateError` */
@@ -80,14 +83,14 @@ export interface Store {
 
 /** Rows in the order of key and slot. To continue after a row, add "\0" to its slot. */
 export interface RowRange {
-  /** Included. */
+  /** The start of the range, inclusive. */
   readonly from?: RowAddress | undefined;
-  /** Excluded. */
+  /** The end of the range, exclusive. */
   readonly before?: RowAddress | undefined;
   readonly limit: number;
 }
 
-/** What a query sees. It is the changelog up to `offset`, once the task has been restored. */
+/** A query's view of a store. Once the task has been restored, it reflects the changelog up to `offset`. */
 export interface CommittedStore {
   get(key: ByteString, slot: ByteString): Row | undefined;
   range(range: RowRange): Row[];
@@ -113,20 +116,20 @@ export interface ChangelogRecord {
 export interface ChangelogOffset {
   readonly store: string;
   readonly partition: number;
-  /** The next offset to read. One that is too low is safe. */
+  /** The next offset to read. An offset that is too low is safe. */
   readonly offset: number;
 }
 
 /** The part of a task's state that processing uses. */
 export interface WorkingState {
   store(name: string): Store;
-  /** Without it, a task takes its stores to be new. */
+  /** The committed view of a store. Without this method, a task assumes that its stores are new. */
   committed?(store: string): CommittedStore;
   /** The estimated size of the changelog records for the rows that have changed. */
   readonly changedBytes: number;
-  /** Begins the writes of one record. */
+  /** Marks the start of the writes of one record. */
   mark(): void;
-  /** Takes back the writes to all stores since `mark`. */
+  /** Undoes the writes to all stores since `mark`. */
   undo(): void;
 }
 
@@ -136,23 +139,20 @@ export interface TaskState extends WorkingState {
   /** Whether a row was written since `takeChanges`. */
   readonly hasChanges: boolean;
   /**
-   * Calls `send` once for each row that has changed. `commit` or `abort` must come before the next
-   * call. Processing may go on meanwhile; its writes belong to the next transaction.
+   * Calls `send` once for each row that has changed. `commit` or `abort` must come before the next call.
+   * Processing may continue meanwhile; its writes belong to the next transaction.
    */
   takeChanges(send: (store: string, record: ChangelogRecord) => void): void;
-  /** The transaction with the taken changes has committed. It does not touch the disk. */
+  /** Called when the transaction with the taken changes has committed. It does not touch the disk. */
   commit(offsets: readonly ChangelogOffset[]): void;
-  /**
-   * Drops all that is not committed. If the outcome of the transaction is unknown, a restore must
-   * follow.
-   */
+  /** Drops all uncommitted changes. If the outcome of the transaction is unknown, a restore must follow. */
   abort(): void;
   /** Applies a committed record of the changelog. The task must have no changes of its own. */
   restore(store: string, record: ChangelogRecord): void;
-  /** All records before this offset have been given to `restore`. */
+  /** Notes that all records before this offset have been passed to `restore`. */
   restoredTo(position: ChangelogOffset): void;
   /**
-   * All stores have reached the ends of their changelogs. A commit does not imply that, since a
+   * Notes that all stores have reached the ends of their changelogs. A commit does not imply that, since a
    * global table commits while it lags.
    */
   markCaughtUp(): void;
@@ -174,7 +174,7 @@ export interface TaskState extends WorkingState {
  */
 export interface InstanceState {
   /**
-   * The same after a restart and different in a copy of the folder, so that it can be part of a
+   * An id that survives a restart and differs in a copy of the folder, so that it can be part of a
    * transactional id.
    */
   readonly instanceId: string;
@@ -188,13 +188,13 @@ export interface InstanceState {
   /** Deletes the file of a task that is not open. */
   removeTask(task: string): void;
   /**
-   * The cache is full of rows that are not in a file: commit and call `whenWritable` before
+   * Whether the cache is full of rows that are not in a file. If so, commit and call `whenWritable` before
    * processing more.
    */
   readonly needsCommit: boolean;
   /**
-   * Call it after each commit and each restored batch. It gives a promise if rows must be written
-   * before more arrive.
+   * Call it after each commit and each restored batch. It returns a promise if rows must be written before
+   * more arrive.
    *
    * @throws StateError if a write in the background has failed; the promise may reject with it too
    */

@@ -11,11 +11,11 @@ import type {
 } from "./state.ts";
 import { UndoLog } from "./undo-log.ts";
 
-/** What the stores of a task need from their instance. */
+/** The services that the stores of a task need from their instance. */
 export interface TaskHost {
   readonly cache: RowCache;
   nowMs(): number;
-  /** There is something to write. */
+  /** Called when there is something to write. */
   onProgress(): void;
   onDiscard(store: string, reason: string): void;
   close(): Promise<void>;
@@ -155,11 +155,11 @@ function whyOutdated(
 ): string | undefined {
   if (changelog === undefined) return undefined;
   if (progress.topicId !== changelog.topicId)
-    return `they came from another topic than today's "${changelog.topic}"`;
+    return `they came from an earlier topic than the current "${changelog.topic}"`;
   if (progress.clusterId !== changelog.clusterId)
     return "they came from another cluster, or from before a restore of this one";
-  // The other half is left for the restore itself. A clock that went back far leaves the age
-  // unknown.
+  // The other half of the retention is left for the restore itself. If the clock has jumped far back, the age
+  // is unknown.
   if (Math.abs(nowMs - progress.caughtUpMs) > changelog.deleteRetentionMs / 2) {
     return `they are so old that compaction may have removed tombstones from "${changelog.topic}"`;
   }

@@ -6,7 +6,7 @@ import { memoryTaskState } from "../state/memory-task-state.ts";
 import { a, b, out } from "../task/task.fixture.ts";
 import type { Sources } from "../topology/api.ts";
 import { hopping, session, tumbling } from "../topology/windows.ts";
-import { describeFailure, statusOf, type StatusView } from "./instance-status.ts";
+import { describeFailure, buildInstanceStatus, type StatusView } from "./instance-status.ts";
 
 /** Each store has three bytes. */
 const state = memoryTaskState(["n", "global-b"].map((name) => ({ name, slotBytes: 0 })));
@@ -58,7 +58,7 @@ test("totals count each input record once, and leave out standbys and the lag of
     task("a", "a", 1, { streamTime: -1 }),
     receiver(time),
   ];
-  const status = statusOf(
+  const status = buildInstanceStatus(
     view(program, tasks),
     new Map([
       ["source:0", 7],
@@ -99,7 +99,7 @@ test("totals count each input record once, and leave out standbys and the lag of
 });
 
 test("the lag during a restore and a rate before its measurement are unknown", () => {
-  const { figures } = statusOf(
+  const { figures } = buildInstanceStatus(
     view(program, [receiver({}), receiver({ role: "restoring" })]),
     undefined,
     0,
@@ -144,7 +144,7 @@ const details: [string | undefined, (app: Sources) => unknown][] = [
 
 test("the settings of a step are shown in their largest whole units", () => {
   for (const [detail, build] of details)
-    assert.equal(statusOf(view(build), undefined, 0).steps.at(-1)?.detail, detail);
+    assert.equal(buildInstanceStatus(view(build), undefined, 0).steps.at(-1)?.detail, detail);
 });
 
 test("the message of a failure is cut, so that the status stays small", () => {

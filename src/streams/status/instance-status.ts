@@ -24,8 +24,8 @@ export type StatusView = Omit<
   "kafka" | "task" | "partitionsOf" | "changelogOf" | "misplacedSourceOf"
 >;
 
-/** The status of an instance now. `rates` are by the id of the step, and missing until they have been measured. */
-export function statusOf(
+/** The current status of an instance. `rates` are by step id, and missing until they have been measured. */
+export function buildInstanceStatus(
   view: StatusView,
   rates: ReadonlyMap<string, number> | undefined,
   nowMs: number,
@@ -42,7 +42,7 @@ export function statusOf(
     const hasState = stores.length > 0;
     const { records, late, skipped, failed } = counters.get(id) ?? UNCOUNTED;
     const rate = rates && (rates.get(id) ?? 0);
-    const lag = reads ? lagOf(own, topic) : undefined;
+    const lag = reads ? topicLag(own, topic) : undefined;
     const stateBytes = hasState
       ? sumOf(
           own.flatMap(({ state }) => stores.map((store) => state.committed(store).size().bytes)),
@@ -54,7 +54,7 @@ export function statusOf(
       id,
       kind,
       name,
-      detail: detailOf(step),
+      detail: formatStepSettings(step),
       inputs,
       topic,
       reads,
@@ -80,7 +80,7 @@ export function statusOf(
     })),
     programTasks: plan.stages.reduce((sum, { name }) => sum + view.tasksOf(name), 0),
     steps,
-    figures: totalsOf(steps),
+    figures: sumStepMetrics(steps),
   };
 }
 
@@ -93,7 +93,7 @@ export function describeFailure(error: unknown, nowMs: number): StreamFailure {
   };
 }
 
-function lagOf(tasks: readonly TaskView[], topic: string): number | undefined {
+function topicLag(tasks: readonly TaskView[], topic: string): number | undefined {
   if (tasks.some(({ role }) => role !== "active")) return undefined;
   return sumOf(
     tasks.flatMap(({ inputs }) =>
@@ -102,7 +102,7 @@ function lagOf(tasks: readonly TaskView[], topic: string): number | undefined {
   );
 }
 
-function totalsOf(steps: readonly StreamStep[]): StreamFigures {
+function sumStepMetrics(steps: readonly StreamStep[]): StreamFigures {
   const sum = (of: readonly StreamStep[], name: keyof StreamFigures): number | undefined =>
     sumOf(of.map(({ figures }) => figures[name]));
   // Several steps may read one topic.
@@ -125,7 +125,7 @@ function totalsOf(steps: readonly StreamStep[]): StreamFigures {
 }
 
 /** Formats the settings of a step, such as `tumbling, 1 min, grace 5 s`. Codecs are left out. */
-function detailOf({ settings }: StepDescription): string | undefined {
+function formatStepSettings({ settings }: StepDescription): string | undefined {
   const { window = "", type = "", sizeMs, everyMs, ...others } = settings;
   const ordered = { sizeMs, everyMs: everyMs === sizeMs ? undefined : everyMs, ...others };
   const parts = Object.entries(ordered).flatMap(([name, value]) => {

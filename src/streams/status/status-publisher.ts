@@ -8,8 +8,8 @@ import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { InstanceView } from "../runtime/view.ts";
-import { atMost } from "../runtime/conditions.ts";
-import { describeFailure, statusOf } from "./instance-status.ts";
+import { waitBestEffort } from "../runtime/conditions.ts";
+import { describeFailure, buildInstanceStatus } from "./instance-status.ts";
 
 /** The first status comes early, so that a new program soon appears with its topology. */
 const FIRST_STATUS_MS = 1_000;
@@ -39,19 +39,20 @@ export class StatusPublisher {
   status(): InstanceStatus {
     const failure = this.#failure;
     return {
-      ...statusOf(this.#view, this.#rates, this.#clock.nowMs()),
+      ...buildInstanceStatus(this.#view, this.#rates, this.#clock.nowMs()),
       ...(failure && { failure }),
     };
   }
 
-  /** Writes a last status, which tells an instance that has failed from one that was closed. */
+  /** Writes a last status, which distinguishes a failed instance from a closed one. */
   async close(error: unknown): Promise<void> {
     const { kafka, plan } = this.#view;
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#rates = undefined;
     if (error !== undefined) this.#failure = describeFailure(error, this.#clock.nowMs());
-    if (plan.stages.length > 0) await atMost(kafka.cluster, LAST_STATUS_MS_MAX, this.#publish());
+    if (plan.stages.length > 0)
+      await waitBestEffort(kafka.cluster, LAST_STATUS_MS_MAX, this.#publish());
     await this.#dropProducer();
   }
 

@@ -5,7 +5,10 @@ import type { ProcessorHost } from "./contract.ts";
 const PAUSE_MS_FIRST = 100;
 const PAUSE_MS_MAX = 2_000;
 
-/** Waits for asynchronous codecs. An outage of a schema registry is no fault of a record, so it never fails one. */
+/**
+ * Waits for asynchronous codecs. An outage of a schema registry is not caused by a record, so it is retried
+ * and never fails the record.
+ */
 export class CodecWaits {
   readonly #host: ProcessorHost;
   readonly #pauses = new Set<Timer>();
@@ -47,7 +50,7 @@ export class CodecWaits {
   }
 }
 
-export function valueOf<T>(outcome: PromiseSettledResult<T>): T {
+export function unwrapSettled<T>(outcome: PromiseSettledResult<T>): T {
   if (outcome.status === "rejected") throw outcome.reason;
   return outcome.value;
 }

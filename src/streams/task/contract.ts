@@ -4,7 +4,7 @@ import type { Warn } from "../../client/reading/topic-decoder.ts";
 import type { NewField, NewHeader } from "../../records/build.ts";
 import type { KeyPlacements } from "../keys/key-placement.ts";
 
-/** A record to send in the next transaction. Its partition follows from its key. */
+/** A record to send in the next transaction. Its partition is determined by its key. */
 export interface Output {
   readonly topic: string;
   readonly key: NewField;
@@ -13,7 +13,7 @@ export interface Output {
   readonly headers: readonly NewHeader[];
 }
 
-/** Makes the object of each output when it is read. */
+/** A list that creates the object of each output on access. */
 export interface OutputList extends Iterable<Output> {
   readonly length: number;
 }
@@ -26,11 +26,14 @@ export interface UpdatedRow {
   readonly slot: string;
 }
 
-/** What is known about the time of a topic besides its records. */
+/** Bounds on the time of a topic, in addition to the times of its records. */
 export interface TimeBounds {
-  /** Stream time may not pass this, because records from this time on are still to come. `Infinity` if none are. */
+  /**
+   * Stream time may not pass this, because records from this time on are still to come. It is `Infinity` if
+   * there is no such limit.
+   */
   readonly limit: number;
-  /** Stream time advances to this without a record, as far as `limit` allows. -1 if unknown. */
+  /** Stream time advances to this without a record, as far as `limit` allows. It is -1 if unknown. */
   readonly reached: number;
   /**
    * The senders have processed all input that existed when this time was first seen. Unlike `limit`,
@@ -52,7 +55,7 @@ export interface SenderTime extends TimeBounds {
 export interface StepCounters {
   /** The records that reached the step. */
   records: number;
-  /** The records that came after their window had closed. */
+  /** The records that arrived after their window had closed. */
   late: number;
   /** The records that lacked a key or a value that the step needs. */
   skipped: number;
@@ -60,13 +63,13 @@ export interface StepCounters {
   failed: number;
 }
 
-/** A record that was left out. */
+/** A record that was dropped. */
 export interface DroppedRecord {
   readonly kind: "late" | "skipped" | "failed";
   /** The id of the step. */
   readonly step: string;
   readonly reason: string;
-  /** Missing for results that time released, such as closed windows. */
+  /** The input record. It is missing for results that were triggered by time, such as closed windows. */
   readonly source: Pick<ConsumerRecord, "topic" | "partition" | "offset"> | undefined;
 }
 
@@ -74,7 +77,7 @@ export interface DroppedRecord {
 export interface WorkBudget {
   /** Whether the event loop needs a turn. */
   readonly mustYield: boolean;
-  /** Whether the next commit is large enough. Work that it waits for still continues. */
+  /** Whether the next commit is large enough. Work that the commit waits for still continues. */
   readonly isFull: boolean;
   /** Called after each job, with the bytes that the job has added to the next commit. */
   spend(bytes: number): void;
@@ -86,29 +89,32 @@ export interface LargestJob {
   readonly bytes: number;
 }
 
-/** What a processor needs besides its plan and its state. */
+/** The services that a processor needs besides its plan and its state. */
 export interface ProcessorHost {
   readonly clock: ClientPlatform["clock"];
-  /** For codecs with a schema registry. */
+  /** The platform, for codecs with a schema registry. */
   readonly platform?: ClientPlatform | undefined;
   readonly budget?: WorkBudget | undefined;
-  /** A promise of the processor has settled, so `run` has work. State changes only within calls of the processor. */
+  /**
+   * Called when a promise of the processor has settled, so that `run` has work. State changes only within
+   * calls of the processor.
+   */
   wake(): void;
-  /** Called for each such record, so a log must limit its rate. */
+  /** Called for each dropped record, so logging must be rate-limited. */
   dropped?(record: DroppedRecord): void;
-  /** May be called for each record, so a log must limit its rate. */
+  /** May be called for each record, so logging must be rate-limited. */
   readonly warn?: Warn | undefined;
-  /** The tasks of an instance share it, so that they notice a key in two partitions. */
+  /** The key placements that the tasks of an instance share, so that they detect a key in two partitions. */
   readonly keyPlacements?: KeyPlacements | undefined;
-  /** A schema registry is unavailable. The processor tries again by itself. */
+  /** Called when a schema registry is unavailable. The processor retries by itself. */
   registryOutage?(error: Error): void;
   /** The partition count of a source, to check its keys against murmur2 where that matters. */
   partitionsOf?(topic: string): number | undefined;
-  /** The most bytes of a record of a topic or changelog. A larger one fails its input record. */
+  /** Maximum size of a record in a topic or changelog. A larger record fails the job that produced it. */
   recordBytesMax?(topic: string): number | undefined;
   /** Whether a topic is compacted, and so refuses records without a key. */
   isCompacted?(topic: string): boolean;
-  /** Throws if a broker would refuse the output for another reason than its size. */
+  /** Throws if a broker would refuse the output for a reason other than its size. */
   checkOutput?(output: Output): void;
   topicIdOf?(topic: string): string | undefined;
 }
@@ -120,7 +126,7 @@ export interface ProcessorHost {
 export interface Processor {
   /** Whether `process` may be called. If not, call `run`: at once if `hasWork`, and otherwise after `wake`. */
   readonly isReady: boolean;
-  /** Whether `run` ended a slice of its work, such as closing many windows. A commit may come in between. */
+  /** Whether `run` has paused with work left, such as closing many windows. A commit may happen in between. */
   readonly hasWork: boolean;
   /** Whether all records given to `process` have had their effects, so that their offsets may be committed. */
   readonly isSettled: boolean;
@@ -133,15 +139,21 @@ export interface Processor {
   readonly nextWallMs: number;
   /** The stream time of the step that is furthest behind, once a step has one. */
   readonly streamTime: number | undefined;
-  /** `undefined` unless the bounds of the inputs keep a record or stream time waiting. */
+  /**
+   * The times that a record or stream time waits for, or `undefined` if the bounds of the inputs hold nothing
+   * back.
+   */
   readonly awaitedTime: AwaitedTime | undefined;
-  /** When the table of each lookup has last changed, and each `NewestTable` has deleted a row. */
+  /** When the table of each lookup last changed, and when each `NewestTable` last deleted a row. */
   readonly changeTimes: readonly number[] | undefined;
-  /** By the id of the step. */
+  /** The counters by step id. */
   readonly counters: ReadonlyMap<string, Readonly<StepCounters>>;
-  /** The event time of an undecoded head record. `undefined` while it is decoded; `wake` follows. Never throws. */
+  /**
+   * The event time of an undecoded head record. Returns `undefined` while it is being decoded, and `wake`
+   * follows. Never throws.
+   */
   timeOf(record: ConsumerRecord): number | undefined;
-  /** Takes an undecoded record. Throws if it fails and the policy is `"throw"`, as does `run`. */
+  /** Processes an undecoded record. Like `run`, it throws if the record fails and the policy is `"throw"`. */
   process(record: ConsumerRecord): void;
   /**
    * Sets the bounds of an input, which the next `process` or `run` applies. At first they are `Infinity` and -1. For an
@@ -157,9 +169,15 @@ export interface Processor {
   resumeSending(topic: string, times: Pick<SenderTime, "reached" | "newest">): void;
   /** Continues with the `changeTimes` that the task has last committed. */
   resumeChangeTimes(changeTimes: readonly number[]): void;
-  /** Goes on with finished calls, closed windows and due timers. With `settle`, it starts only what `isSettled` needs. */
+  /**
+   * Processes finished calls, closed windows and due timers. With `settle`, it starts only what `isSettled`
+   * needs.
+   */
   run(mode?: "settle"): void;
-  /** Writes the times into the stores and hands over the outputs. Call it when settled, before taking the state's changes. */
+  /**
+   * Writes the times into the stores and returns the outputs. Call it when settled, before taking the state's
+   * changes.
+   */
   flush(): OutputList;
   /** Aborts the running calls. */
   close(): void;

@@ -7,7 +7,7 @@ import { testStreams } from "../testing/test-streams.ts";
 import { json } from "../../client/topics/codec.ts";
 import { topic } from "../../client/topics/topic.ts";
 import type { Output } from "./contract.ts";
-import { deadLetterOf, withIdAsKey, withoutContent } from "./failure.ts";
+import { createDeadLetter, withIdAsKey, withoutContent } from "./failure.ts";
 import { a, records } from "./task.fixture.ts";
 
 const facts = (headers: Iterable<Output["headers"][number]>) =>
@@ -22,7 +22,7 @@ test("the dead letter of a stored result has a readable value and a bounded erro
     [undefined, "null"],
   ] as const) {
     const item = Object.assign(new Item(null, null, value, 7, undefined), { path: "id" });
-    const letter = deadLetterOf(
+    const letter = createDeadLetter(
       "dead",
       { step: "s", item, cause: "e".repeat(3_000), policy: "onError" },
       9,

@@ -23,7 +23,7 @@ export interface Failure {
   readonly isTableChange?: boolean;
 }
 
-/** A step failed at a record, and the program has stopped. `cause` is what the step threw. */
+/** A step failed on a record, and the program has stopped. `cause` is the error that the step threw. */
 export class StepError extends MoldauError {
   override readonly name = "StepError";
   /** The name of the step, or its kind and number. */
@@ -41,7 +41,7 @@ export class StepError extends MoldauError {
   }
 }
 
-export function stepErrorOf({ step, item, cause, policy, isTableChange }: Failure): StepError {
+export function createStepError({ step, item, cause, policy, isTableChange }: Failure): StepError {
   const own =
     cause instanceof MoldauError && !(cause instanceof RecordDecodeError)
       ? cause.remedy
@@ -59,7 +59,7 @@ export function stepErrorOf({ step, item, cause, policy, isTableChange }: Failur
   });
 }
 
-/** The runtime handles these errors, and no record is at fault. */
+/** Whether the error is the runtime's to handle, because no record caused it. */
 export function isTaskError(thrown: unknown): boolean {
   return thrown instanceof StateError || thrown instanceof AssertionError;
 }
@@ -71,9 +71,10 @@ export function concernsAllRecords(thrown: unknown): boolean {
 }
 
 /**
- * The bytes of the record as it was read. For a result that waited in a store, its value as JSON.
+ * Creates a dead letter with the bytes of the record as it was read. A result that waited in a store has its
+ * value as JSON.
  */
-export function deadLetterOf(
+export function createDeadLetter(
   topic: string,
   { step, item, cause }: Failure,
   timestamp: number,
@@ -98,7 +99,7 @@ export function deadLetterOf(
   return { topic, key, value, timestamp, headers: [...item.headers, ...added] };
 }
 
-/** For a dead letter that is too large for its topic. Its headers still say where the record is. */
+/** Strips a dead letter that is too large for its topic. Its headers still say where the record is. */
 export function withoutContent(letter: Output): Output {
   const facts = letter.headers.filter(({ key }) => String(key).startsWith(DEAD_LETTER_PREFIX));
   return {
@@ -110,7 +111,7 @@ export function withoutContent(letter: Output): Output {
 }
 
 /**
- * Adapts a letter without a key to a compacted topic. The id tells apart several results of one
+ * Gives a dead letter without a key one for a compacted topic. The id distinguishes several results of one
  * record, and an empty value keeps the letter from being a tombstone.
  */
 export function withIdAsKey(letter: Output, { id }: Item): Output {

@@ -6,7 +6,7 @@ import type { Input } from "../operators/source.ts";
 import { deferredTopics } from "./deferred-topics.ts";
 import type { JobRunner, ProcessorOptions } from "./job-runner.ts";
 
-/** The promise resolves when the next attempt will give one of the others. */
+/** A decoded item, a failure, or a promise that resolves when the next attempt will give one of the two. */
 type Decoded = Item | PromiseRejectedResult | Promise<void>;
 
 /** The work for one record of a topic. */
@@ -32,7 +32,10 @@ export class RecordJob implements Job {
   }
 }
 
-/** Decodes the records of one input. It keeps the result for the head record, whose time may be asked for often. */
+/**
+ * Decodes the records of one input. It caches the result for the head record, whose time may be requested
+ * often.
+ */
 export class InputReader {
   readonly input: Input;
   /** Whether it feeds a table that is looked up after `mapAsync`. Its records then wait for the earlier calls. */

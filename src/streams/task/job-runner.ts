@@ -11,7 +11,7 @@ import type { ByteString } from "../state/byte-string.ts";
 import type { Store, WorkingState } from "../state/state.ts";
 import { FUTURE_MS_MAX } from "../topology/options.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
-import { CodecWaits, valueOf } from "./codec-waits.ts";
+import { CodecWaits, unwrapSettled } from "./codec-waits.ts";
 import type {
   DroppedRecord,
   LargestJob,
@@ -22,9 +22,9 @@ import type {
 } from "./contract.ts";
 import {
   concernsAllRecords,
-  deadLetterOf,
+  createDeadLetter,
   isTaskError,
-  stepErrorOf,
+  createStepError,
   withIdAsKey,
   withoutContent,
   type Failure,
@@ -32,7 +32,7 @@ import {
 import { Outputs } from "./outputs.ts";
 import { carriesCommittedChanges, stepsThatDeriveTables } from "./table-changes.ts";
 
-/** This many characters of a topic id tell it from the former ids of its topic. */
+/** This many characters of a topic id distinguish it from the earlier ids of its topic. */
 const ID_SUFFIX_LENGTH = 8;
 const NO_JOB: LargestJob = { id: "", bytes: 0 };
 
@@ -77,11 +77,11 @@ export class JobRunner implements TaskContext {
   readonly warn;
   sequence = 0;
   current: Operator | undefined;
-  /** Whether work has been begun that `resume` must end. No other job may run until then. */
+  /** Whether started work waits for `resume`. No other job may run until then. */
   isWaiting = false;
   largestJob = NO_JOB;
   readonly #options: ProcessorOptions;
-  /** The ids of steps, by their part in the changes of tables. */
+  /** The ids of the steps that carry committed table changes, and of the steps that derive tables from them. */
   readonly #changeCarriers: ReadonlySet<string>;
   readonly #tableSteps: ReadonlySet<string>;
   /** The steps that the current job bypasses, with their errors. */
@@ -90,7 +90,7 @@ export class JobRunner implements TaskContext {
   readonly #undoable: Operator[] = [];
   readonly #asyncSteps: MapAsync[] = [];
   readonly #codecs = new Map<AnyCodec, AnyCodec>();
-  /** What asynchronous codecs of keys have returned for the current job. */
+  /** The results of asynchronous key codecs for the current job. */
   readonly #lateKeys = new Map<string, PromiseSettledResult<unknown>>();
   #laterOutputs: LaterOutput[] = [];
   #continuation: (() => void) | undefined;
@@ -148,20 +148,19 @@ export class JobRunner implements TaskContext {
     try {
       job.run(item);
     } catch (thrown) {
-      return this.#abandon(job, thrown);
+      return this.#rollBack(job, thrown);
     }
     if (this.#laterOutputs.length === 0) this.#end(job);
     else this.#awaitOutputs(job);
   }
 
   /**
-   * Stops all work until the promise, which never rejects, has resolved and `resume` has called
-   * `goOn`.
+   * Stops all work until the promise, which never rejects, has resolved and `resume` has called `onResolved`.
    */
-  wait<T>(promise: Promise<T>, goOn?: (value: T) => void): void {
+  wait<T>(promise: Promise<T>, onResolved?: (value: T) => void): void {
     this.isWaiting = true;
     void promise.then((value) => {
-      this.#continuation = () => goOn?.(value);
+      this.#continuation = () => onResolved?.(value);
       this.wake();
     });
   }
@@ -192,12 +191,12 @@ export class JobRunner implements TaskContext {
     const policy = plan.options[option] ?? plan.options.onError ?? "throw";
     if (policy === "throw" || isTableChange || concernsAllRecords(cause)) {
       operator.counters.failed++;
-      throw stepErrorOf(failure);
+      throw createStepError(failure);
     }
     this.drop("failed", operator, item, messageOf(cause));
-    // Each instance reads a global table again and again, outside of transactions.
+    // No dead letter for a global table, because every instance reads it repeatedly, outside of transactions.
     if (policy === "skip" || plan.globals.includes(stage)) return;
-    const letter = deadLetterOf(policy.deadLetter, failure, Math.floor(this.clock.nowMs()));
+    const letter = createDeadLetter(policy.deadLetter, failure, Math.floor(this.clock.nowMs()));
     const needsKey = this.#options.host.isCompacted?.(letter.topic) === true;
     const withKey = (form: Output): Output =>
       needsKey && form.key === null ? withIdAsKey(form, item) : form;
@@ -269,7 +268,7 @@ export class JobRunner implements TaskContext {
     if (!this.#isClosed) this.#options.host.wake();
   }
 
-  /** The result of a key's codec. If the codec has to wait, the job is repeated with its result. */
+  /** The result of a key's codec. If the codec has to wait, the job is retried with its result. */
   #settle<T>(name: string, argument: unknown, call: () => T | Promise<T>): T {
     const promise = call();
     if (!(promise instanceof Promise)) return promise;
@@ -281,8 +280,8 @@ export class JobRunner implements TaskContext {
       );
     }
     promise.catch(() => undefined);
-    // The same call of the same codec has given it.
-    return valueOf(known) as T;
+    // The cast is safe, because the same call of the same codec has produced the result.
+    return unwrapSettled(known) as T;
   }
 
   #awaitOutputs(job: Job): void {
@@ -293,10 +292,10 @@ export class JobRunner implements TaskContext {
         try {
           for (const { outcome, row, sink } of all) {
             this.current = sink;
-            this.outputs.add(valueOf(outcome), row);
+            this.outputs.add(unwrapSettled(outcome), row);
           }
         } catch (thrown) {
-          return this.#abandon(job, thrown);
+          return this.#rollBack(job, thrown);
         }
         this.#end(job);
       },
@@ -313,24 +312,24 @@ export class JobRunner implements TaskContext {
     for (const step of this.#asyncSteps) step.startAdded();
   }
 
-  #abandon(job: Job, thrown: unknown): void {
+  #rollBack(job: Job, thrown: unknown): void {
     if (isTaskError(thrown)) throw thrown;
     this.#options.state.undo();
     this.outputs.undo();
     this.#laterOutputs = [];
     for (const operator of this.#undoable) operator.undo?.();
-    if (thrown instanceof KeyPending) return this.#runAgain(job, thrown.ready);
+    if (thrown instanceof KeyPending) return this.#retryJob(job, thrown.ready);
     const failed = this.current ?? job.operator;
     if (this.#mayBypass(job, failed)) {
       failed.isBypassed = true;
       this.#bypassed.set(failed, thrown);
-      return this.#runAgain(job, Promise.resolve());
+      return this.#retryJob(job, Promise.resolve());
     }
     this.#lateKeys.clear();
     this.fail(failed, job.item, thrown, "onError", job.operator);
   }
 
-  /** A derived table must take a committed change even if a later step fails at its result. */
+  /** A derived table must apply a committed change even if a downstream step fails on its result. */
   #mayBypass(job: Job, failed: Operator): boolean {
     const { onError = "throw" } = this.#options.plan.options;
     if (onError === "throw" || !this.#changeCarriers.has(job.operator.place.id)) return false;
@@ -346,11 +345,11 @@ export class JobRunner implements TaskContext {
     this.#bypassed.clear();
   }
 
-  #runAgain(job: Job, ready: Promise<unknown>): void {
+  #retryJob(job: Job, ready: Promise<unknown>): void {
     this.current = job.operator;
     const again = () => job.again?.() ?? job.item;
     this.wait(this.codecWaits.outcome(ready.then(again), again), (item) =>
-      this.run(job, valueOf(item)),
+      this.run(job, unwrapSettled(item)),
     );
   }
 }

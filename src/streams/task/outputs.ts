@@ -21,20 +21,20 @@ export class Outputs {
 
   fits(output: Output): boolean {
     const { key, value, headers } = output;
-    return sizeOf(bytesIn(key), bytesIn(value), headers) <= this.#limitOf(output);
+    return (
+      estimateRecordBytes(fieldSize(key), fieldSize(value), headers) <=
+      this.#recordBytesLimit(output)
+    );
   }
 
-  /**
-   * Refuses an output that the broker would refuse, because that would fail each attempt at the
-   * transaction.
-   */
+  /** Refuses an output that the broker would refuse, because it would fail every retry of the transaction. */
   add(output: Output, row?: UpdatedRow): void {
     this.#host.checkOutput?.(output);
     const list = this.#list;
-    // Text is measured by writing it.
+    // Strings are measured by writing them.
     list.push(output);
-    const bytes = sizeOf(list.keyBytes, list.valueBytes, output.headers);
-    const limit = this.#limitOf(output);
+    const bytes = estimateRecordBytes(list.keyBytes, list.valueBytes, output.headers);
+    const limit = this.#recordBytesLimit(output);
     if (bytes > limit) {
       list.pop();
       throw new MoldauError(
@@ -80,15 +80,12 @@ export class Outputs {
     return { length, [Symbol.iterator]: () => list.without(replaced) };
   }
 
-  #limitOf({ topic }: Output): number {
+  #recordBytesLimit({ topic }: Output): number {
     return this.#host.recordBytesMax?.(topic) ?? Infinity;
   }
 }
 
-/**
- * A set of rows. It joins no strings, because a joined one would be copied and hashed for each
- * record.
- */
+/** A set of rows. It concatenates no strings, because the result would be copied and hashed for each record. */
 class SeenRows {
   readonly #sinks = new Map<string, Map<string | null, string | Set<string>>>();
 
@@ -104,15 +101,23 @@ class SeenRows {
   }
 }
 
-function sizeOf(keyBytes: number, valueBytes: number, headers: Output["headers"]): number {
-  return recordBytesMax(null, null, headers) + aboveNull(keyBytes) + aboveNull(valueBytes);
+function estimateRecordBytes(
+  keyBytes: number,
+  valueBytes: number,
+  headers: Output["headers"],
+): number {
+  return (
+    recordBytesMax(null, null, headers) +
+    extraBytesOverNull(keyBytes) +
+    extraBytesOverNull(valueBytes)
+  );
 }
 
-/** -1 for null. */
-function bytesIn(field: NewField): number {
+/** The size of a field, or -1 for null. */
+function fieldSize(field: NewField): number {
   return field === null ? -1 : Buffer.byteLength(field);
 }
 
-function aboveNull(fieldBytes: number): number {
+function extraBytesOverNull(fieldBytes: number): number {
   return fieldBytes < 0 ? 0 : fieldBytes + varintBytes(fieldBytes) - 1;
 }

@@ -3,17 +3,17 @@ import type { Output } from "./contract.ts";
 
 const CHUNK_BYTES_MIN = 1024;
 const CHUNK_BYTES_MAX = 64 * 1024;
-/** The timestamp, the lengths of key and value, and the number of the envelope. */
+/** The size of the timestamp, the lengths of key and value, and the index of the envelope. */
 const HEAD_BYTES = 20;
 const NULL = -1;
 /** Up to this length a loop is faster than a call of native code. */
 const SHORT_TEXT = 24;
-/** Longer text is measured, because space for its worst case would be wasted. */
+/** A longer string is measured, because reserving its worst case would waste space. */
 const UNMEASURED_TEXT_MAX = 1024;
-/** UTF-8 needs at most so many bytes for one code unit of a string. */
+/** UTF-8 needs at most this many bytes for one code unit of a string. */
 const UNIT_BYTES_MAX = 3;
 
-/** What an output mostly shares with the one before it. */
+/** The fields that an output usually shares with the previous one. */
 type Envelope = Pick<Output, "topic" | "headers">;
 
 interface Chunk {
@@ -24,8 +24,8 @@ interface Chunk {
 }
 
 /**
- * A list of outputs as bytes outside of the heap. As objects and strings they would live until their commit has ended, so
- * the garbage collector would copy each of them and keep it long after that.
+ * A list of outputs as bytes outside the heap. As objects and strings they would live until their commit has
+ * ended, so the garbage collector would copy each of them and keep it long after that.
  */
 export class PackedOutputs {
   length = 0;
@@ -56,7 +56,7 @@ export class PackedOutputs {
     this.length++;
   }
 
-  /** Takes back the `push` just before. */
+  /** Undoes the last `push`. */
   pop(): void {
     this.#chunks.at(-1)!.end = this.#lastStart;
     this.length--;
@@ -68,14 +68,14 @@ export class PackedOutputs {
     this.#markedEnd = this.#chunks.at(-1)?.end ?? 0;
   }
 
-  /** Takes back the outputs since `mark`. */
+  /** Removes the outputs since `mark`. */
   undo(): void {
     this.length = this.#markedLength;
     this.#chunks.length = this.#markedChunks;
     if (this.#markedChunks > 0) this.#chunks.at(-1)!.end = this.#markedEnd;
   }
 
-  /** Yields the outputs whose index has no 1 in `omitted`. Text comes back as its bytes in UTF-8. */
+  /** Yields the outputs whose index has no 1 in `omitted`. Strings come back as UTF-8 bytes. */
   *without(omitted: Uint8Array): Generator<Output> {
     let index = 0;
     for (const { memory, view, end } of this.#chunks) {

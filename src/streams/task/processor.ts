@@ -31,7 +31,7 @@ import { awaitedTimeOf, slowestStreamTime } from "./task-progress.ts";
 
 /** Ends a slice even if no time passes, as on a virtual clock. */
 const JOBS_PER_SLICE = 1_000;
-/** The records of tables that may wait for calls of `mapAsync`. */
+/** Maximum number of table records that may wait for calls of `mapAsync`. */
 const DEFERRED_MAX = 10_000;
 
 /** Decides the order of a task's jobs: due rows first, then the next record, then the results of calls. */
@@ -47,21 +47,23 @@ export class TaskProcessor implements Processor {
   readonly #processSteps: readonly Process[];
   readonly #changeWatchers: readonly (Lookup | NewestTable)[];
   readonly #deferred = new Queue<RecordJob>();
-  /** The task takes no record while so many are deferred. */
+  /** The task accepts no record while this many are deferred. */
   readonly #deferredMax: number;
   readonly #laterBounds = new Map<string, TimeBounds>();
   #next: RecordJob | undefined;
-  /** Most records come from the same topic as the one before. */
+  /**
+   * The last topic and its reader, cached because most records come from the same topic as the previous one.
+   */
   #lastTopic = "";
   #lastReader: InputReader | undefined;
   #sequence = 0;
-  /** No job runs until this has ended. */
+  /** The review of the stored keys. No job runs until it has finished. */
   #keyReview: Iterator<void> | undefined;
   readonly #budget: WorkBudget | undefined;
   /** The size of the next commit as the budget knows it. */
   #spentBytes = 0;
   #jobsInSlice = 0;
-  /** Whether times may have changed or rows become due since the last look. */
+  /** Whether times may have changed or rows become due since the last check. */
   #isStale = true;
 
   constructor(options: ProcessorOptions) {
@@ -289,7 +291,10 @@ export class TaskProcessor implements Processor {
     return true;
   }
 
-  /** Passes time on from step to step. It stops at a step with a due row, whose result would otherwise be late. */
+  /**
+   * Propagates time from step to step. It stops at a step with a due row, whose result would otherwise be
+   * late.
+   */
   #firstWithDueRow(operators: readonly Operator[]): DueWork | undefined {
     for (const operator of operators) {
       operator.updateTime();
@@ -313,7 +318,7 @@ export class TaskProcessor implements Processor {
     }
   }
 
-  /** A result waits for the earlier records of tables. */
+  /** Emits the next result of `mapAsync`, unless it must wait for earlier records of tables. */
   #runResult(settles: boolean): boolean {
     const before = this.#deferred.first?.sequence ?? Infinity;
     for (const step of this.#asyncSteps) {
@@ -335,7 +340,7 @@ export class TaskProcessor implements Processor {
     return true;
   }
 
-  /** Whether calls are running whose results can leave without this operator's due rows. */
+  /** Whether calls are running whose results can be emitted without this operator's due rows. */
   #hasOnlyCallsAfter(timed: DueWork): boolean {
     const busy = this.#asyncSteps.find((step) => step.nextSequence < Infinity);
     if (busy === undefined || this.#deferred.size > 0) return false;

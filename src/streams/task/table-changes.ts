@@ -7,8 +7,8 @@ const SENDERS: readonly StepKind[] = ["send", "subscriptions"];
 const APPLIERS: readonly StepKind[] = ["regroup", "subscriptions", "foreignKeyJoin", "tableJoin"];
 
 /**
- * Whether the jobs that begin at this step carry a change that a table has already committed. If
- * such a job were undone, the tables that are derived from that table would stay wrong for good.
+ * Whether the jobs that begin at this step carry a change that a table has already committed. If such a job
+ * were undone, the tables that are derived from that table would stay wrong permanently.
  */
 export function carriesCommittedChanges({ kind, remote }: Step): boolean {
   return APPLIERS.includes(kind) || (remote !== undefined && SENDERS.includes(remote.kind));

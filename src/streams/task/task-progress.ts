@@ -1,4 +1,4 @@
-/** Sums up the times of a task's operators. */
+/** Summarises the times of a task's operators. */
 import { largest, smallest } from "../../core/lists.ts";
 import type { Operator } from "../operators/operator.ts";
 import { Sorter } from "../operators/sorter.ts";

@@ -5,7 +5,7 @@ import { planOf, type App } from "../app.ts";
 import { withoutLimit } from "../operators/stream-time.ts";
 import { memoryTaskState } from "../state/memory-task-state.ts";
 import type { Store } from "../state/state.ts";
-import { recordOf } from "../testing/local-tasks.ts";
+import { toConsumerRecord } from "../testing/local-tasks.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import type { StreamsTest } from "../testing/test-streams.ts";
 import type { ProcessorHost } from "./contract.ts";
@@ -81,7 +81,7 @@ export class Task {
       timestamp,
       headers: [],
     };
-    this.processor.process(recordOf(output, this.#offset++));
+    this.processor.process(toConsumerRecord(output, this.#offset++));
   }
 
   reach(time: number): void {

@@ -40,7 +40,7 @@ export class LocalInput {
 
 interface LocalTaskParts extends Omit<ProcessorOptions, "state"> {
   readonly inputs: readonly LocalInput[];
-  /** Its compacted changelogs. */
+  /** The task's compacted changelogs. */
   readonly changes: Map<string, readonly [store: string, record: ChangelogRecord]>;
   /** Resolves when the processor calls `wake`. */
   readonly woken: () => Promise<void>;

@@ -9,14 +9,14 @@ import { BatchBuilder } from "../../records/build.ts";
 import { RecordBatchView } from "../../records/record-batch.ts";
 import { withoutLimit } from "../operators/stream-time.ts";
 import { inputsOfTask } from "../runtime/layout.ts";
-import { byPartition, nameOf } from "../runtime/reading/partition-map.ts";
+import { byPartition, formatPartitionName } from "../runtime/reading/partition-map.ts";
 import { ProgramTimes } from "../runtime/time/program-times.ts";
 import type { TaskState } from "../state/state.ts";
 import type { DroppedRecord, Output, ProcessorHost } from "../task/contract.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { LocalInput, LocalTask } from "./local-task.ts";
 
-/** A program that writes to its own source may never come to rest. */
+/** A program that writes to its own source may never finish. */
 const COMMITS_MAX = 100_000;
 
 interface LocalCluster {
@@ -27,7 +27,7 @@ interface LocalCluster {
 }
 
 /** An output as a consumer would get it. */
-export function recordOf(output: Output, offset: number, partition = 0): ConsumerRecord {
+export function toConsumerRecord(output: Output, offset: number, partition = 0): ConsumerRecord {
   const batch = new BatchBuilder({ initialBytes: 256 });
   batch.appendAt(0, output.timestamp, output.key, output.value, output.headers);
   const cursor = new RecordBatchView(batch.finish()).cursor();
@@ -109,27 +109,32 @@ export class LocalTasks {
     return tasks.map(({ state }) => state);
   }
 
-  append(output: Output, partition = this.#partitionOf(output)): ConsumerRecord {
-    const record = recordOf(output, this.#endOf({ topic: output.topic, partition }), partition);
-    this.#ends.set(nameOf(record), record.offset + 1);
-    for (const { unread } of this.#readers.get(nameOf(record)) ?? []) unread.push(record);
+  append(output: Output, partition = this.#choosePartition(output)): ConsumerRecord {
+    const record = toConsumerRecord(
+      output,
+      this.#endOffset({ topic: output.topic, partition }),
+      partition,
+    );
+    this.#ends.set(formatPartitionName(record), record.offset + 1);
+    for (const { unread } of this.#readers.get(formatPartitionName(record)) ?? [])
+      unread.push(record);
     return record;
   }
 
   /** The event time of a record for a source. */
   timeOf(output: Output): Promise<number> {
-    const record = recordOf(output, 0);
-    const input = this.#readers.get(nameOf(record))!.at(-1)!;
+    const record = toConsumerRecord(output, 0);
+    const input = this.#readers.get(formatPartitionName(record))!.at(-1)!;
     return [...this.#globals, ...this.#tasks]
       .find(({ parts }) => parts.inputs.includes(input))!
       .timeOf(record);
   }
 
-  /** Moves the time of all sources, once their present records are processed. */
+  /** Advances the time of all sources, once their current records are processed. */
   reach(time: number): void {
     this.#reached = time;
     for (const input of this.#tasks.flatMap(({ parts }) => parts.inputs))
-      if (input.time.isSource) input.time.expect(this.#endOf(input), withoutLimit(time));
+      if (input.time.isSource) input.time.expect(this.#endOffset(input), withoutLimit(time));
   }
 
   /** Commits until no task has any work. With `"uneven"`, some tasks are far ahead of others. */
@@ -140,7 +145,9 @@ export class LocalTasks {
       for (const task of this.#globals) await task.turn(Infinity);
       let hasWorked = false;
       for (const task of this.#tasks) {
-        const outputs = await task.turn(pace === "uneven" ? this.#shareOf(task.lag) : Infinity);
+        const outputs = await task.turn(
+          pace === "uneven" ? this.#recordsForTurn(task.lag) : Infinity,
+        );
         hasWorked ||= outputs !== undefined;
         for (const output of outputs ?? []) {
           const record = this.append(output);
@@ -152,7 +159,7 @@ export class LocalTasks {
       this.#times.inform(
         inputs,
         (where) => inputAt(where)?.committed,
-        (where) => ends.get(nameOf(where)) ?? 0,
+        (where) => ends.get(formatPartitionName(where)) ?? 0,
       );
     }
     throw new MoldauError(`the program still feeds itself after ${COMMITS_MAX} commits`, {
@@ -161,7 +168,7 @@ export class LocalTasks {
     });
   }
 
-  /** Builds all tasks again from their changelogs. */
+  /** Rebuilds all tasks from their changelogs. */
   restart(): void {
     const reopen = ({ processor, parts }: LocalTask): LocalTask => {
       processor.close();
@@ -184,7 +191,10 @@ export class LocalTasks {
 
   #open(stage: StagePlan, partition: number, inputs: readonly LocalInput[]): LocalTask {
     for (const input of inputs)
-      this.#readers.set(nameOf(input), [...(this.#readers.get(nameOf(input)) ?? []), input]);
+      this.#readers.set(formatPartitionName(input), [
+        ...(this.#readers.get(formatPartitionName(input)) ?? []),
+        input,
+      ]);
     return new LocalTask({
       plan: this.#plan,
       stage,
@@ -197,17 +207,17 @@ export class LocalTasks {
     });
   }
 
-  #endOf(partition: TopicPartition): number {
-    return this.#ends.get(nameOf(partition)) ?? 0;
+  #endOffset(partition: TopicPartition): number {
+    return this.#ends.get(formatPartitionName(partition)) ?? 0;
   }
 
-  #partitionOf({ topic, key }: Output): number {
+  #choosePartition({ topic, key }: Output): number {
     const count = this.#cluster.partitionsOf(topic);
     return key === null ? this.#randomBelow(count) : partitionOfKey(Buffer.from(key), count);
   }
 
-  /** The records that a task takes in one turn. In half of its turns it takes none. */
-  #shareOf(lag: number): number {
+  /** The number of records that a task processes in one turn. In half of its turns it is 0. */
+  #recordsForTurn(lag: number): number {
     return this.#randomBelow(2) * (1 + this.#randomBelow(lag + 1));
   }
 

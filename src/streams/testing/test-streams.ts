@@ -5,7 +5,7 @@ import { TopicDecoder } from "../../client/reading/topic-decoder.ts";
 import { headersToWrite, type HeadersInput } from "../../client/topics/headers.ts";
 import { topic as declareTopic, type AnyTopic, type Topic } from "../../client/topics/topic.ts";
 import { planOf, type App } from "../app.ts";
-import { keyFormOf } from "../keys/key-form.ts";
+import { createKeyForm } from "../keys/key-form.ts";
 import { findCommittedKey } from "../keys/key-index.ts";
 import { partitionCounts } from "../manifest/partition-counts.ts";
 import { UsageError } from "../operators/callback.ts";
@@ -23,16 +23,18 @@ import { ManualClock } from "./manual-clock.ts";
 export interface TestInput<K, V> {
   readonly key?: K | null;
   readonly value: V;
-  /** Default: the time of the test's wall clock. */
+  /** The timestamp of the record. Default: the time of the test's wall clock. */
   readonly timestamp?: number;
   readonly headers?: HeadersInput;
-  /** Default: the partition that Kafka's default partitioner chooses for the key. */
+  /**
+   * The partition of the record. Default: the partition that Kafka's default partitioner chooses for the key.
+   */
   readonly partition?: number;
 }
 
 /** The options of {@link testStreams}. */
 export interface StreamsTestOptions {
-  /** The wall clock starts here, and only `advance` moves it. Default: it follows the records. */
+  /** The start of the wall clock, which only `advance` then moves. By default the clock follows the records. */
   readonly startMs?: number;
   /** The partition count of all topics, or counts by the names of topics. Default: 1. */
   readonly partitions?: number | Readonly<Record<string, number>>;
@@ -167,7 +169,7 @@ class Driver {
     const wanted = window === undefined ? key : window.key;
     if (wanted === null) return undefined;
     const { indexSlot, hasCanonicalKeys } = query;
-    const keys = keyFormOf(query.keyCodec);
+    const keys = createKeyForm(query.keyCodec);
     const bytes = await (hasCanonicalKeys ? keys.encodeCanonical(wanted) : keys.encode(wanted));
     const identity = await keys.identity(bytes);
     const [row] = this.#tasks.statesOf(query.stage).flatMap((state) => {
@@ -191,7 +193,7 @@ class Driver {
       .flatMap((state) => state.committed(query.store).range({ limit: Number.MAX_SAFE_INTEGER }));
     for (const stored of all.sort(byAddress)) {
       if (query.isHidden(stored)) continue;
-      const key = await keyFormOf(query.keyCodec).decode(stored.key);
+      const key = await createKeyForm(query.keyCodec).decode(stored.key);
       const row = query.rowOf(key, stored.slot, stored.value);
       if (row.value === null) continue;
       rows.push({

@@ -4,14 +4,17 @@ import type { Topic } from "../../client/topics/topic.ts";
 import type { ListState, MapKey, MapState } from "./collections.ts";
 import type { SessionWindows, Windows } from "./windows.ts";
 
-/** What a callback gets besides the value. */
+/** The metadata that a callback gets besides the value. */
 export interface Meta<K> {
   readonly key: K;
   /** The event time in milliseconds since 1970. */
   readonly time: number;
-  /** The same when the record is processed again after a crash, so it serves as an idempotency key. */
+  /**
+   * An id that stays the same when the record is reprocessed after a crash, so it can serve as an idempotency
+   * key.
+   */
   readonly id: string;
-  /** Those of the source record. Final windows and timers have none. */
+  /** The headers of the source record. Final windows and timers have none. */
   readonly headers: Headers;
   /** Where the record was last read, which after `keyBy` is the repartition topic. Final windows and timers have none. */
   readonly topic: string | undefined;
@@ -58,7 +61,7 @@ export type SinkTopic<K, V> = Topic<NonNullable<K>, unknown, V, unknown>;
 /** Any type but a promise. Only `mapAsync` waits for promises. */
 export type Sync<T> = T extends PromiseLike<unknown> ? never : T;
 
-/** How values are added up. `add` may change the aggregate in place, and must return it. */
+/** How values are aggregated. `add` may change the aggregate in place, and must return it. */
 export interface Fold<V, A> {
   /** The codec of the stored aggregate. Plain data needs none. */
   readonly value?: Codec<A>;
@@ -71,7 +74,10 @@ export interface KeyedFold<V, A, K> extends Omit<Fold<V, A>, "add"> {
   readonly add: (all: NoInfer<A>, value: V, meta: FoldMeta<K>) => NoInfer<A>;
 }
 
-/** Two records match if the time of the right one is from `beforeMs` before to `afterMs` after that of the left one. */
+/**
+ * Two records match if the time of the right one is from `beforeMs` before to `afterMs` after the time of the
+ * left one.
+ */
 export interface JoinWindow {
   readonly beforeMs: number;
   readonly afterMs: number;
@@ -119,8 +125,8 @@ export interface ProcessSteps<K, V, S, R> {
 }
 
 /**
- * A sequence of records. It may feed several steps, which then get the same values. A `name` identifies the state and
- * the internal topics of a step, so it must stay the same when the program changes.
+ * A sequence of records. It may feed several steps, which then get the same values. A `name` identifies the
+ * state and the internal topics of a step, so it must stay the same when the program changes.
  */
 export interface Stream<K, V> {
   filter<S extends V>(keep: (value: V, meta: Meta<K>) => value is S): Stream<K, S>;
@@ -128,8 +134,9 @@ export interface Stream<K, V> {
   map<R>(change: (value: V, meta: Meta<K>) => Sync<R>): Stream<K, R>;
   flatMap<R>(change: (value: V, meta: Meta<K>) => Iterable<R>): Stream<K, R>;
   /**
-   * Calls for one key run in turn, and those for different keys together, by default 16 in each task. Results keep the
-   * order of the input. A call fails after `timeoutMs` (default 30 s), and may be repeated after a crash.
+   * Calls for one key run sequentially, and calls for different keys run concurrently, by default 16 in each
+   * task. Results keep the order of the input. A call fails after `timeoutMs` (default 30 s), and may be
+   * repeated after a crash.
    */
   mapAsync<R>(
     change: (value: V, meta: Meta<K> & { readonly signal: AbortSignal }) => PromiseLike<R>,
@@ -150,7 +157,9 @@ export interface Stream<K, V> {
     keyOf: (value: V, meta: Meta<K>) => N,
     options?: { value?: Codec<NonNullable<V>>; partitions?: number },
   ): Stream<string | Extract<N, null>, V>;
-  /** Keeps the key, and brings equal keys to one task, whatever partitions they were written to. */
+  /**
+   * Keeps the key, and sends equal keys to one task, regardless of the partitions that they were written to.
+   */
   repartition(
     name: string,
     options?: { value?: Codec<NonNullable<V>>; partitions?: number },
@@ -172,10 +181,10 @@ export interface Stream<K, V> {
     options?: { late?: SinkTopic<K, NonNullable<V>>; keepMs?: number },
   ): WindowedStream<NonNullable<K>, NonNullable<V>, W>;
   /**
-   * Pairs each record with the row of its key. A record can wait `graceMs` for the rows of a
-   * versioned table. With `keepRows`, it finds its row even if the table runs more than its history
-   * ahead meanwhile. With `inOrder`, results that come later, such as closed windows, find the row
-   * of their own time in any table.
+   * Pairs each record with the row of its key. A record can wait `graceMs` for the rows of a versioned table.
+   * With `keepRows`, it finds its row even if the table's time gets more than `historyMs` ahead meanwhile.
+   * With `inOrder`, results that come later, such as closed windows, find the row of their own time in any
+   * table.
    */
   lookup<R>(
     table: Table<NonNullable<K>, R>,
@@ -204,7 +213,10 @@ export interface Stream<K, V> {
     other: Stream<L, R>,
     window: JoinWindow,
   ): Stream<K | L, [NonNullable<V> | undefined, NonNullable<R> | undefined]>;
-  /** Runs callbacks with a state and a timer for each key. A record waits while earlier ones are still on their way. */
+  /**
+   * Runs callbacks with a state and a timer for each key. A record waits while earlier records may still
+   * arrive.
+   */
   process<S, R>(
     name: string,
     steps: ProcessSteps<NonNullable<K>, V, S, R>,
@@ -254,11 +266,11 @@ export interface Queryable<K, V> {
 /** An aggregate for each key and window. */
 export interface WindowedTable<K, V> extends Queryable<Windowed<K>, V> {
   /**
-   * Each change. The value is null for a session that another one replaces. With `coalesce`, a topic that follows after
-   * `map` and `filter` alone gets only the last update of each window in a commit.
+   * Emits each change. The value is null for a session that another session replaces. With `coalesce`, a sink
+   * that has only `map` and `filter` before it gets only the last update of each window in a commit.
    */
   updates(options?: { coalesce?: boolean }): Stream<K, WindowResult<V | null>>;
-  /** Each window once, when it closes. */
+  /** Emits each window once, when it closes. */
   final(): Stream<K, WindowResult<V>>;
 }
 
@@ -311,7 +323,10 @@ export interface Table<K, V> extends Queryable<K, V> {
       readonly remove: (all: NoInfer<A>, value: V) => NoInfer<A>;
     },
   ): Table<string, NonNullable<A>>;
-  /** Each change, with null for a deletion. With `holdMs`, a change waits that long in stream time, and later ones replace it. */
+  /**
+   * Emits each change, with null for a deletion. With `holdMs`, a change waits that long in stream time, and
+   * later changes replace it.
+   */
   updates(options?: { name: string; holdMs: number }): Stream<K, V | null>;
   /** Writes the rows with other keys. `key` must give a row and its deletion the same key. */
   to<N>(
@@ -322,7 +337,7 @@ export interface Table<K, V> extends Queryable<K, V> {
   to(topic: SinkTopic<K, V | null>, options?: SinkOptions<K, V | null>): void;
 }
 
-/** A table of which each instance has all rows. */
+/** A table that is fully replicated to each instance. */
 export interface GlobalTable<K, V> extends Queryable<K, V> {
   readonly isGlobal: true;
 }
@@ -345,9 +360,10 @@ export interface Sources {
     options: SourceOptions<V> & { tombstones: true },
   ): Stream<K | null, V | null>;
   /**
-   * The last record of each key. With `historyMs` the table is versioned: the largest time wins, and `lookup` finds the
-   * row that was valid at the time of its record. `value` is the codec of the stored rows; plain data needs none.
-   * `repartition` brings equal keys to one task, whatever partitions they were written to.
+   * The last record of each key. With `historyMs` the table is versioned: the largest time wins, and `lookup`
+   * finds the row that was valid at the time of its record. `value` is the codec of the stored rows; plain
+   * data needs none. `repartition` sends equal keys to one task, regardless of the partitions that they were
+   * written to.
    */
   table<K, V>(
     topic: SourceTopic<K, V>,

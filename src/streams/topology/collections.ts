@@ -18,7 +18,7 @@ export interface MapRange {
  * must be plain data, and each read returns a copy. It is valid until the callback returns.
  */
 export interface MapState<K extends MapKey, V> extends Iterable<[K, V]> {
-  /** The number of entries, which is stored and not counted. */
+  /** The number of entries. Reading it takes constant time. */
   readonly size: number;
   get(key: K): V | undefined;
   has(key: K): boolean;
@@ -26,9 +26,7 @@ export interface MapState<K extends MapKey, V> extends Iterable<[K, V]> {
   /** Returns whether the map had the key. */
   delete(key: K): boolean;
   clear(): void;
-  /**
-   * Reads entries in the order of their keys, as far as the loop goes. The loop may change the map.
-   */
+  /** Reads entries lazily in the order of their keys. The loop may change the map. */
   entries(range?: MapRange): IterableIterator<[K, V]>;
 }
 

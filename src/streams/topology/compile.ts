@@ -4,11 +4,11 @@ import {
 } from "../../client/admin/stream-programs/program-names.ts";
 import { checkTopicName } from "../../client/topics/topic.ts";
 import { assert } from "../../core/assert.ts";
-import { keyFormOf } from "../keys/key-form.ts";
+import { createKeyForm } from "../keys/key-form.ts";
 import { indexSlot, isIndexKey } from "../keys/key-index.ts";
 import { isHiddenSlot } from "../operators/sliding-window.ts";
 import { isTimeSlot } from "../operators/timed-operator.ts";
-import { extentOf, slotOf } from "../operators/window.ts";
+import { windowExtent, windowSlot } from "../operators/window.ts";
 import type { StepDescription } from "./description.ts";
 import { allInputsOf, upstreamOf, type Graph, type Step } from "./graph.ts";
 import { QueryHandle } from "./handle.ts";
@@ -25,7 +25,7 @@ import type {
 } from "./plan.ts";
 import { invalidTopology } from "./topology-error.ts";
 
-/** Cuts the steps into stages. No step can be added afterwards. */
+/** Splits the steps into stages. No step can be added afterwards. */
 export function compile(graph: Graph, options: StreamsOptions): Plan {
   const { name, steps } = graph;
   if (steps.length === 0) {
@@ -36,8 +36,8 @@ export function compile(graph: Graph, options: StreamsOptions): Plan {
   }
   graph.seal();
   for (const [step, order] of planOrder(steps)) step.order = order;
-  const all = united(steps.map((step) => [step, ...step.inputs])).map((group) =>
-    stageOf(
+  const all = mergeOverlapping(steps.map((step) => [step, ...step.inputs])).map((group) =>
+    planStage(
       graph,
       steps.filter((step) => group.includes(step)),
     ),
@@ -55,7 +55,7 @@ export function compile(graph: Graph, options: StreamsOptions): Plan {
     globals: all.filter(isGlobal),
     repartitions: steps
       .filter(({ kind }) => kind === "receive")
-      .map((step) => repartitionOf(all, keyGroups, step)),
+      .map((step) => planRepartition(all, keyGroups, step)),
     keyGroups,
     copartitions: keyGroups.map(({ topics }) => topics).filter((topics) => topics.length > 1),
     sinks: [...new Map(sinks.map((topic) => [topic.name, topic])).values()],
@@ -83,7 +83,7 @@ export function queryPlanOf(plan: Plan, table: object): QueryPlan {
   }
   const { step, codec, windows, view = (value) => value } = rows;
   const inputs = topicsBefore([step]);
-  const isIndexed = keyFormOf(step.key).hasSeveralEncodings;
+  const isIndexed = createKeyForm(step.key).hasSeveralEncodings;
   return {
     stage: stage.name,
     store: step.id,
@@ -93,14 +93,14 @@ export function queryPlanOf(plan: Plan, table: object): QueryPlan {
     keyCodec: step.key,
     hasCanonicalKeys: !isGlobal(stage) && !meetsSource(plan.keyGroups, inputs[0]!),
     indexSlot: isIndexed ? indexSlot(step.stores![0]!) : undefined,
-    slotOf: (window) => (windows && window ? slotOf(windows, window.start, window.end) : ""),
+    slotOf: (window) => (windows && window ? windowSlot(windows, window.start, window.end) : ""),
     isHidden: ({ key, slot }) =>
       (isIndexed && isIndexKey(key)) ||
       isTimeSlot(slot) ||
       (windows?.kind === "sliding" && isHiddenSlot(slot)),
     rowOf(key, slot, bytes) {
       const value = bytes === null ? null : view(codec.decode(bytes), () => key);
-      return { ...(windows && extentOf(windows, slot)), value };
+      return { ...(windows && windowExtent(windows, slot)), value };
     },
   };
 }
@@ -117,7 +117,7 @@ function findKeyGroups(steps: readonly Step[]): KeyGroup[] {
     kind === "lookup" ? remote === undefined : stores !== undefined && kind !== "globalTable",
   );
   const sources = upstreamOf(keyed).flatMap(({ declared }) => declared ?? []);
-  return united(keyed.map((step) => topicsBefore([step]))).map((topics) => ({
+  return mergeOverlapping(keyed.map((step) => topicsBefore([step]))).map((topics) => ({
     topics,
     sources: sources.filter(({ name }) => topics.includes(name)),
   }));
@@ -127,8 +127,8 @@ function meetsSource(groups: readonly KeyGroup[], topic: string): boolean {
   return groups.some(({ topics, sources }) => sources.length > 0 && topics.includes(topic));
 }
 
-/** Unites the groups that share a member. */
-function united<T>(groups: readonly (readonly T[])[]): T[][] {
+/** Merges the groups that share a member. */
+function mergeOverlapping<T>(groups: readonly (readonly T[])[]): T[][] {
   let result: T[][] = [];
   for (const group of groups) {
     const touched = result.filter((other) => group.some((member) => other.includes(member)));
@@ -144,7 +144,7 @@ function isGlobal({ steps }: StagePlan): boolean {
   return steps.some(({ kind }) => kind === "globalTable");
 }
 
-function stageOf(graph: Graph, steps: readonly Step[]): StagePlan {
+function planStage(graph: Graph, steps: readonly Step[]): StagePlan {
   const lookedUp = steps.flatMap(({ kind, inputs }) => (kind === "lookup" ? inputs.slice(1) : []));
   const tables = topicsBefore([
     ...lookedUp,
@@ -165,12 +165,12 @@ function stageOf(graph: Graph, steps: readonly Step[]): StagePlan {
   return {
     name: steps.find(({ kind }) => kind === "globalTable")?.id ?? first,
     inputs,
-    stores: steps.flatMap((step) => [...storesOf(graph, step), ...sorterStoreOf(graph, step)]),
+    stores: steps.flatMap((step) => [...planStores(graph, step), ...planSorterStore(graph, step)]),
     steps,
   };
 }
 
-function storesOf(graph: Graph, step: Step): StorePlan[] {
+function planStores(graph: Graph, step: Step): StorePlan[] {
   const { id, name = id, kind, key, format, stores = [] } = step;
   const inputs = topicsBefore([step]);
   return stores.map(({ suffix = "", slotBytes }) => ({
@@ -185,7 +185,7 @@ function storesOf(graph: Graph, step: Step): StorePlan[] {
   }));
 }
 
-function sorterStoreOf(graph: Graph, { key, order: { sorter } }: Step): StorePlan[] {
+function planSorterStore(graph: Graph, { key, order: { sorter } }: Step): StorePlan[] {
   if (sorter === undefined) return [];
   const { store: name, owner: step } = sorter;
   const format = { key: key.name, holds: "order" };
@@ -209,7 +209,7 @@ function stageNameOf(stages: readonly StagePlan[], step: Step): string {
   return stage.name;
 }
 
-function repartitionOf(
+function planRepartition(
   stages: readonly StagePlan[],
   groups: readonly KeyGroup[],
   receiver: Step,
@@ -219,8 +219,8 @@ function repartitionOf(
     sender?.name !== undefined && topic !== undefined,
     "a repartition topic must have a sender",
   );
-  // Canonical keys lie in other partitions than keys that follow the producers of a source.
-  const isCanonical = keyFormOf(key).hasSeveralEncodings && !meetsSource(groups, topic);
+  // Canonical keys are in different partitions from keys that are encoded as the producers of a source do.
+  const isCanonical = createKeyForm(key).hasSeveralEncodings && !meetsSource(groups, topic);
   return {
     name: sender.id,
     step: sender.name,
@@ -242,7 +242,9 @@ function describe(graph: Graph, stages: readonly StagePlan[], step: Step): StepD
     stage: stageNameOf(stages, step),
     inputs: allInputsOf(step).map((input) => input.id),
     ...(topic !== undefined && { topic }),
-    stores: [...storesOf(graph, step), ...sorterStoreOf(graph, step)].map((store) => store.name),
+    stores: [...planStores(graph, step), ...planSorterStore(graph, step)].map(
+      (store) => store.name,
+    ),
     settings: { ...step.format, ...step.settings },
   };
 }
@@ -266,7 +268,7 @@ function checkTopics(plan: Plan, steps: readonly Step[]): void {
     checkTopicName(topic);
     if (!topicsBefore(steps).includes(topic)) continue;
     throw invalidTopology(
-      `the program reads its dead letter topic "${topic}", so a record could fail for ever`,
+      `the program reads its dead letter topic "${topic}", so a record could fail forever`,
       "Read it in another program.",
     );
   }

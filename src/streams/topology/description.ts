@@ -44,7 +44,7 @@ export interface StepDescription {
   readonly settings: StepSettings;
 }
 
-/** A topology as JSON. Each step stands after its inputs. */
+/** A topology as JSON. Each step comes after its inputs. */
 export interface TopologyDescription {
   readonly name: string;
   readonly steps: readonly StepDescription[];

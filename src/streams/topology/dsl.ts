@@ -42,7 +42,7 @@ import {
   type View,
 } from "../operators/table.ts";
 import { TIMED_SLOT_BYTES } from "../operators/timed-operator.ts";
-import { FinalResults, slotBytesOf } from "../operators/window.ts";
+import { FinalResults, windowSlotBytes } from "../operators/window.ts";
 import type { JoinWindow } from "./api.ts";
 import type { NewStep, Step } from "./graph.ts";
 import {
@@ -58,7 +58,7 @@ import {
 import { invalidTopology } from "./topology-error.ts";
 import { positiveMs, spanMs, type Windows } from "./windows.ts";
 
-const textKeys: AnyCodec = codecOf("string");
+const stringKeys: AnyCodec = codecOf("string");
 const requiredMs = spanMs.required();
 
 const asyncOptions = declareOptions({
@@ -145,16 +145,16 @@ export class StreamHandle extends Handle {
     return this.#stream(this.step, rowCodec(codec));
   }
 
-  keyBy(name: string, keyOf: Callback, options?: object): StreamHandle {
-    const { key = textKeys, value, partitions } = keyByOptions.read(options);
+  keyBy(name: string, selectKey: Callback, options?: object): StreamHandle {
+    const { key = stringKeys, value, partitions } = keyByOptions.read(options);
     const codec = rowCodec(value, this.codec);
     const step = this.graph.repartition({
       sender: { kind: "keyBy", name, inputs: [this.step], key: this.step.key, partitions },
-      create: (place, route) => new KeyBy(place, route, keyOf),
+      create: (place, route) => new KeyBy(place, route, selectKey),
       key: codecOf(key),
       value: codec,
     });
-    checkCallback(keyOf, "keyBy");
+    checkCallback(selectKey, "keyBy");
     return this.#stream(step, codec);
   }
 
@@ -315,7 +315,7 @@ export class StreamHandle extends Handle {
       kind: "window",
       name,
       usesTime: true,
-      stores: [{ slotBytes: slotBytesOf(windows) }],
+      stores: [{ slotBytes: windowSlotBytes(windows) }],
       format: { window: kind, ...sizes, value: fold.codec.name },
       settings: { graceMs, keepMs },
       needsOrder: { affects: fold === counting ? "updates" : "results", codecs: [this.codec] },
@@ -414,20 +414,20 @@ export class TableHandle extends QueryHandle {
     return this.#join("outer", name, other, undefined);
   }
 
-  regroup(name: string, keyOf: GivenRowCallback, given: GivenFold): TableHandle {
-    checkCallback(keyOf, "regroup");
+  regroup(name: string, selectKey: GivenRowCallback, given: GivenFold): TableHandle {
+    checkCallback(selectKey, "regroup");
     const fold = foldingOf(given, "remove");
     const changes = this.graph.repartition({
       sender: { kind: "send", name, suffix: "-changes", inputs: [this.step], key: this.step.key },
-      create: (place, route) => new GroupChanges(place, route, rowCallback(keyOf)),
-      key: textKeys,
+      create: (place, route) => new GroupChanges(place, route, rowCallback(selectKey)),
+      key: stringKeys,
       value: pairCodec(this.codec, this.codec),
     });
     const step = this.graph.add({
       kind: "regroup",
       name,
       inputs: [changes],
-      key: textKeys,
+      key: stringKeys,
       ...tableStore(fold.codec),
       needsOrder: { affects: "updates", codecs: [pairCodec(this.codec, this.codec)] },
       create: (place) => new Regroup(place, fold),

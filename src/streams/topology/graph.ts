@@ -19,21 +19,21 @@ const UNPLANNED: StepOrder = {
 };
 
 export interface StepStore {
-  /** Follows the id of the step in the name of the store. */
+  /** The suffix that follows the id of the step in the name of the store. */
   readonly suffix?: string;
   readonly slotBytes: StoreSpec["slotBytes"];
 }
 
 export interface NewStep {
   readonly kind: StepKind;
-  /** The name that the program gave. Its id is this with `suffix`. */
+  /** The name that the program gave. The step's id is this name followed by `suffix`. */
   readonly name?: string;
   readonly suffix?: string;
-  /** Its inputs in the same stage. */
+  /** The step's inputs in the same stage. */
   readonly inputs: readonly Step[];
-  /** Its input in another stage: the sender of a repartition topic, or a global table. */
+  /** The step's input in another stage: the sender of a repartition topic, or a global table. */
   readonly remote?: Step;
-  /** What the program has given to a join. */
+  /** The left and right side of a join, as the program declared them. */
   readonly sides?: { readonly left: Step; readonly right: Step };
   /** The codec of the keys of its records. */
   readonly key: AnyCodec;
@@ -41,7 +41,7 @@ export interface NewStep {
   readonly declared?: AnyTopic;
   readonly partitions?: number | undefined;
   readonly stores?: readonly StepStore[];
-  /** What gives its stored or sent bytes their meaning, besides the codec of the keys. */
+  /** The settings that determine the meaning of the step's stored or sent bytes, besides the key codec. */
   readonly format?: StepSettings;
   /** Settings that may change between runs. */
   readonly settings?: StepSettings;
@@ -55,7 +55,7 @@ export interface NewStep {
 export interface Step extends NewStep {
   readonly id: string;
   feedsTime: boolean;
-  /** Set when the program is compiled. */
+  /** The step's role in ordering. It is set when the program is compiled. */
   order: StepOrder;
 }
 
@@ -155,7 +155,7 @@ export function allInputsOf({ inputs, remote }: NewStep): readonly Step[] {
   return remote === undefined ? inputs : [...inputs, remote];
 }
 
-/** The steps and all those before them in their stage. */
+/** The steps and all steps upstream of them in their stage. */
 export function upstreamOf(steps: readonly Step[]): Step[] {
   const found = new Set(steps);
   for (const step of found) for (const input of step.inputs) found.add(input);
@@ -163,7 +163,7 @@ export function upstreamOf(steps: readonly Step[]): Step[] {
 }
 
 function markTimeInputs(step: Step): void {
-  // The time of a lookup is that of its stream.
+  // A lookup takes its time only from its stream.
   for (const input of step.kind === "lookup" ? step.inputs.slice(0, 1) : allInputsOf(step)) {
     if (input.feedsTime) continue;
     input.feedsTime = true;

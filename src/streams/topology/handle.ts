@@ -10,7 +10,7 @@ import type { Graph, NewStep, Step } from "./graph.ts";
 import { invalidTopology } from "./topology-error.ts";
 import type { Windows } from "./windows.ts";
 
-/** Where the rows of a table are stored, and how they become those that the program sees. */
+/** Where the rows of a table are stored, and how they are converted to the rows that the program sees. */
 export interface StoredRows {
   readonly step: Step;
   readonly codec: RowCodec;

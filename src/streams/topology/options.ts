@@ -1,19 +1,24 @@
 import { anyOf, duration, listOf, mapOf, oneOf, text } from "../../client/options/kinds.ts";
 import { declareOptions } from "../../client/options/options.ts";
 
-/** What happens to a record that fails: the program stops, the record is left out, or it goes to a topic. */
+/**
+ * The policy for a record that fails: the program stops, the record is skipped, or it goes to a dead letter
+ * topic.
+ */
 export type ErrorPolicy = "throw" | "skip" | { readonly deadLetter: string };
 
 /** The options of {@link streams}. */
 export interface StreamsOptions {
-  /** When all sources have had no lag for this long, stream time follows the wall clock. Default: never. */
+  /** Once all sources have had no lag for this long, stream time follows the wall clock. Default: never. */
   readonly idleMs?: number | undefined;
   /**
-   * For a record at which a step throws. Default `"throw"`. The other policies undo the effects that the record has had
-   * since the last topic, `mapAsync` or step in which it waited.
+   * The policy for a record on which a step throws. Default `"throw"`. The other policies undo the effects
+   * that the record has had since the last topic, `mapAsync` or step in which it waited.
    */
   readonly onError?: ErrorPolicy | undefined;
-  /** For a record of a source that cannot be decoded, or whose time is invalid. Default: `onError`. */
+  /**
+   * The policy for a record of a source that cannot be decoded, or whose time is invalid. Default: `onError`.
+   */
   readonly onDecodeError?: ErrorPolicy | undefined;
   /**
    * The time of a record is invalid if it is further ahead of the wall clock, because it would close all windows until

@@ -14,7 +14,7 @@ const TABLES: readonly StepKind[] = [
 /** These steps emit their results as stream time passes. */
 const SELF_SORTING: readonly StepKind[] = ["process", "distinct", "final"];
 
-/** Each step must stand after its inputs. */
+/** The steps must be in topological order. */
 export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
   const needsOrder = reachable(
     steps.filter(
@@ -51,7 +51,7 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
         sorter: sorted.includes(step)
           ? {
               ...sorterName(step, sorted),
-              sides: sidesOf(step, unordered, waitsForResults(step)),
+              sides: planSortedSides(step, unordered, waitsForResults(step)),
               isStrict: isStrict(step),
             }
           : undefined,
@@ -92,7 +92,7 @@ function reachable(first: readonly Step[], next: (step: Step) => readonly Step[]
   return found;
 }
 
-/** Whether records arrive at these steps later than the task has read its sources. */
+/** Whether records reach these steps with a delay, through a repartition or `mapAsync`. */
 function areDelayed(steps: readonly Step[]): boolean {
   return upstreamOf(steps).some(({ kind }) => kind === "receive" || kind === "mapAsync");
 }
@@ -140,17 +140,21 @@ function goesByTime(step: Step, hasSorter: boolean): boolean {
 }
 
 /** The step that stores the rows if `step` is a table, or a view of one. */
-function tableOf(step: Step): Step | undefined {
-  if (step.kind === "filter" || step.kind === "map") return tableOf(step.inputs[0]!);
+function findBackingTable(step: Step): Step | undefined {
+  if (step.kind === "filter" || step.kind === "map") return findBackingTable(step.inputs[0]!);
   return TABLES.includes(step.kind) ? step : undefined;
 }
 
-function sidesOf(step: Step, unordered: ReadonlySet<Step>, waitsForResults: boolean): SortedSide[] {
+function planSortedSides(
+  step: Step,
+  unordered: ReadonlySet<Step>,
+  waitsForResults: boolean,
+): SortedSide[] {
   return step.inputs.map((input, side) => {
     const codec = step.needsOrder!.codecs[side]!;
     const isAwaited =
       waitsForResults && hasDelayedResults(input) && !(isStrict(step) && side === 0);
-    if (tableOf(input) !== undefined)
+    if (findBackingTable(input) !== undefined)
       return { kind: step.usesTime === true ? "versioned" : "table", codec, isAwaited };
     return {
       kind: unordered.has(input) || isStrict(step) || isAwaited ? "unordered" : "ordered",
@@ -161,28 +165,28 @@ function sidesOf(step: Step, unordered: ReadonlySet<Step>, waitsForResults: bool
 }
 
 /**
- * The name of the store ends with a hash of all that gives its records their meaning. A lookup has
- * no name, so its table and the sources of its stream identify it. If several lookups share both,
- * adding one renames them all, so that none gets the records of another.
+ * The name of the store ends with a hash of everything that determines the meaning of its records. A lookup
+ * has no name, so its table and the sources of its stream identify it. If several lookups share both, adding
+ * one renames them all, so that none gets the records of another.
  */
 function sorterName(step: Step, sorted: readonly Step[]): Pick<SorterPlan, "store" | "owner"> {
   const hash = (text: string): string => (murmur2OfText(text) >>> 0).toString(36);
   const codecs = step.needsOrder!.codecs.map(({ name }) => name).join();
   if (step.name !== undefined)
     return { store: `${step.id}-order-${hash(codecs)}`, owner: step.name };
-  const table = tableOf(step.inputs[1]!)!;
-  const sources = sourcesOf(step);
+  const table = findBackingTable(step.inputs[1]!)!;
+  const sources = upstreamSourceNames(step);
   const alike = sorted.filter(
     (other) =>
       other.kind === "lookup" &&
-      tableOf(other.inputs[1]!) === table &&
-      sourcesOf(other) === sources,
+      findBackingTable(other.inputs[1]!) === table &&
+      upstreamSourceNames(other) === sources,
   );
   const identity = `${codecs} ${sources} ${alike.indexOf(step)}/${alike.length}`;
   return { store: `${table.id}-lookup-${hash(identity)}`, owner: table.id };
 }
 
-function sourcesOf(step: Step): string {
+function upstreamSourceNames(step: Step): string {
   return [...reachable([step], recordInputsOf)]
     .flatMap(({ declared }) => declared?.name ?? [])
     .sort()

@@ -8,14 +8,17 @@ import type { StreamsOptions } from "./options.ts";
 
 /** A store of each task of a stage. */
 export interface StorePlan {
-  /** Unique in the program, and valid as a part of a topic name. */
+  /** A name that is unique in the program, and valid as part of a topic name. */
   readonly name: string;
   /** The name that the program gave. `name` is this, or this with a suffix if the step has several stores. */
   readonly step: string;
   readonly kind: StepKind;
   /** `APP-NAME-changelog`. A global table has none. */
   readonly changelog: string | undefined;
-  /** All that gives the stored bytes their meaning, such as codecs and window sizes. If it changes, rows are misread. */
+  /**
+   * Everything that determines the meaning of the stored bytes, such as codecs and window sizes. If it
+   * changes, rows are misread.
+   */
   readonly format: StepSettings;
   readonly slotBytes: StoreSpec["slotBytes"];
   readonly keyCodec: Codec<never, unknown>;
@@ -27,9 +30,12 @@ export interface StorePlan {
 export interface InputPlan {
   readonly topic: string;
   readonly kind: "source" | "repartition";
-  /** Of records with equal times, those of tables are taken first. */
+  /** Whether the input feeds a table. At equal times, the records of tables are processed first. */
   readonly isTable: boolean;
-  /** Whether its time reaches windows, timers or buffers. That of a table which is only looked up does not. */
+  /**
+   * Whether the input's time reaches windows, timers or buffers. The time of a table that is only looked up
+   * does not.
+   */
   readonly movesTime: boolean;
   /** The declaration of a source. */
   readonly declared: AnyTopic | undefined;
@@ -37,22 +43,25 @@ export interface InputPlan {
 
 /** The steps between topics. A task is one stage on one partition number. */
 export interface StagePlan {
-  /** The first of its input topics in the alphabet; for a global table `global-TOPIC`. */
+  /** The alphabetically first input topic, or `global-TOPIC` for a global table. */
   readonly name: string;
-  /** No topic is an input of two stages, global tables aside. */
+  /** The input topics. No topic is an input of two stages, except for global tables. */
   readonly inputs: readonly InputPlan[];
   readonly stores: readonly StorePlan[];
-  /** Each stands after its inputs. */
+  /** The steps in topological order. */
   readonly steps: readonly Step[];
 }
 
-/** An internal topic that brings records to the task of their new key. */
+/** An internal topic that sends records to the task of their new key. */
 export interface RepartitionPlan {
   readonly name: string;
   /** The name that the program gave. */
   readonly step: string;
   readonly topic: string;
-  /** If the program chose a count. Otherwise that of its co-partition group, or else the tasks of `from`. */
+  /**
+   * The partition count, if the program chose one. Otherwise it is the count of its co-partition group, or
+   * else the tasks of `from`.
+   */
   readonly partitions: number | undefined;
   /** The stage that writes it. */
   readonly from: string;
@@ -66,7 +75,7 @@ export interface RepartitionPlan {
 /** Topics whose equal keys must reach one task, because they meet in a store or a lookup. */
 export interface KeyGroup {
   readonly topics: readonly string[];
-  /** Those of the topics that are not repartition topics. */
+  /** The topics of the group that are not repartition topics. */
   readonly sources: readonly AnyTopic[];
 }
 
@@ -77,11 +86,11 @@ export interface Plan {
   readonly stages: readonly StagePlan[];
   /** A stage with one input and one store for each global table. One task of each instance reads all its partitions. */
   readonly globals: readonly StagePlan[];
-  /** Each stands after those of its `upstream`. */
+  /** The repartition topics in topological order. */
   readonly repartitions: readonly RepartitionPlan[];
   /** Disjoint groups of at least two topics, sources and repartitions, that need equal partition counts. */
   readonly copartitions: readonly (readonly string[])[];
-  /** As `copartitions`, but also with the groups of a single topic. */
+  /** Like `copartitions`, but including the groups of a single topic. */
   readonly keyGroups: readonly KeyGroup[];
   /** The topics of `to` and `late`. */
   readonly sinks: readonly AnyTopic[];
@@ -93,7 +102,7 @@ export interface Plan {
 export interface QueryRow {
   readonly start?: number;
   readonly end?: number;
-  /** Null if the row is deleted or fails a filter. */
+  /** The value, or null if the row is deleted or fails a filter. */
   readonly value: unknown;
 }
 
@@ -105,7 +114,10 @@ export interface QueryPlan {
   readonly inputs: readonly string[];
   readonly isGlobal: boolean;
   readonly isWindowed: boolean;
-  /** The task of a key is `partitionOfKey` of its bytes, with the partition count of `inputs`. */
+  /**
+   * The codec of the keys. The task of a key is `partitionOfKey` of its bytes, with the partition count of
+   * `inputs`.
+   */
   readonly keyCodec: Codec<never, unknown>;
   /** Whether all its keys come from repartition topics that meet no source. */
   readonly hasCanonicalKeys: boolean;

@@ -3,11 +3,12 @@ import type { RowCodec } from "../operators/row-codec.ts";
 /** How the order of its records matters to a step. */
 export interface OrderNeed {
   /**
-   * With `updates`, the final rows are the same in any order, as those of a count. Such a step
-   * needs order only if a later step depends on its intermediate rows.
+   * Whether order affects the final results or only the updates. With `updates`, the final rows are the same
+   * in any order, as for a count. Such a step needs order only if a downstream step depends on its
+   * intermediate rows.
    */
   readonly affects: "results" | "updates";
-  /** Whether a lookup also waits for the open windows and timers before it. */
+  /** Whether a lookup also waits for the open windows and timers upstream of it. */
   readonly isStrict?: boolean;
   /** How the values of each input are stored while they wait. */
   readonly codecs: readonly RowCodec[];
@@ -34,7 +35,7 @@ export interface SorterPlan {
   readonly owner: string;
 }
 
-/** The part of a step in keeping records in order. */
+/** The role of a step in keeping records in order. */
 export interface StepOrder {
   readonly sorter: SorterPlan | undefined;
   /** Whether its records reach a sorter, in this stage or another. */
@@ -42,10 +43,10 @@ export interface StepOrder {
   readonly feedsStrictSorter: boolean;
   /** Whether it gets the records of several tasks in no particular order. */
   readonly isUnordered: boolean;
-  /** Whether it gets changes of state, whose order counts more than their times. */
+  /** Whether it gets changes of state, whose order matters more than their times. */
   readonly getsChanges: boolean;
-  /** Whether it is a lookup that does not wait for the windows and timers before its table. */
+  /** Whether it is a lookup that does not wait for the windows and timers upstream of its table. */
   readonly hasDelayedTable: boolean;
-  /** Whether it expects the order of time, although an earlier step or task may delay a record. */
+  /** Whether the step expects records in time order, although an upstream step or task may delay a record. */
   readonly goesByTime: boolean;
 }

@@ -2,9 +2,9 @@ import { whole } from "../../client/options/kinds.ts";
 import { declareOptions } from "../../client/options/options.ts";
 import { invalidTopology } from "./topology-error.ts";
 
-/** The largest time and duration. Sums of a few of them are still exact. */
+/** The largest timestamp and duration. Sums of a few of them are still safe integers. */
 export const TIME_MS_MAX = 2 ** 49;
-/** A record is added to each hopping window that contains it. */
+/** Maximum number of hopping windows that contain one record, because the record is added to each of them. */
 const WINDOWS_PER_RECORD_MAX = 10_000;
 
 /** Windows of a fixed size that start at the multiples of `everyMs`. */
@@ -15,7 +15,7 @@ export interface HoppingWindows {
   readonly graceMs: number;
 }
 
-/** Windows of a fixed size that the times of a key's records define. */
+/** Windows of a fixed size whose bounds are defined by the times of a key's records. */
 export interface SlidingWindows {
   readonly kind: "sliding";
   readonly sizeMs: number;
@@ -29,7 +29,7 @@ export interface SessionWindows {
   readonly graceMs: number;
 }
 
-/** Any kind of windows. A window takes records for `graceMs` of stream time after its end. */
+/** Any kind of windows. A window accepts records for `graceMs` of stream time after its end. */
 export type Windows = HoppingWindows | SlidingWindows | SessionWindows;
 
 export const spanMs = whole({ max: TIME_MS_MAX });

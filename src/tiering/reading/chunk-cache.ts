@@ -101,7 +101,7 @@ export class ChunkCache {
     first.askedOffset = 0;
     first.askedAtMs = this.#options.clock.monotonicMs();
     return (
-      this.memory.canSpare(capacityFor(this.#lengthOf(spans))) &&
+      this.memory.canSpare(capacityFor(this.#downloadLength(spans))) &&
       this.#start(layout, spans).isRunning
     );
   }
@@ -121,7 +121,7 @@ export class ChunkCache {
     this.#layouts.set(segment.id, layout, LAYOUT_WEIGHT + spans);
   }
 
-  #lengthOf(spans: readonly Span[]): number {
+  #downloadLength(spans: readonly Span[]): number {
     const { position, firstBatchBytes = 0 } = spans[0]!;
     return Math.min(
       spans.at(-1)!.endPosition - position,
@@ -134,7 +134,7 @@ export class ChunkCache {
     const first = spans[0]!;
     return jobs.start(`${layout.segment.id} ${first.position}`, async (pending) => {
       for (const span of spans) span.content = pending;
-      const range = { position: first.position, length: this.#lengthOf(spans) };
+      const range = { position: first.position, length: this.#downloadLength(spans) };
       const holdMs = Math.min(HOLD_MS_MAX, HOLD_MS_MIN * 2 ** first.misses);
       const isWanted = (): boolean =>
         pending.wakeup.hasWaiting || clock.monotonicMs() - first.askedAtMs < holdMs;

@@ -33,7 +33,10 @@ export class Wakeup {
 /** The result of a read whose records are not in memory. The reader retries after `wakeup`. */
 export class PendingRead {
   readonly wakeup: Wakeup;
-  /** False while the read pauses after a failure, or because of a limit. */
+  /**
+   * Whether a job is running. It is false while the read backs off after a failure, or waits because of a
+   * limit.
+   */
   readonly isRunning: boolean;
   /** The error code if the read has failed repeatedly. The read is still retried. */
   readonly errorCode: ReadResult["errorCode"];

@@ -129,7 +129,7 @@ test("a hold that is written during an erasure stops it, and a second erasure ha
       second = (await forget(tiered, { operationId: "UUUUUUUUUUUUUUUUUUUUUA" })).message;
     });
     assert.match((await forget(tiered, orders)).message!, /has the hold audit/);
-    assert.equal(second, "another erasure is under way");
+    assert.equal(second, "another erasure is in progress");
     assert.equal((await backup.partition(point!)).batches.length, 3);
   }));
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { kafkaError } from "../../../src/client/errors.ts";
 import { Purger } from "../../../src/streams/runtime/offsets/purger.ts";
 import { SourceTombstones } from "../../../src/streams/runtime/offsets/source-tombstones.ts";
-import { lagOf } from "../../../src/streams/runtime/reading/reader.ts";
+import { fetchLag } from "../../../src/streams/runtime/reading/reader.ts";
 import { retry } from "../../../src/streams/runtime/retries.ts";
 import { ChangelogFollower } from "../../../src/streams/runtime/tasks/changelog-follower.ts";
 import { OldestFirst } from "../../../src/streams/runtime/tasks/oldest-first.ts";
@@ -174,7 +174,7 @@ test("partitions are merged by time, and a record waits for those that may be ol
   const starts = await instance.starts();
   const fetched = starts.map((start) => reader.open(start, 0));
   await kit.pause(500);
-  assert.equal(lagOf(fetched), 4);
+  assert.equal(fetchLag(fetched), 4);
   const merge = new OldestFirst(reader);
   const next = (end: number) => merge.next(fetched, [2, end])?.partition;
   assert.deepEqual([next(3), next(3), next(3), next(3)], [1, 0, 1, undefined]);

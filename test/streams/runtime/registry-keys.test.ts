@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { avro, topic } from "../../../src/client/index.ts";
 import { codecAt } from "../../../src/client/topics/codec.ts";
-import { keyFormOf } from "../../../src/streams/keys/key-form.ts";
+import { createKeyForm } from "../../../src/streams/keys/key-form.ts";
 import { RegistryKeys } from "../../../src/streams/keys/registry-keys.ts";
 import { byteString } from "../../../src/streams/state/byte-string.ts";
 import { sharedKit } from "./parts.fixture.ts";
@@ -17,7 +17,7 @@ function keys(namespace: string, type: unknown = "int") {
   const { key } = topic(namespace, {
     key: avro<unknown>({ registry: "http://registry.invalid", schema, dates: true }),
   });
-  const form = keyFormOf(key, platform);
+  const form = createKeyForm(key, platform);
   assert.ok(form instanceof RegistryKeys);
   return {
     form,

@@ -11,11 +11,11 @@ const GARBAGE = "g";
 
 /** One job deletes at most this many cleared entries, so that `clear` can span several commits. */
 export const SWEEP_ROWS = 64;
-/** Garbage is due at any stream time. */
+/** A due time that makes garbage due at any stream time. */
 const GARBAGE_DUE = -1;
 const PAGE_ROWS_MAX = 256;
 
-/** What the collections of one key share during one callback. */
+/** The context that the collections of one key share during one callback. */
 export interface KeyScope {
   readonly key: ByteString;
   readonly time: number;
@@ -25,10 +25,10 @@ export interface KeyScope {
   store(): Store;
 }
 
-/** An empty collection has no header. */
+/** The header row of a collection. An empty collection has none. */
 interface Header {
   readonly size: number;
-  /** Four bytes that keep new entries apart from cleared ones. */
+  /** Four bytes that separate new entries from cleared ones. */
   readonly generation: ByteString;
   /** The smallest and largest key. Scans begin there, and so skip the rows deleted at the ends. */
   readonly first: ByteString;
@@ -40,7 +40,7 @@ export class CollectionRows {
   readonly #scope: KeyScope;
   readonly #id: ByteString;
 
-  /** No `id` may be the beginning of another one. */
+  /** No `id` may be a prefix of another. */
   constructor(scope: KeyScope, id: ByteString) {
     this.#scope = scope;
     this.#id = id;
@@ -62,7 +62,8 @@ export class CollectionRows {
     const slot = this.#prefix(header) + key;
     const old = key < first || key > last ? undefined : this.#read(slot);
     if (old === value) return;
-    // The entry goes first, because the store may refuse it, and the callback may catch that.
+    // Write the entry before the header, because the store may refuse it, and the callback may catch that
+    // error.
     this.#write(slot, value);
     if (old !== undefined) return;
     this.#writeHeader({
@@ -103,7 +104,7 @@ export class CollectionRows {
     sweepGarbage(this.#scope.store(), { key, slot, value: header.first, time });
   }
 
-  /** Pages begin small and grow, so that a loop which stops early reads few rows. */
+  /** Pages start small and grow, so that a loop that stops early reads few rows. */
   *entries(range: SlotRange): Generator<[key: ByteString, value: ByteString]> {
     const { reverse = false } = range;
     let { from, to, limit: remaining = Infinity } = range;
@@ -180,7 +181,7 @@ export function isGarbageSlot(slot: ByteString): boolean {
   return slot.startsWith(GARBAGE);
 }
 
-/** Deletes some cleared entries. While more remain, the marker stays due and has the next key. */
+/** Deletes some cleared entries. While more remain, the marker stays due and stores the next key. */
 export function sweepGarbage(store: Store, marker: Omit<Row, "due">): void {
   const { key, slot, value, time } = marker;
   const prefix = ENTRY + slot.slice(GARBAGE.length);

@@ -9,7 +9,7 @@ import { decodePlainData, encodePlainData } from "../plain-data.ts";
 import { CollectionRows, type KeyScope } from "./collection-rows.ts";
 import { decodeMapKey, encodeMapKey, encodeUpperBound } from "./map-key.ts";
 
-/** The header of a map holds two keys, and is written for each new entry. */
+/** Maximum size of a map key. The header of a map holds two keys, and is rewritten for each new entry. */
 const KEY_BYTES_MAX = 16_384;
 
 const rangeOptions = declareOptions({
@@ -72,7 +72,7 @@ export class StoredMap<K extends MapKey, V> implements MapState<K, V> {
   }
 }
 
-/** The keys of the rows are consecutive numbers. */
+/** A list, stored as rows whose keys are consecutive numbers. */
 export class StoredList<V> implements ListState<V> {
   readonly #rows: CollectionRows;
 

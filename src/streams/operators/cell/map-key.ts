@@ -15,7 +15,7 @@ export const AFTER_ALL_KEYS = "\xff";
 
 const float = Buffer.alloc(8);
 
-/** No encoded key is the beginning of another one. */
+/** Encodes a key so that no encoded key is a prefix of another. */
 export function encodeMapKey(key: unknown): ByteString {
   return Array.isArray(key)
     ? ARRAY + Array.from(key, encodeScalar).join("") + END
@@ -78,7 +78,9 @@ function decodeScalar(
   return { value: type === BIGINT ? BigInt(digits) : -BigInt(invert(digits)), end };
 }
 
-/** UTF-8 would make all lone surrogates equal, and would not sort as `<` does. */
+/**
+ * Uses its own encoding, because UTF-8 would make all lone surrogates equal, and would not sort as `<` does.
+ */
 function encodeString(text: string): ByteString {
   return text.replaceAll(/[^!-~]/g, (character) => {
     const code = character.charCodeAt(0);

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import fc from "fast-check";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { TaskSpec } from "../layout.ts";
-import { nameOf } from "../reading/partition-map.ts";
+import { formatPartitionName } from "../reading/partition-map.ts";
 import { tasksOf } from "../task-specs.fixture.ts";
-import { assignmentData, assignTasks, signatureOf } from "./assign-tasks.ts";
+import { assignmentData, assignTasks, taskSignature } from "./assign-tasks.ts";
 import { placeTasks } from "./place-tasks.ts";
 
 class Member {
@@ -25,7 +25,15 @@ class Member {
 /** One generation, before which all standbys have caught up. Returns whether a member asks for another. */
 function rebalance(tasks: readonly TaskSpec[], members: readonly Member[], standbys = 0): boolean {
   const subscriptions = members.map(
-    ({ memberId, owned, generation, active, standby, stored, signature = signatureOf(tasks) }) => {
+    ({
+      memberId,
+      owned,
+      generation,
+      active,
+      standby,
+      stored,
+      signature = taskSignature(tasks),
+    }) => {
       const data = { join: "", signature, standbys, warm: [...active, ...standby], stored };
       return {
         memberId,
@@ -59,11 +67,14 @@ function settle(tasks: readonly TaskSpec[], members: readonly Member[], standbys
   for (let rounds = 1, again = true; again; rounds++) {
     assert.ok(rounds <= 10, "the rebalances come to an end");
     const owners = new Map(
-      members.flatMap((one) => one.owned.map((partition) => [nameOf(partition), one] as const)),
+      members.flatMap((one) =>
+        one.owned.map((partition) => [formatPartitionName(partition), one] as const),
+      ),
     );
     again = rebalance(tasks, members, standbys);
     for (const one of members)
-      for (const partition of one.owned) assert.equal(owners.get(nameOf(partition)) ?? one, one);
+      for (const partition of one.owned)
+        assert.equal(owners.get(formatPartitionName(partition)) ?? one, one);
   }
 }
 
@@ -155,10 +166,10 @@ test("a member with other tasks gets none", () => {
 });
 
 test("the signature depends on the tasks and their topics, but not on their order", () => {
-  const joined = (topic: string) => signatureOf(tasksOf(["in", topic], { count: 2 }));
-  assert.equal(signatureOf(two.toReversed()), signatureOf(two));
+  const joined = (topic: string) => taskSignature(tasksOf(["in", topic], { count: 2 }));
+  assert.equal(taskSignature(two.toReversed()), taskSignature(two));
   assert.equal(
-    new Set([signatureOf(two), signatureOf(two.slice(1)), joined("a"), joined("b")]).size,
+    new Set([taskSignature(two), taskSignature(two.slice(1)), joined("a"), joined("b")]).size,
     4,
   );
 });

@@ -10,15 +10,18 @@ import { declareData } from "../../../client/options/options.ts";
 import { largest } from "../../../core/lists.ts";
 import type { TaskSpec } from "../layout.ts";
 import { shortKey } from "../offsets/offset-metadata.ts";
-import { nameOf } from "../reading/partition-map.ts";
+import { formatPartitionName } from "../reading/partition-map.ts";
 import { placeTasks } from "./place-tasks.ts";
 
 const taskIds = listOf(text()).required();
 
 const subscriptionData = declareData({
-  /** Differs in each JoinGroup, because the coordinator rebalances only for a changed subscription. */
+  /**
+   * A nonce that differs in each JoinGroup, because the coordinator rebalances only for a changed
+   * subscription.
+   */
   join: text().required(),
-  /** From {@link signatureOf}. */
+  /** The {@link taskSignature} of the member's tasks. */
   signature: text().required(),
   endpoint: text(),
   standbys: count(0).required(),
@@ -27,9 +30,9 @@ const subscriptionData = declareData({
 });
 
 export const assignmentData = declareData({
-  /** Of the subscription that the leader has seen. */
+  /** The `join` nonce of the subscription that the leader has seen. */
   join: text().required(),
-  /** Includes the tasks that their owner has yet to give up. */
+  /** The standby tasks, including active tasks that their current owner has not released yet. */
   standby: taskIds,
   warming: taskIds,
   owners: listOf(declareData({ instanceId: text(), endpoint: text(), tasks: taskIds })).required(),
@@ -38,8 +41,8 @@ export const assignmentData = declareData({
 export type SubscriptionData = TypeOf<typeof subscriptionData>;
 export type AssignmentData = TypeOf<typeof assignmentData>;
 
-/** Equal for instances whose tasks read the same partitions. */
-export function signatureOf(tasks: readonly TaskSpec[]): string {
+/** A hash that is equal for instances whose tasks read the same partitions. */
+export function taskSignature(tasks: readonly TaskSpec[]): string {
   return shortKey(
     tasks
       .flatMap(({ id, inputs }) => inputs.map(({ topic }) => `${id} ${topic}`))
@@ -57,16 +60,19 @@ export function assignTasks(
   tasks: readonly TaskSpec[],
   members: readonly AssignorMember[],
 ): Map<string, MemberAssignment> {
-  const signature = signatureOf(tasks);
+  const signature = taskSignature(tasks);
   const all = members
     .toSorted(compareMembers)
     .map((member) => ({ ...member, data: dataIn(member.userData ?? undefined, subscriptionData) }));
   const claims = new Map<string, string>();
   for (const { memberId, owned } of all.toSorted((a, b) => a.generation - b.generation)) {
-    for (const partition of owned) claims.set(nameOf(partition), memberId);
+    for (const partition of owned) claims.set(formatPartitionName(partition), memberId);
   }
   const claimantsOf = new Map(
-    tasks.map(({ id, inputs }) => [id, inputs.flatMap((input) => claims.get(nameOf(input)) ?? [])]),
+    tasks.map(({ id, inputs }) => [
+      id,
+      inputs.flatMap((input) => claims.get(formatPartitionName(input)) ?? []),
+    ]),
   );
   const able = all.filter(({ data }) => data?.signature === signature);
   const placements = placeTasks(
@@ -86,7 +92,7 @@ export function assignTasks(
   const shares = all.map((member) => {
     const { active = [], standby = [], warming = [] } = placements[able.indexOf(member)] ?? {};
     const granted = new Set(
-      active.filter((id) => claimantsOf.get(id)?.every((one) => one === member.memberId)),
+      active.filter((id) => claimantsOf.get(id)?.every((claimant) => claimant === member.memberId)),
     );
     return {
       member,

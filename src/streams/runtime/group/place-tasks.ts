@@ -6,13 +6,13 @@ export interface PlacedTask {
   readonly hasState: boolean;
 }
 
-/** An instance, with the ids of the tasks of which it has something. */
+/** An instance, with the ids of the tasks that it owns or has state for. */
 export interface Candidate {
-  /** No two instances own a task. */
+  /** The tasks that it owns. No task has two owners. */
   readonly owned: ReadonlySet<string>;
-  /** Its state is nearly up to date. */
+  /** The tasks whose local state is nearly up to date. */
   readonly warm: ReadonlySet<string>;
-  /** It has state of any age. */
+  /** The tasks with local state of any age. */
   readonly stored: ReadonlySet<string>;
 }
 
@@ -27,7 +27,7 @@ const Closeness = { none: 0, stored: 1, warm: 2, owned: 3 } as const;
 
 class Instance {
   readonly placement: Placement = { active: [], standby: [], warming: [] };
-  /** The tasks that it has once all have moved. */
+  /** The tasks that the instance will have once all moves are complete. */
   readonly target = new Set<PlacedTask>();
   readonly #candidate: Candidate;
   readonly #counts = new Map<string, number>();
@@ -52,10 +52,10 @@ class Instance {
     this.#counts.set(task.stage, this.count(task.stage) + 1);
   }
 
-  /** Gives away the task that loses least by the move. */
+  /** Moves the task for which the move loses the least local state. */
   give(to: Instance, mayMove: (task: PlacedTask) => boolean): void {
-    const task = least([...this.target].filter(mayMove), (one) => [
-      this.closeness(one) - to.closeness(one),
+    const task = minBy([...this.target].filter(mayMove), (candidate) => [
+      this.closeness(candidate) - to.closeness(candidate),
     ]);
     this.target.delete(task);
     this.#counts.set(task.stage, this.count(task.stage) - 1);
@@ -78,15 +78,15 @@ export function placeTasks(
   if (instances.length === 0) return [];
   const ranked = tasks.map((task) => ({
     task,
-    best: largest(instances.map((one) => one.closeness(task))),
+    best: largest(instances.map((instance) => instance.closeness(task))),
   }));
   const held = ranked
     .sort((a, b) => b.best - a.best)
     .map(({ task }) => {
-      const holder = least(instances, (one) => [
-        -one.closeness(task),
-        one.count(task.stage),
-        one.target.size,
+      const holder = minBy(instances, (instance) => [
+        -instance.closeness(task),
+        instance.count(task.stage),
+        instance.target.size,
       ]);
       holder.add(task);
       return { task, holder };
@@ -94,7 +94,7 @@ export function placeTasks(
   for (const stage of new Set(tasks.map((task) => task.stage))) balanceStage(instances, stage);
   balanceTotals(instances);
   for (const { task, holder } of held) {
-    const target = instances.find((one) => one.target.has(task)) ?? holder;
+    const target = instances.find((instance) => instance.target.has(task)) ?? holder;
     const mustWarm = target.closeness(task) < Math.min(Closeness.warm, holder.closeness(task));
     const active = mustWarm ? holder : target;
     active.placement.active.push(task.id);
@@ -102,11 +102,13 @@ export function placeTasks(
       target.placement.warming.push(task.id);
       target.placement.standby.push(task.id);
     }
-    const others = new Set(instances.filter((one) => one !== active && one !== target));
+    const others = new Set(
+      instances.filter((instance) => instance !== active && instance !== target),
+    );
     for (let count = 0; task.hasState && count < standbys && others.size > 0; count++) {
-      const standby = least([...others], (one) => [
-        -one.closeness(task),
-        one.placement.standby.length,
+      const standby = minBy([...others], (instance) => [
+        -instance.closeness(task),
+        instance.placement.standby.length,
       ]);
       standby.placement.standby.push(task.id);
       others.delete(standby);
@@ -117,8 +119,8 @@ export function placeTasks(
 
 function balanceStage(instances: readonly Instance[], stage: string): void {
   for (;;) {
-    const from = least(instances, (one) => [-one.count(stage), -one.target.size]);
-    const to = least(instances, (one) => [one.count(stage), one.target.size]);
+    const from = minBy(instances, (instance) => [-instance.count(stage), -instance.target.size]);
+    const to = minBy(instances, (instance) => [instance.count(stage), instance.target.size]);
     if (from.count(stage) - to.count(stage) <= 1) return;
     from.give(to, (task) => task.stage === stage);
   }
@@ -126,20 +128,20 @@ function balanceStage(instances: readonly Instance[], stage: string): void {
 
 function balanceTotals(instances: readonly Instance[]): void {
   for (;;) {
-    const from = least(instances, (one) => [-one.target.size]);
-    const to = least(instances, (one) => [one.target.size]);
+    const from = minBy(instances, (instance) => [-instance.target.size]);
+    const to = minBy(instances, (instance) => [instance.target.size]);
     if (from.target.size - to.target.size <= 1) return;
     from.give(to, ({ stage }) => from.count(stage) > to.count(stage));
   }
 }
 
 /** The first item with the lowest costs. Later costs break ties. */
-function least<T>(items: readonly T[], costsOf: (item: T) => readonly number[]): T {
+function minBy<T>(items: readonly T[], costsOf: (item: T) => readonly number[]): T {
   const rated = items.map((item) => ({ item, costs: costsOf(item) }));
   return rated.reduce((best, next) => {
     const difference = next.costs
       .map((cost, index) => cost - (best.costs[index] ?? 0))
-      .find((one) => one !== 0);
+      .find((difference) => difference !== 0);
     return (difference ?? 0) < 0 ? next : best;
   }).item;
 }

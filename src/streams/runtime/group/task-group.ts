@@ -7,12 +7,12 @@ import { MoldauError } from "../../../core/errors.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
-import { nameOf } from "../reading/partition-map.ts";
+import { formatPartitionName } from "../reading/partition-map.ts";
 import { inBackground, isTransient, pause } from "../retries.ts";
 import {
   assignmentData,
   assignTasks,
-  signatureOf,
+  taskSignature,
   type AssignmentData,
   type SubscriptionData,
 } from "./assign-tasks.ts";
@@ -20,10 +20,16 @@ import {
 const ASSIGNOR = "moldau-streams";
 const HEARTBEAT_MS_MAX = 1_000;
 const REBALANCE_TIMEOUT_MS = 60_000;
-/** A delayed JoinGroup of its own can fence a static member. If it happens this often, another process has its id. */
+/**
+ * A static member can be fenced by its own delayed JoinGroup. If that happens this often, another process has
+ * its id.
+ */
 const FENCINGS_MAX = 5;
 const FENCINGS_WITHIN_MS = 60_000;
-/** A single assignment without data may be the empty one of a member that the leader has not seen. */
+/**
+ * Assignments without data that show a foreign group. A single one may be the empty assignment of a member
+ * that the leader has not seen.
+ */
 const FOREIGN_ASSIGNMENTS_MAX = 3;
 
 export interface GroupOwner {
@@ -31,13 +37,16 @@ export interface GroupOwner {
   readonly endpoint: string | undefined;
   tasks(): readonly TaskSpec[];
   localState(): Pick<SubscriptionData, "warm" | "stored">;
-  /** A rebalance has ended. */
+  /** Called when a rebalance has ended. */
   onSynced(): void;
-  /** The owned tasks or the standbys have changed. */
+  /** Called when the owned tasks or the standbys have changed. */
   onChanged(): void;
   /** Commits these tasks for the last time. */
   finish(tasks: readonly TaskSpec[]): Promise<void>;
-  /** Others may have processed the tasks of this instance, so nothing that it has done may be committed. */
+  /**
+   * Called if other instances may have processed this instance's tasks, so that none of its pending work may
+   * be committed.
+   */
   onLost(): void;
 }
 
@@ -92,16 +101,25 @@ export class TaskGroup {
     return this.#member.metadata.memberId;
   }
 
-  /** False as soon as others may have its tasks, even if the timer of the session has not fired yet. */
+  /**
+   * Whether the session is valid. It is false as soon as other instances may own the tasks, even if the
+   * session timer has not fired yet.
+   */
   get isInSession(): boolean {
     return this.#member.sessionUntilMs > this.#context.cluster.platform.clock.monotonicMs();
   }
 
   owns({ inputs }: TaskSpec): boolean {
-    return this.assignment !== undefined && inputs.every((input) => this.#owned.has(nameOf(input)));
+    return (
+      this.assignment !== undefined &&
+      inputs.every((input) => this.#owned.has(formatPartitionName(input)))
+    );
   }
 
-  /** A generation counts for commits only once its assignment is known, since that may lack a task. */
+  /**
+   * A generation is used for commits only once its assignment is known, because the assignment may lack a
+   * task.
+   */
   async committingMember(): Promise<GroupMetadata | undefined> {
     await this.#member.ready();
     return this.#synced;
@@ -119,7 +137,7 @@ export class TaskGroup {
     this.#member.rejoin(reason);
   }
 
-  /** Never rejects: if the coordinator does not answer, the session ends by itself. */
+  /** Never rejects: if the coordinator does not respond, the session expires. */
   async leave(timeoutMs: number): Promise<void> {
     const { cluster, plan } = this.#context;
     await this.#member.leave(cluster.deadline({ timeoutMs }));
@@ -160,7 +178,7 @@ export class TaskGroup {
     const { cluster, settings } = this.#context;
     this.isRebalancing = true;
     this.#join = cluster.platform.random.bytes(8).toString("hex");
-    this.#signature = signatureOf(this.#owner.tasks());
+    this.#signature = taskSignature(this.#owner.tasks());
     const data: SubscriptionData = {
       join: this.#join,
       signature: this.#signature,
@@ -173,7 +191,7 @@ export class TaskGroup {
 
   #onSynced(data: Buffer | null, member: GroupMetadata): void {
     const before = this.#synced;
-    // In a generation that this member has missed, others may have had its tasks.
+    // In a generation that this member has missed, other members may have owned its tasks.
     if (before !== undefined && member.generationId !== before.generationId + 1)
       this.#owner.onLost();
     this.#synced = member;
@@ -187,12 +205,12 @@ export class TaskGroup {
     this.#owner.onChanged();
     // A static member gets its former assignment without a rebalance, but its endpoint or topology may be new.
     if (this.assignment?.join !== this.#join) this.rejoin("the instance has restarted");
-    else if (this.#signature !== signatureOf(this.#owner.tasks()))
+    else if (this.#signature !== taskSignature(this.#owner.tasks()))
       this.rejoin("a source has new partitions");
   }
 
   #onAssigned(partitions: readonly TopicPartition[]): void {
-    for (const partition of partitions) this.#owned.add(nameOf(partition));
+    for (const partition of partitions) this.#owned.add(formatPartitionName(partition));
     this.#owner.onChanged();
   }
 
@@ -202,10 +220,12 @@ export class TaskGroup {
     lost?: AbortSignal,
   ): Promise<void> {
     if (reason !== "rebalance") return this.#lose();
-    const names = new Set(partitions.map(nameOf));
+    const names = new Set(partitions.map(formatPartitionName));
     lost?.addEventListener("abort", () => this.#lose());
     await this.#owner.finish(
-      this.#owner.tasks().filter(({ inputs }) => inputs.some((input) => names.has(nameOf(input)))),
+      this.#owner
+        .tasks()
+        .filter(({ inputs }) => inputs.some((input) => names.has(formatPartitionName(input)))),
     );
     for (const name of names) this.#owned.delete(name);
     this.#owner.onChanged();

@@ -42,7 +42,8 @@ export function exactEnds(
   const all = starts.flatMap(({ metadata }) =>
     Object.entries(metadata?.ends ?? {}).map(([key, end]) => ({ key, end, metadata })),
   );
-  // An input that the program has not read for a while has older ends.
+  // An input that the program has not read for a while has older ends in its metadata, so the highest end
+  // wins.
   for (const { key, end, metadata } of all.sort((a, b) => a.end - b.end)) {
     if (end > 0 && metadata?.inexact?.includes(key) === false) exact.set(key, end);
     else exact.delete(key);
@@ -50,7 +51,10 @@ export function exactEnds(
   return exact;
 }
 
-/** Judges the first batch of a fetch. A gap proves nothing, because compaction leaves gaps too. */
+/**
+ * Whether the first fetched batch shows that the record was replaced. A gap proves nothing, because
+ * compaction leaves gaps too.
+ */
 export function isOverwritten(
   offset: number,
   batch: Pick<RecordBatchView, "baseOffset" | "isControl" | "producerId"> | undefined,

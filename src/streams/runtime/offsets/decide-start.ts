@@ -2,7 +2,7 @@ import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import type { OffsetCopy } from "./offset-copies.ts";
 import { decodeMetadata, shortKey } from "./offset-metadata.ts";
 
-/** What is known about one input partition when its task starts. */
+/** The facts about one input partition when its task starts. */
 export interface StartFacts {
   readonly kind: "source" | "repartition";
   readonly topicId: string;
@@ -16,11 +16,11 @@ export interface StartFacts {
 
 export interface StartDecision {
   readonly offset: number;
-  /** Why records may count twice or not at all from this offset on. */
+  /** Set if records may be processed twice or skipped from this offset on, with the reason. */
   readonly doubt?: { readonly code: "OFFSETS_CHANGED" | "INPUT_LOST"; readonly reason: string };
 }
 
-/** Where a task goes on in an input. */
+/** Decides the offset at which a task continues in an input. */
 export function decideStart(facts: StartFacts): StartDecision {
   const { logStart, logEnd, topicId, committed, kind } = facts;
   const own = decodeMetadata(committed?.metadata);
@@ -31,7 +31,7 @@ export function decideStart(facts: StartFacts): StartDecision {
   const copy = facts.copy?.topicId === topicId ? facts.copy : undefined;
   const isOtherTopic = own === undefined ? copy !== facts.copy : own.topic !== shortKey(topicId);
   if (isOtherTopic) {
-    // The manifest decides about the program's own topics.
+    // The manifest check handles the program's own topics.
     return kind === "repartition"
       ? { offset: logStart }
       : lost(logStart, "the topic was deleted and created again");

@@ -1,6 +1,6 @@
 import { fetchOffsets } from "../../../client/group/group-offsets.ts";
 import type { QueryPlan } from "../../topology/plan.ts";
-import { atMost } from "../conditions.ts";
+import { waitBestEffort } from "../conditions.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { Layout } from "../layout.ts";
 import type { ActiveTask } from "../tasks/active-task.ts";
@@ -8,7 +8,10 @@ import { decodeMetadata } from "./offset-metadata.ts";
 
 const REFRESH_MS = 1_000;
 
-/** Knows the sources with keys that murmur2 puts into another partition. A query would ask the wrong task for them. */
+/**
+ * Tracks the sources with keys that murmur2 would put in another partition. A query would ask the wrong task
+ * for such keys.
+ */
 export class MisplacedKeys {
   readonly #context: RuntimeContext;
   readonly #topics = new Set<string>();
@@ -19,13 +22,16 @@ export class MisplacedKeys {
     this.#context = context;
   }
 
-  /** Tasks of other instances report with their offsets. While the coordinator is away, its last answer counts. */
+  /**
+   * Tasks of other instances report such keys with their offsets. While the coordinator is unavailable, its
+   * last response is used.
+   */
   async sourceOf(
     { stage, inputs: feeding }: Pick<QueryPlan, "stage" | "inputs">,
     layout: Layout,
     active: readonly ActiveTask[],
   ): Promise<string | undefined> {
-    const specs = layout.tasks.filter((one) => one.stage.name === stage);
+    const specs = layout.tasks.filter((spec) => spec.stage.name === stage);
     const sources =
       specs[0]?.inputs.filter(({ kind, topic }) => kind === "source" && feeding.includes(topic)) ??
       [];
@@ -35,7 +41,7 @@ export class MisplacedKeys {
     const { cluster } = this.#context;
     const isOld = cluster.platform.clock.monotonicMs() - this.#fetchedAtMs >= REFRESH_MS;
     if (sources.length > 0 && local.length < specs.length && isOld) {
-      this.#fetching ??= atMost(cluster, REFRESH_MS, this.#fetch(layout)).then(() => {
+      this.#fetching ??= waitBestEffort(cluster, REFRESH_MS, this.#fetch(layout)).then(() => {
         this.#fetching = undefined;
         this.#fetchedAtMs = cluster.platform.clock.monotonicMs();
       });

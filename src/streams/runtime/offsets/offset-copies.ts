@@ -26,8 +26,8 @@ export interface InputOffset extends TopicPartition {
 }
 
 /**
- * Copies of the group's offsets in the manifest topic. The offsets of an empty group expire while the state stays, so
- * without a copy the program would count its input again.
+ * Copies of the group's offsets in the manifest topic. The offsets of an empty group expire while the state
+ * stays, so without a copy the program would process its input again.
  */
 export class OffsetCopies {
   readonly #context: RuntimeContext;
@@ -41,24 +41,24 @@ export class OffsetCopies {
     this.#producer = new Producer(context.cluster, WRITE_LARGE_RECORDS);
   }
 
-  /** Tasks that start together share one reading. */
+  /** Tasks that start together share one read. */
   async read(): Promise<(partition: TopicPartition) => OffsetCopy | undefined> {
     const { cluster, stopped: signal } = this.#context;
     this.#reading ??= latestValues(cluster, this.#topic, ALL_RECORDS, { signal }).finally(() => {
       this.#reading = undefined;
     });
     const values = await this.#reading;
-    return (partition) => dataIn(values.get(keyOf(partition)), offsetCopy);
+    return (partition) => dataIn(values.get(offsetCopyKey(partition)), offsetCopy);
   }
 
   async write(offsets: readonly InputOffset[], kind: "running" | "final"): Promise<void> {
-    const records = offsets.map((one) => {
+    const records = offsets.map((input) => {
       const copy: OffsetCopy = {
-        offset: one.offset,
-        topicId: one.topicId,
+        offset: input.offset,
+        topicId: input.topicId,
         isFinal: kind === "final",
       };
-      return { key: keyOf(one), value: JSON.stringify(copy), partition: 0 };
+      return { key: offsetCopyKey(input), value: JSON.stringify(copy), partition: 0 };
     });
     await this.#producer.sendAll(this.#topic, records);
   }
@@ -68,6 +68,6 @@ export class OffsetCopies {
   }
 }
 
-function keyOf({ topic, partition }: TopicPartition): string {
+function offsetCopyKey({ topic, partition }: TopicPartition): string {
   return `offset:${topic}:${partition}`;
 }

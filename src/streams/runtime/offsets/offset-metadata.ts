@@ -14,7 +14,10 @@ export type SentTime = readonly [
 
 export type TimeMetadata = Pick<OffsetMetadata, "time" | "idle" | "sent" | "awaited" | "changed">;
 
-/** What a task commits with the offset of each input. Brokers store 4,096 bytes of it, so names are {@link shortKey}s. */
+/**
+ * The metadata that a task commits with the offset of each input. Brokers store at most 4,096 bytes, so names
+ * are {@link shortKey}s.
+ */
 export interface OffsetMetadata {
   /** Counts the commits of the task, since timers change state without moving an offset. */
   readonly commit: number;
@@ -29,13 +32,16 @@ export interface OffsetMetadata {
   readonly changed?: readonly number[] | undefined;
   /** Whether this input has had a key that murmur2 puts into another partition. */
   readonly misplaced?: true | undefined;
-  /** For a compacted source, the wall-clock time up to which all tombstones were read, or 0. */
+  /** The wall-clock time up to which all tombstones of a compacted source were read, or 0. */
   readonly complete?: number | undefined;
-  /** By the name of each repartition topic that records of this input reach. */
+  /** The sent times, by the name of each repartition topic that records of this input reach. */
   readonly sent: Readonly<Record<string, SentTime>>;
-  /** By the id of each changelog: an offset that a restore must reach. */
+  /** The offset that a restore must reach, by the id of each changelog. */
   readonly ends: Readonly<Record<string, number>>;
-  /** The keys of the `ends` that may not directly follow a committed record. If missing, all. */
+  /**
+   * The keys of the `ends` that may not directly follow a committed record. If the field is missing, that
+   * applies to all.
+   */
   readonly inexact?: readonly string[] | undefined;
 }
 
@@ -47,7 +53,7 @@ export function encodeMetadata(metadata: OffsetMetadata): string {
   return PREFIX + JSON.stringify(metadata);
 }
 
-/** `undefined` for an offset that a consumer or an operator has committed. */
+/** Returns `undefined` for an offset that a consumer or an operator has committed. */
 export function decodeMetadata(text: string | undefined): OffsetMetadata | undefined {
   if (text?.startsWith(PREFIX) !== true) return undefined;
   try {

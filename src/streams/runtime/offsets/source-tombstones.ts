@@ -7,7 +7,7 @@ import type { TaskState } from "../../state/state.ts";
 import type { StagePlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
-import { nameOf } from "../reading/partition-map.ts";
+import { formatPartitionName } from "../reading/partition-map.ts";
 import { pause, retry } from "../retries.ts";
 import { CAUGHT_UP_EVERY_MS } from "../tasks/tombstone-watch.ts";
 import type { InputStart } from "./start-offsets.ts";
@@ -17,7 +17,7 @@ import { UnseenKeys } from "./unseen-keys.ts";
 const UNVERIFIED = 0;
 /** A running task learns only once a minute that it has caught up. */
 const RUNNING_BEHIND_MS_MIN = 5 * CAUGHT_UP_EVERY_MS;
-/** During a scan, compaction may replace a record by one after the end. The next scan finds that one. */
+/** During a scan, compaction may replace a record with one beyond the end. The next scan finds that one. */
 const SCANS_MAX = 3;
 
 interface Parts {
@@ -61,8 +61,8 @@ export function completeAtStart(
 }
 
 /**
- * Notices that compaction has removed tombstones from a source before the task has read them. If
- * the task was behind for long enough, it looks for rows whose keys the source no longer has.
+ * Detects that compaction has removed tombstones from a source before the task has read them. If the task was
+ * behind for long enough, it looks for rows whose keys the source no longer has.
  */
 export class SourceTombstones {
   readonly #context: RuntimeContext;
@@ -82,7 +82,7 @@ export class SourceTombstones {
     );
   }
 
-  /** It is committed with the offset, so that the next owner repeats a check that has not passed. */
+  /** This time is committed with the offset, so that the next owner repeats a check that has not passed. */
   get completeMs(): number {
     const behindMsMax = Math.max(this.#parts.limits.deleteRetentionMs / 2, RUNNING_BEHIND_MS_MIN);
     return this.#nowMs() - this.#completeMs > behindMsMax ? UNVERIFIED : this.#completeMs;
@@ -117,7 +117,7 @@ export class SourceTombstones {
   async #check(): Promise<void> {
     const { cluster, plan, settings } = this.#context;
     const { start, limits, signal } = this.#parts;
-    const where = `program ${plan.name}, partition ${nameOf(start)}`;
+    const where = `program ${plan.name}, partition ${formatPartitionName(start)}`;
     const reset = resetRemedy(plan.name);
     if (this.#use.hasOtherUses)
       this.#warn(
@@ -141,7 +141,7 @@ export class SourceTombstones {
     throw new MoldauError(reason, { code: "INPUT_LOST", remedy });
   }
 
-  /** The rows are listed first, so that each of them has come from a record that the scan covers. */
+  /** Lists the rows before the scan, so that each row has come from a record that the scan covers. */
   async #countDeletedRows(): Promise<number> {
     const { cluster } = this.#context;
     const {

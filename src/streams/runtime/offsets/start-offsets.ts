@@ -6,13 +6,16 @@ import { MoldauError } from "../../../core/errors.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { InputSpec } from "../layout.ts";
 import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
-import { byPartition, nameOf } from "../reading/partition-map.ts";
+import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
 import { pause, retry } from "../retries.ts";
 import { decideStart, type StartDecision } from "./decide-start.ts";
 import type { InputOffset, OffsetCopies } from "./offset-copies.ts";
 import { decodeMetadata, type OffsetMetadata } from "./offset-metadata.ts";
 
-/** A former coordinator or leader gives old answers for a moment, so a doubt must be confirmed. */
+/**
+ * A former coordinator or leader may briefly return stale offsets, so a suspicious start is checked this many
+ * times.
+ */
 const DOUBT_ATTEMPTS = 4;
 const DOUBT_PAUSE_MS = 1_000;
 
@@ -51,15 +54,15 @@ export async function startOffsets(
   }
   for (const start of starts) {
     const { doubt, offset, committed, isNew } = start;
-    const where = `program ${plan.name}, partition ${nameOf(start)}`;
+    const where = `program ${plan.name}, partition ${formatPartitionName(start)}`;
     if (doubt !== undefined && !settings.acceptOffsets) {
-      const remedy = `Compute all results again with: moldau streams reset ${plan.name} --to earliest. To keep the state and go on at offset ${offset}, start once with acceptOffsets: true.`;
+      const remedy = `Compute all results again with: moldau streams reset ${plan.name} --to earliest. To keep the state and continue at offset ${offset}, start once with acceptOffsets: true.`;
       throw new MoldauError(`${where}: ${doubt.reason}`, { code: doubt.code, remedy });
     }
     if (doubt !== undefined) cluster.logger.warn(`${where}: ${doubt.reason}`, { goesOnAt: offset });
     else if (committed === undefined && !isNew) {
       cluster.logger.warn(
-        `${where}: the group has no offset, so the task goes on where it was closed`,
+        `${where}: the group has no offset, so the task continues where it was closed`,
         { goesOnAt: offset },
       );
     }
@@ -73,7 +76,7 @@ async function lookUp(
   inputs: readonly InputSpec[],
   signal: AbortSignal,
 ): Promise<InputStart[]> {
-  // In this order, a commit or a purge in between cannot put the offset outside of the bounds.
+  // In this order, a concurrent commit or purge cannot put the offset outside the bounds.
   const startOf = await logStarts(cluster, inputs, signal);
   const query = { group: plan.name, partitions: inputs, requireStable: true };
   const offsets = await fetchOffsets(cluster, query, cluster.deadline({ signal }));
@@ -83,7 +86,7 @@ async function lookUp(
   const endOf = await highWatermarks(cluster, inputs, signal);
   if (outdated !== undefined && outdated.offset > endOf(outdated)) {
     await cluster.metadataOf([outdated.topic], { signal });
-    throw new MoldauError(`partition ${nameOf(outdated)} has a new leader`, {
+    throw new MoldauError(`partition ${formatPartitionName(outdated)} has a new leader`, {
       code: "FENCED_LEADER_EPOCH",
       retriable: true,
     });

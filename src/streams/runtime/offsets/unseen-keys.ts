@@ -20,7 +20,7 @@ export class UnseenKeys {
     this.#count = this.#hashes.length;
   }
 
-  /** `betweenPages` lets other work run. */
+  /** Reads the keys of the stores. `betweenPages` yields to other work. */
   static async read(
     stores: readonly Pick<CommittedStore, "range">[],
     betweenPages: () => Promise<void>,

@@ -15,11 +15,11 @@ export interface CommitLimit {
 
 export const FIRST_LIMIT: CommitLimit = { bytes: BYTES_FIRST, growsFromMs: 0 };
 
-/** How the records of a transaction were written. */
+/** Measurements of how the records of a transaction were written. */
 export interface CommitReport {
   readonly bytes: number;
   readonly hasFailed: boolean;
-  /** The time for the records, including the throttle time that they caused. */
+  /** The time taken to write the records, including the throttle time that they caused. */
   readonly writeMs: number;
   readonly isThrottled: boolean;
   /** Whether brokers still acknowledged records in the second half of the transaction timeout. */
@@ -36,7 +36,7 @@ export function wasTooLarge(report: CommitReport, timeoutMs: number): boolean {
   return hasTimedOut(report, timeoutMs) && (report.isThrottled || report.hasLateAcks);
 }
 
-interface Circumstances {
+interface CommitConditions {
   readonly timeoutMs: number;
   readonly nowMs: number;
   /** Whether tasks have waited because of the limit before this commit. Pending calls count too. */
@@ -47,7 +47,7 @@ interface Circumstances {
 export function nextCommitLimit(
   limit: CommitLimit,
   report: CommitReport,
-  { timeoutMs, nowMs, wasReached }: Circumstances,
+  { timeoutMs, nowMs, wasReached }: CommitConditions,
 ): CommitLimit {
   const growsFromMs = report.isThrottled ? nowMs + QUOTA_MEMORY_MS : limit.growsFromMs;
   const bytes = nextBytes(limit.bytes, report, timeoutMs, wasReached && nowMs >= growsFromMs);
@@ -61,9 +61,9 @@ function nextBytes(
   mayGrow: boolean,
 ): number {
   const { bytes, writeMs, hasFailed } = report;
-  // A small commit is mostly slow for other reasons, so its size says little about what would fit.
+  // A small commit is usually slow for other reasons, so its size says little about what would fit.
   if (hasTimedOut(report, timeoutMs)) return Math.min(limit, Math.max(bytes, BYTES_FIRST)) / 4;
   if (writeMs >= timeoutMs / 2) return Math.min(limit, Math.max(bytes, BYTES_FIRST) / 2);
-  const wasEasy = !hasFailed && writeMs < timeoutMs / 4;
-  return mayGrow && wasEasy ? 2 * limit : limit;
+  const wasFast = !hasFailed && writeMs < timeoutMs / 4;
+  return mayGrow && wasFast ? 2 * limit : limit;
 }

@@ -4,20 +4,26 @@ import { FIRST_LIMIT, nextCommitLimit, type CommitReport } from "./commit-limit.
 
 /** After this time the tasks yield to heartbeats and responses. */
 export const SLICE_MS = 5;
-/** Each response to a commit waits for a job, so jobs may use only this share of its timeout. */
+/**
+ * Each response during a commit waits for the running job, so jobs may use only this share of the transaction
+ * timeout.
+ */
 const OVERLAP_SHARE = 1 / 8;
 /** Each successful commit multiplies the remembered time of the slowest job by this. */
 const SLOW_JOB_DECAY = 0.75;
-/** Once so many jobs have fitted into a slice, the clock is read only once for as many more. */
+/** After this many jobs in a slice, the clock is read only once per this many jobs. */
 const FAST_JOBS = 8;
-/** Once two readings of the clock have been this far apart, it is read after every job. */
+/** If two readings of the clock are ever this far apart, the clock is read after every job. */
 const SLOW_JOB_MS = 250;
 
-/** Bounds the work of an instance: a slice by time, and a commit by what brokers take in time. */
+/**
+ * Bounds the work of an instance: a slice by time, and a commit by the size that brokers accept within the
+ * timeout.
+ */
 export class Pace implements WorkBudget {
   /** Whether a job has used up the time of the slice. */
   isTimeUp = false;
-  /** The duration of the job that has used it up, or 0. */
+  /** The duration of the job that used up the slice, or 0. */
   lastJobMs = 0;
   readonly #clock: Clock;
   readonly #timeoutMs: number;

@@ -8,10 +8,10 @@ import { wasTooLarge, type CommitReport } from "./commit-limit.ts";
 const ATTEMPTS_MAX = 3;
 /** A smaller job is not the reason for a timeout. */
 const LARGE_JOB_BYTES = 64 * KIB;
-/** A job with this share of a commit or of the session timeout is the cause of their failure. */
+/** A job that takes this share of a commit or of the session timeout counts as the cause of the failure. */
 const DECISIVE_SHARE = 0.75;
 
-/** One attempt at a task. Each restart makes a new object. */
+/** One run of a task. Each restart creates a new object. */
 export interface TaskAttempt {
   readonly spec: { readonly id: string };
   readonly committedOffsets: readonly { readonly offset: number }[];
@@ -25,7 +25,7 @@ interface Failures {
 
 type Timeouts = Pick<Settings, "sessionTimeoutMs" | "transactionTimeoutMs">;
 
-/** Stops a program that repeats a job which can neither be split nor be committed. */
+/** Stops a program that keeps retrying a job that can be neither split nor committed. */
 export class StuckTasks {
   readonly #timeouts: Timeouts;
   readonly #failures = new Map<string, Failures>();
@@ -34,7 +34,7 @@ export class StuckTasks {
     this.#timeouts = timeouts;
   }
 
-  /** @throws MoldauError `STEP_TOO_SLOW` if a job has cost the group membership again and again */
+  /** @throws MoldauError `STEP_TOO_SLOW` if a job has cost the group membership repeatedly */
   checkJob(task: TaskAttempt, jobMs: number): void {
     const { sessionTimeoutMs } = this.#timeouts;
     if (jobMs < DECISIVE_SHARE * sessionTimeoutMs || !this.#isLastAttempt(task)) return;
@@ -47,7 +47,7 @@ export class StuckTasks {
     );
   }
 
-  /** @throws MoldauError `COMMIT_TOO_LARGE` if a job has made a commit time out again and again */
+  /** @throws MoldauError `COMMIT_TOO_LARGE` if a job has made a commit time out repeatedly */
   checkCommit(task: TaskAttempt, job: LargestJob, report: CommitReport): void {
     const { transactionTimeoutMs } = this.#timeouts;
     if (!wasTooLarge(report, transactionTimeoutMs)) return;

@@ -6,7 +6,10 @@ import { byPartition } from "./partition-map.ts";
 
 export type OffsetOf = (partition: TopicPartition) => number;
 
-/** The last stable offsets would not do: an open transaction hides the committed records behind it (KAFKA-10167). */
+/**
+ * Lists high watermarks, not last stable offsets, because an open transaction hides the committed records
+ * after it (KAFKA-10167).
+ */
 export function highWatermarks(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
@@ -39,7 +42,10 @@ async function listed(
   };
 }
 
-/** The sum of the leader epochs that this client knows of a topic. A client with a lower sum knows a former leader. */
+/**
+ * The sum of the leader epochs that this client knows for a topic. A client with a lower sum has stale
+ * metadata.
+ */
 export function leaderEpochSum(cluster: Cluster, topic: string): number {
   let sum = 0;
   for (const { partitionIndex } of cluster.knownTopic(topic)?.partitions ?? []) {

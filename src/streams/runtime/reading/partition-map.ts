@@ -1,6 +1,6 @@
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 
-export function nameOf({ topic, partition }: TopicPartition): string {
+export function formatPartitionName({ topic, partition }: TopicPartition): string {
   return topicPartitionName(topic, partition);
 }
 
@@ -8,6 +8,6 @@ export function nameOf({ topic, partition }: TopicPartition): string {
 export function byPartition<T extends TopicPartition>(
   items: readonly T[],
 ): (wanted: TopicPartition) => T | undefined {
-  const named = new Map(items.map((one) => [nameOf(one), one]));
-  return (wanted) => named.get(nameOf(wanted));
+  const named = new Map(items.map((item) => [formatPartitionName(item), item]));
+  return (wanted) => named.get(formatPartitionName(wanted));
 }

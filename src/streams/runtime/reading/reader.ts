@@ -9,19 +9,22 @@ import { TopicSelection } from "../../../client/reading/topic-selection.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { RuntimeContext } from "../context.ts";
 
-/** Divided among the partitions. Each holds at most two of its shares. */
+/**
+ * The prefetch budget, which is divided among the partitions. Each partition buffers at most two of its
+ * shares.
+ */
 const FETCH_BYTES = 16 * MIB;
 const PARTITION_BYTES_MIN = 64 * KIB;
-/** A new partition waits this long for the Fetch that is under way. */
+/** The wait is short, because a new partition must wait until the current Fetch returns. */
 const FETCH_WAIT_MS = 200;
-/** A former leader that is cut off from the cluster answers without an error, so only metadata shows the new one. */
+/** An isolated former leader responds without an error, so only a metadata refresh finds the new leader. */
 const METADATA_EVERY_MS = 10_000;
 
 /** Fetches committed records of any partitions. The caller chooses the partition of the next record. */
 export class Reader extends ConsumerCore {
   readonly #wake: () => void;
 
-  /** `expected` are the partitions that it may get to read. */
+  /** `expected` are the partitions that the reader may have to read. */
   constructor({ cluster, wake }: RuntimeContext, expected: readonly TopicPartition[]) {
     const shareBytes = Math.min(
       MIB,
@@ -33,7 +36,7 @@ export class Reader extends ConsumerCore {
       fetchWaitMs: FETCH_WAIT_MS,
       fetchPartitionMaxBytes: shareBytes,
       prefetchPartitionBytes: shareBytes,
-      // With a common limit, full partitions could take the space of the one that their task waits for.
+      // With a shared limit, full partitions could take the space of the partition that their task waits for.
       prefetchMaxBytes: Infinity,
     } as const;
     const topics = [...new Set(expected.map(({ topic }) => topic))];
@@ -64,7 +67,9 @@ export class Reader extends ConsumerCore {
     return partition;
   }
 
-  /** Throws the error of the partition after its records, unless {@link isOutOfRange}. */
+  /**
+   * Returns the next record. After the last one it throws the partition's error, unless {@link isOutOfRange}.
+   */
   next(partition: AssignedPartition): ConsumerRecord | undefined {
     const record = this.buffer.takeFrom(partition, true);
     if (record !== undefined) return record;
@@ -90,7 +95,7 @@ function withRemedy(failure: KafkaError): KafkaError {
   const { code, errorCode, context, retriable, message } = failure;
   if (code !== "INCONSISTENT_TOPIC_ID") return failure;
   const remedy =
-    "Start the program again. If it cannot go on without the former records, its start says what to do.";
+    "Start the program again. If it cannot continue without the former records, its start says what to do.";
   return kafkaError(message, { code, errorCode, context, retriable, remedy });
 }
 
@@ -99,8 +104,11 @@ export function isOutOfRange({ failure }: AssignedPartition): boolean {
   return failure?.code === "OFFSET_OUT_OF_RANGE" || failure?.code === "LOG_TRUNCATED";
 }
 
-/** The offsets that were not taken, as of the last responses; `undefined` before the first. */
-export function lagOf(partitions: readonly AssignedPartition[]): number | undefined {
+/** The number of unread offsets as of the last responses, or `undefined` before the first response. */
+export function fetchLag(partitions: readonly AssignedPartition[]): number | undefined {
   if (partitions.some(({ highWatermark }) => highWatermark < 0)) return undefined;
-  return partitions.reduce((sum, one) => sum + Math.max(0, one.highWatermark - one.position), 0);
+  return partitions.reduce(
+    (sum, partition) => sum + Math.max(0, partition.highWatermark - partition.position),
+    0,
+  );
 }

@@ -36,7 +36,7 @@ export interface TaskCommit {
   /** The estimated size of the outputs and changes. */
   readonly bytes: number;
   readonly largestJob: LargestJob;
-  /** By store. */
+  /** The changelog records by store. */
   readonly changes: ReadonlyMap<string, readonly ChangelogRecord[]>;
   readonly positions: readonly InputPosition[];
   /** The ends of the changelogs, added as their records are acknowledged. */
@@ -61,20 +61,20 @@ export class ActiveTask {
   readonly time: TaskTime;
   readonly closed: AbortSignal;
   /**
-   * Whether the task may have something to commit. The first commit tells receivers its time, even
+   * Whether the task may have something to commit. The first commit tells receivers the task's time, even
    * without a record.
    */
   isTouched = true;
-  /** Whether the task takes no records until its next commit, so that its calls can finish. */
+  /** Whether the task accepts no records until its next commit, so that its calls can finish. */
   isSettling = false;
-  /** Whether the task is being revoked or closed, and takes no more records. */
+  /** Whether the task is being revoked or closed, and accepts no more records. */
   isFinishing = false;
-  /** Whether a transaction with work of this task is under way. */
+  /** Whether a transaction with work of this task is in progress. */
   isCommitting = false;
   hasCommitted = false;
   /**
-   * A new input is read only once its offset is committed and copied. Otherwise the loss of the
-   * offset would not show.
+   * Whether an input is new and has no offset copy yet. It is not read until then, or the loss of its offset
+   * would go unnoticed.
    */
   lacksCopies: boolean;
   readonly #context: RuntimeContext;
@@ -119,15 +119,15 @@ export class ActiveTask {
     }));
   }
 
-  /** The processor has something to run. */
+  /** Called when the processor has work to run. */
   wake(): void {
     this.#isWoken = true;
     this.#context.wake();
   }
 
   /**
-   * Does a slice of work, and returns whether there is more. Without room it only finishes what it
-   * has begun.
+   * Does a slice of work, and returns whether there is more. Without `hasRoom` it only finishes work that it
+   * has started.
    */
   step(hasRoom: boolean): boolean {
     const { pace, stuckTasks } = this.#context;
@@ -212,8 +212,8 @@ export class ActiveTask {
   }
 
   /**
-   * Hands over all that has happened since the last call, if anything has. The processor must be
-   * settled.
+   * Takes all work since the last call for a commit, or returns `undefined` if there is none. The processor
+   * must be settled.
    */
   takeCommit(): TaskCommit | undefined {
     this.isTouched = false;
@@ -251,7 +251,10 @@ export class ActiveTask {
       throw changelogLoss(this.#context.plan.name, this.spec);
   }
 
-  /** Includes unchanged offsets, because the group fences a former owner by them (KIP-447). */
+  /**
+   * The offsets to commit. Unchanged offsets are included, because the group uses them to fence a former
+   * owner (KIP-447).
+   */
   offsetsOf(commit: TaskCommit): OffsetToCommit[] {
     const { partition, stores } = this.spec;
     const ends: Record<string, number> = {};
@@ -278,7 +281,7 @@ export class ActiveTask {
   }
 
   /**
-   * The transaction has committed. If the task was closed meanwhile, a restore reads the changes.
+   * Called when the transaction has committed. If the task was closed meanwhile, a restore reads the changes.
    */
   committed({ positions, ends }: TaskCommit): void {
     if (this.closed.aborted) return;

@@ -4,15 +4,15 @@ import type { TaskState } from "../../state/state.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { LoggedStore, TaskSpec } from "../layout.ts";
 import { highWatermarks, type OffsetOf } from "../reading/log-bounds.ts";
-import { isOutOfRange, lagOf, type Reader } from "../reading/reader.ts";
+import { isOutOfRange, fetchLag, type Reader } from "../reading/reader.ts";
 import { retry } from "../retries.ts";
 
 const SLICE_RECORDS = 256;
 
-interface Followed {
+interface FollowedChangelog {
   readonly store: LoggedStore;
   fetched: AssignedPartition;
-  /** The end as it was last listed. */
+  /** The end offset as it was last listed. */
   end: number;
 }
 
@@ -21,7 +21,7 @@ export class ChangelogFollower {
   readonly #context: RuntimeContext;
   readonly #reader: Reader;
   readonly #state: TaskState;
-  readonly #followed: readonly Followed[];
+  readonly #followed: readonly FollowedChangelog[];
 
   constructor(
     context: RuntimeContext,
@@ -43,7 +43,7 @@ export class ChangelogFollower {
   }
 
   get lag(): number | undefined {
-    return lagOf(this.#followed.map(({ fetched }) => fetched));
+    return fetchLag(this.#followed.map(({ fetched }) => fetched));
   }
 
   /** Whether the state has all records before the ends that {@link listEnds} has found. */
@@ -51,17 +51,23 @@ export class ChangelogFollower {
     return this.#followed.every(({ fetched, end }) => fetched.position >= end);
   }
 
-  /** `committedEndOf` guards against a former leader, whose high watermark lacks the last commits. */
+  /**
+   * Lists the end offsets. `committedEndOf` guards against a former leader, whose high watermark lacks the
+   * last commits.
+   */
   async listEnds(
     signal: AbortSignal,
     committedEndOf?: (store: LoggedStore) => number,
   ): Promise<void> {
-    const before = this.#followed.map((one) => ({ one, position: one.fetched.position }));
+    const before = this.#followed.map((changelog) => ({
+      changelog,
+      position: changelog.fetched.position,
+    }));
     const endOf = await this.#highWatermarks(signal);
     signal.throwIfAborted();
-    for (const { one, position } of before) {
-      one.end = Math.max(endOf(one.fetched), committedEndOf?.(one.store) ?? 0);
-      if (position > one.end) this.#startAgain(one);
+    for (const { changelog, position } of before) {
+      changelog.end = Math.max(endOf(changelog.fetched), committedEndOf?.(changelog.store) ?? 0);
+      if (position > changelog.end) this.#restoreFromStart(changelog);
     }
   }
 
@@ -81,14 +87,14 @@ export class ChangelogFollower {
   /** Applies a slice of records, and returns whether there may be more. */
   step(): boolean {
     let hasMore = false;
-    for (const one of this.#followed) {
-      if (isOutOfRange(one.fetched)) this.#startAgain(one);
-      hasMore = this.#apply(one) || hasMore;
+    for (const changelog of this.#followed) {
+      if (isOutOfRange(changelog.fetched)) this.#restoreFromStart(changelog);
+      hasMore = this.#apply(changelog) || hasMore;
     }
     return hasMore;
   }
 
-  #apply({ store: { name: store }, fetched }: Followed): boolean {
+  #apply({ store: { name: store }, fetched }: FollowedChangelog): boolean {
     const from = fetched.position;
     for (let count = 0; count < SLICE_RECORDS; count++) {
       const record = this.#reader.next(fetched);
@@ -107,15 +113,15 @@ export class ChangelogFollower {
     return offset > from;
   }
 
-  #startAgain(one: Followed): void {
-    const { topic, partition, position: offset } = one.fetched;
+  #restoreFromStart(changelog: FollowedChangelog): void {
+    const { topic, partition, position: offset } = changelog.fetched;
     this.#context.cluster.logger.warn(
       "a store is restored from the start, because its offset is not in the changelog",
       { topic, partition, offset },
     );
-    this.#reader.remove([one.fetched]);
-    this.#state.clear(one.store.name);
-    one.fetched = this.#reader.open({ topic, partition }, undefined);
+    this.#reader.remove([changelog.fetched]);
+    this.#state.clear(changelog.store.name);
+    changelog.fetched = this.#reader.open({ topic, partition }, undefined);
   }
 
   close(): void {

@@ -4,7 +4,7 @@ import { checkSettings } from "../../manifest/topic-settings.ts";
 import type { Plan } from "../../topology/plan.ts";
 import type { GlobalSource } from "./global-table.ts";
 
-/** Looks up the topics of the global tables. The right to read them is enough. */
+/** Looks up the topics of the global tables. The Read permission is enough. */
 export async function findGlobalSources(
   kafka: Kafka,
   plan: Plan,
@@ -24,7 +24,8 @@ export async function findGlobalSources(
     await findExpectedTopics(preparation, [topic]);
     const { topicId, partitions } = await kafka.cluster.topic(topic, { signal });
     const { deleteRetentionMs } = (await checkSettings(preparation, [{ topic }])).get(topic)!;
-    // No manifest guards these rows. With their format in the id, a change loads the table again.
+    // No manifest guards these rows. Their format is part of the id, so that a change of the format reloads
+    // the table.
     const changelog = {
       topic,
       topicId: `${topicId} ${JSON.stringify(format)}`,

@@ -1,13 +1,13 @@
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
-import { keyFormOf } from "../../keys/key-form.ts";
+import { createKeyForm } from "../../keys/key-form.ts";
 import type { Changelog, TaskState } from "../../state/state.ts";
 import type { Processor } from "../../task/contract.ts";
 import type { StagePlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import { SLICE_MS } from "../pace/pace.ts";
 import { highWatermarks } from "../reading/log-bounds.ts";
-import { isOutOfRange, lagOf, Reader } from "../reading/reader.ts";
+import { isOutOfRange, fetchLag, Reader } from "../reading/reader.ts";
 import { inBackground, pause, retry } from "../retries.ts";
 import type { TaskView } from "../view.ts";
 import { OldestFirst } from "./oldest-first.ts";
@@ -38,7 +38,7 @@ export class GlobalTable {
   readonly #merge: OldestFirst | undefined;
   #partitions: AssignedPartition[] = [];
   #stop = new AbortController();
-  /** By partition, until they are reached. */
+  /** The end offsets by partition, until they are reached. */
   #ends: readonly number[] | undefined;
   /** A record that waits for its codec. */
   #head: ConsumerRecord | undefined;
@@ -62,21 +62,21 @@ export class GlobalTable {
     );
     this.#reader.onTopic = (_topic, count) => this.#read(count);
     this.#tombstones = new TombstoneWatch(context, [source]);
-    const { hasSeveralEncodings } = keyFormOf(stage.stores[0]!.keyCodec);
+    const { hasSeveralEncodings } = createKeyForm(stage.stores[0]!.keyCodec);
     this.#merge = hasSeveralEncodings ? new OldestFirst(this.#reader) : undefined;
     this.#load(partitions);
   }
 
   view(): TaskView {
-    const inputs = this.#partitions.map((one) => ({
-      topic: one.topic,
-      partition: one.partition,
-      lag: lagOf([one]),
+    const inputs = this.#partitions.map((fetched) => ({
+      topic: fetched.topic,
+      partition: fetched.partition,
+      lag: fetchLag([fetched]),
     }));
     const common = { stage: this.source.stage.name, partition: 0, state: this.state };
     return this.isLoaded
       ? { ...common, role: "active", inputs, restoreLag: 0 }
-      : { ...common, role: "restoring", inputs: [], restoreLag: lagOf(this.#partitions) };
+      : { ...common, role: "restoring", inputs: [], restoreLag: fetchLag(this.#partitions) };
   }
 
   /** Applies a slice of records, and returns whether there may be more. */
@@ -101,9 +101,11 @@ export class GlobalTable {
     const ends = this.#ends;
     const isAtEnds =
       ends !== undefined &&
-      this.#partitions.every((one) => this.#positionOf(one) >= (ends[one.partition] ?? 0));
+      this.#partitions.every(
+        (fetched) => this.#positionOf(fetched) >= (ends[fetched.partition] ?? 0),
+      );
     if (this.#partitions.some(isOutOfRange) || (isAtEnds && this.#tombstones.mustReadAgain())) {
-      this.#loadAgain();
+      this.#reload();
     } else if (isAtEnds) {
       this.#ends = undefined;
       this.isLoaded = true;
@@ -134,14 +136,19 @@ export class GlobalTable {
     const { store } = this.source;
     const committed = this.state.committed(store);
     const moved = this.#partitions.filter(
-      (one) => this.#positionOf(one) > (committed.offset(one.partition) ?? 0),
+      (fetched) => this.#positionOf(fetched) > (committed.offset(fetched.partition) ?? 0),
     );
     if (moved.length === 0 && !this.state.hasChanges) return false;
-    // Every instance meets a bad record at every load, so it is counted and logged, but gets no dead letter.
+    // Every instance sees a bad record at every load, so the record is counted and logged, but gets no dead
+    // letter.
     this.#processor.flush();
     this.state.takeChanges(() => undefined);
     this.state.commit(
-      moved.map((one) => ({ store, partition: one.partition, offset: this.#positionOf(one) })),
+      moved.map((fetched) => ({
+        store,
+        partition: fetched.partition,
+        offset: this.#positionOf(fetched),
+      })),
     );
     return true;
   }
@@ -161,7 +168,7 @@ export class GlobalTable {
     inBackground(this.#context, this.#stop.signal, this.#listEnds(this.#stop.signal));
   }
 
-  #loadAgain(): void {
+  #reload(): void {
     const { topic, store } = this.source;
     const count = this.#partitions.length;
     this.#context.cluster.logger.warn(

@@ -8,7 +8,7 @@ import { exactEnds, verifyEnds } from "../offsets/changelog-ends.ts";
 import type { OffsetCopies } from "../offsets/offset-copies.ts";
 import { shortKey } from "../offsets/offset-metadata.ts";
 import { startOffsets, type InputStart } from "../offsets/start-offsets.ts";
-import { isOutOfRange, lagOf, type Reader } from "../reading/reader.ts";
+import { isOutOfRange, fetchLag, type Reader } from "../reading/reader.ts";
 import { inBackground, pause, retry } from "../retries.ts";
 import type { TaskView } from "../view.ts";
 import { ActiveTask } from "./active-task.ts";
@@ -19,15 +19,18 @@ import { CAUGHT_UP_EVERY_MS, TombstoneWatch } from "./tombstone-watch.ts";
 import type { TopicLimits } from "../../manifest/topic-settings.ts";
 import { SourceTombstones, tombstoneUseOf } from "../offsets/source-tombstones.ts";
 
-/** A standby that lags by at most this many offsets may take its task over (KIP-441). */
+/** A standby that lags by at most this many offsets may take over its task (KIP-441). */
 const WARM_LAG_MAX = 10_000;
-/** A former leader may list a short changelog once. After this many rounds, records are lost. */
+/**
+ * A former leader may report a short changelog once. After this many consecutive rounds, records count as
+ * lost.
+ */
 const SHORT_ROUNDS_MAX = 2;
 const OUT_OF_RANGE_PAUSE_MS = 500;
 
 export type Duty = "active" | "standby";
 
-/** What the tasks of an instance share. */
+/** The services that the tasks of an instance share. */
 export interface TaskServices {
   readonly context: RuntimeContext;
   readonly repartitions: Layout["repartitions"];
@@ -38,11 +41,11 @@ export interface TaskServices {
   limitsOf(topic: string): TopicLimits | undefined;
   /** Resolves when the manifest has been checked, and the earlier transactions of this instance have ended. */
   whenStartable(): Promise<unknown>;
-  /** Stops a task, which begins its duty again in the next step. */
+  /** Stops a task, which restarts in the next step. */
   restart(task: LocalTask): void;
 }
 
-/** A task whose state is open on this instance: a standby, or on its way from restoring to active. */
+/** A task whose state is open on this instance: a standby, a restoring task or an active one. */
 export class LocalTask {
   readonly spec: TaskSpec;
   readonly state: TaskState;
@@ -50,7 +53,7 @@ export class LocalTask {
   active: ActiveTask | undefined;
   readonly #services: TaskServices;
   readonly #tombstones: TombstoneWatch;
-  /** Cancels the work for the present duty. */
+  /** Cancels the work for the current duty. */
   #stop = new AbortController();
   #follower: ChangelogFollower | undefined;
   /** Runs once when the follower has reached its ends. */
@@ -80,7 +83,7 @@ export class LocalTask {
       inputs: (active?.inputs ?? []).map(({ topic, partition, fetched }) => ({
         topic,
         partition,
-        lag: lagOf([fetched]),
+        lag: fetchLag([fetched]),
       })),
       restoreLag: active === undefined ? this.#follower?.lag : 0,
       streamTime: active?.processor.streamTime,
@@ -88,7 +91,10 @@ export class LocalTask {
     };
   }
 
-  /** Drops what is not committed, and starts as after a crash. That is right for any outcome of the last transaction. */
+  /**
+   * Drops uncommitted work, and starts as after a crash. That is correct for any outcome of the last
+   * transaction.
+   */
   begin(duty: Duty, delayMs = 0): void {
     this.stop();
     const { context, changelogReader } = this.#services;
@@ -125,7 +131,7 @@ export class LocalTask {
     return true;
   }
 
-  /** If the state may have missed tombstones, the task begins again, which discards it. */
+  /** Restarts the task if its state may have missed tombstones. The restart discards the state. */
   #confirmCaughtUp(): boolean {
     this.#wasCaughtUp = !this.#tombstones.mustReadAgain();
     if (this.#wasCaughtUp) this.state.markCaughtUp();
@@ -172,7 +178,7 @@ export class LocalTask {
     if (delayMs > 0) await pause(context.cluster, delayMs, signal);
     await this.#services.whenStartable();
     const starts = await startOffsets(context, copies, this.spec.inputs, signal);
-    // A final copy would be wrong after the next commit.
+    // Mark the copies as running, because a final copy would be wrong after the next commit.
     await retry(context, "copying offsets", signal, () =>
       copies.write(
         starts.filter(({ isNew }) => !isNew),
@@ -251,7 +257,7 @@ export class LocalTask {
     context.cluster.logger.debug("a task is active", { program: context.plan.name, task: spec.id });
   }
 
-  /** Ends its duty, and drops what is not committed. */
+  /** Ends the task's duty, and drops uncommitted work. */
   stop(): void {
     const { active } = this;
     this.#stop.abort();

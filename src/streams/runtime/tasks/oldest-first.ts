@@ -19,7 +19,7 @@ export class OldestFirst {
     return this.#heads.get(partition)?.offset;
   }
 
-  /** Returns nothing while a partition has records on their way, or records before its end. */
+  /** Returns `undefined` while a partition without a buffered record still has records to fetch. */
   next(
     partitions: readonly AssignedPartition[],
     ends: readonly number[],

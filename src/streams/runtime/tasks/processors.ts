@@ -7,10 +7,10 @@ import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { RefusedResults } from "../refused-results.ts";
 
-/** Each kind of warning is logged once in this time for each step. */
+/** Minimum time between two warnings of one kind for one step. */
 const WARN_EVERY_MS = 10_000;
 
-/** Creates the processors of an instance, logs the records that they leave out, and sums their counters. */
+/** Creates the processors of an instance, logs the records that they drop, and sums their counters. */
 export class Processors {
   readonly refusedResults: RefusedResults;
   readonly #context: RuntimeContext;

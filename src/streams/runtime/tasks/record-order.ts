@@ -34,9 +34,9 @@ export function earliestInput<Input extends Pick<TaskInput, "peek" | "isBehind" 
 }
 
 /**
- * Chooses the next record of a task. An input without a buffered record is passed over only if its
- * end was listed after the chosen record was written. The lag in the last Fetch response would not
- * do, because it stays 0 while the leader is unreachable.
+ * Chooses the next record of a task. An input without a buffered record is skipped only if its end was listed
+ * after the chosen record was written. The lag in the last Fetch response is not enough, because it stays 0
+ * while the leader is unreachable.
  */
 export class RecordOrder {
   readonly #context: RuntimeContext;

@@ -20,7 +20,7 @@ export class TaskInput {
   hasMisplacedKeys: boolean;
   /** The records before this offset existed before the task last listed the ends of its inputs. */
   clearedOffset = 0;
-  /** The end from that list. */
+  /** The end offset from that listing. */
   listedEnd = 0;
   committedOffset: number;
   /** Present for a compacted source whose tombstones the task uses. */
@@ -48,7 +48,7 @@ export class TaskInput {
     return this.head === undefined ? this.fetched.positionEpoch : this.#epochBeforeHead;
   }
 
-  /** Whether records are known to be on their way. */
+  /** Whether more records are known to exist. */
   get isBehind(): boolean {
     return this.position < Math.max(this.listedEnd, this.fetched.lastStableOffset);
   }
@@ -60,7 +60,7 @@ export class TaskInput {
     return this.head;
   }
 
-  /** The head record has gone to the processor. */
+  /** Called when the head record has been passed to the processor. */
   taken(time: number): void {
     this.time.records.observe(time);
     const { checkedPartitions = 1 } = this.start;

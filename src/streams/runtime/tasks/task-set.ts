@@ -7,7 +7,7 @@ import { LocalTask, type Duty, type TaskServices } from "./local-task.ts";
 
 /** The file of a task that has moved away stays this long, in case the task comes back. */
 const UNUSED_KEEP_MS = 600_000;
-/** The preferred task gets this many slices for each one of the others. */
+/** The preferred task gets this many slices for each slice of the other tasks. */
 const PREFERRED_SLICES = 32;
 
 /** The tasks that are open on this instance. */
@@ -15,7 +15,7 @@ export class TaskSet {
   readonly #services: TaskServices;
   readonly #state: InstanceState;
   readonly #open = new Map<string, LocalTask>();
-  /** A task can be opened again once its file is closed. */
+  /** The tasks whose files are being closed. A task can be reopened only after that. */
   readonly #closing = new Map<string, Promise<void>>();
   #wanted: ReadonlyMap<TaskSpec, Duty> = new Map();
   #unusedSinceMs = new Map<string, number>();
@@ -59,19 +59,22 @@ export class TaskSet {
     this.#applySoon();
   }
 
-  /** These tasks drop what is not committed, and start again. */
+  /** Makes the tasks drop their uncommitted work and restart. */
   restart(tasks: readonly LocalTask[]): void {
     for (const task of tasks) task.stop();
     this.#applySoon();
   }
 
-  /** Closes and opens all files, which discards a damaged one. */
+  /** Closes and reopens all files, which discards a damaged file. */
   async reopen(): Promise<void> {
     for (const task of this.all) this.#close(task);
     await Promise.all(this.#closing.values());
   }
 
-  /** Gives each task a slice. They take turns to be the first, because the room may end before the last. */
+  /**
+   * Gives each task a slice. The tasks take turns to go first, because the cache may be full before the last
+   * one runs.
+   */
   step(hasRoom: () => boolean): { readonly hasMore: boolean; readonly hasRestored: boolean } {
     if (!this.#isApplied) this.#apply();
     const tasks = this.all;
@@ -94,8 +97,8 @@ export class TaskSet {
   }
 
   /**
-   * With a backlog, one task does most of the work of a commit. It then changes the same rows more often, and each row is
-   * sent only once.
+   * Rotates the preferred task. With a backlog, one task does most of the work of a commit. It then changes
+   * the same rows more often, and each row is sent only once.
    */
   preferNext(): void {
     this.#preferred++;

@@ -2,7 +2,10 @@ import type { RuntimeContext } from "../context.ts";
 import { highWatermarks } from "../reading/log-bounds.ts";
 import type { ActiveTask } from "../tasks/active-task.ts";
 
-/** Lets the time of quiet tasks follow the wall clock. The leaders are asked each time, so an outage closes no window. */
+/**
+ * Lets the time of idle tasks follow the wall clock. It lists the offsets each time, so that an outage closes
+ * no window.
+ */
 export async function advanceIdleTasks(
   { cluster, stopped, wake }: RuntimeContext,
   tasks: readonly ActiveTask[],

@@ -5,7 +5,7 @@ import type { TimeBounds } from "../../task/contract.ts";
 import type { InputPlan } from "../../topology/plan.ts";
 import type { TimeMetadata } from "../offsets/offset-metadata.ts";
 
-/** A receiver that lags further gets its time in larger steps. */
+/** Maximum number of pending bounds. A receiver that lags further advances its time in larger steps. */
 const PENDING_BOUNDS_MAX = 1_024;
 
 export interface InputBounds extends TimeBounds {
@@ -13,7 +13,7 @@ export interface InputBounds extends TimeBounds {
   readonly heldBackBy?: TopicPartition | undefined;
 }
 
-/** What a task knows about the time of one partition that it reads. */
+/** A task's view of the time of one partition that it reads. */
 export class InputTime {
   readonly isSource: boolean;
   /** The last commit of the task's former owner. */
@@ -22,7 +22,7 @@ export class InputTime {
   readonly records: TrustedTime;
   /** Whether the time follows the wall clock. */
   isIdle: boolean;
-  /** The records of a repartition topic wait until it is known whether it has a limit. */
+  /** Whether it is known if the input has a limit. The records of a repartition topic wait until then. */
   isInformed: boolean;
   /** The end that a source had when the other inputs of its task last got bounds. */
   listedEnd = 0;
@@ -46,7 +46,7 @@ export class InputTime {
     this.#pending.push({ offset, bounds });
   }
 
-  /** The newest bounds that hold at a position. Positions must not fall. */
+  /** The newest bounds that hold at a position. Positions must not decrease. */
   boundsAt(position: number): InputBounds {
     while ((this.#pending[0]?.offset ?? Infinity) <= position)
       this.#bounds = this.#pending.shift()!.bounds;

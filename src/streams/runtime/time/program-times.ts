@@ -3,7 +3,7 @@ import type { InputBounds } from "./input-time.ts";
 import { RepartitionTimes, type CommitOf, type TimeLayout } from "./repartition-times.ts";
 import type { TimedInput } from "./task-time.ts";
 
-/** Turns the commits of all tasks into bounds for the inputs of some, without I/O. */
+/** Computes the bounds of local inputs from the commits of all tasks, without I/O. */
 export class ProgramTimes {
   readonly #topics: readonly RepartitionTimes[];
 
@@ -11,7 +11,7 @@ export class ProgramTimes {
     this.#topics = layout.repartitions.map((plan) => new RepartitionTimes(layout, plan));
   }
 
-  /** The repartition topics among the inputs and upstream of them, each after its own inputs. */
+  /** The repartition topics among the inputs and upstream of them, in topological order. */
   topicsFor(inputs: readonly TimedInput[]): RepartitionTimes[] {
     const needed = new Set(inputs.map(({ topic }) => topic));
     for (const { plan } of this.#topics.toReversed())
@@ -19,7 +19,7 @@ export class ProgramTimes {
     return this.#topics.filter(({ plan }) => needed.has(plan.topic));
   }
 
-  /** The ends must have been listed after the commits were fetched. */
+  /** Gives the inputs their new bounds. The ends must have been listed after the commits were fetched. */
   inform(inputs: readonly TimedInput[], commitOf: CommitOf, endOf: OffsetOf): void {
     const byTopic = new Map<string, InputBounds>();
     for (const times of this.topicsFor(inputs)) {

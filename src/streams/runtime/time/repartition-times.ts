@@ -8,7 +8,7 @@ import { shortKey, type TimeMetadata } from "../offsets/offset-metadata.ts";
 import type { OffsetOf } from "../reading/log-bounds.ts";
 import type { InputBounds } from "./input-time.ts";
 
-/** The last commit of an input partition, unless its task has made none. */
+/** Returns the last commit of an input partition, or `undefined` if its task has made none. */
 export type CommitOf = (
   partition: TopicPartition,
 ) => { readonly offset: number; readonly metadata: TimeMetadata | undefined } | undefined;
@@ -18,7 +18,7 @@ export interface TimeLayout {
   readonly repartitions: readonly RepartitionPlan[];
 }
 
-/** The ends that a sender's inputs had after the receivers began to wait for these times. */
+/** The end offsets of a sender's inputs, listed after the receivers began to wait for these times. */
 interface Barrier extends AwaitedTime {
   readonly endOf: OffsetOf;
 }
@@ -26,9 +26,9 @@ interface Barrier extends AwaitedTime {
 /** A task that writes the topic. */
 interface Sender {
   readonly inputs: readonly InputSpec[];
-  /** The oldest barrier that it has not passed. A busy sender would never pass the newest. */
+  /** The oldest barrier that the sender has not passed. A busy sender would never pass the newest one. */
   barrier: Barrier | undefined;
-  /** The times of the last barrier that it has passed. */
+  /** The times of the last barrier that the sender has passed. */
   passed: AwaitedTime;
 }
 
@@ -38,11 +38,10 @@ interface Report extends SenderTime {
 }
 
 /**
- * Decides how far stream time may advance downstream of one repartition topic. Senders advance
- * unevenly, and the fastest would close the windows of the others. So time passes T only if each
- * sender has either reached T itself, or has committed all input that existed after T was first
- * seen. The rule uses no clock: a sender that is dead or restoring holds time back exactly if it
- * has unread input.
+ * Decides how far stream time may advance downstream of one repartition topic. Senders advance unevenly, and
+ * the fastest would close the windows of the others. So time passes T only if each sender has either reached
+ * T itself, or has committed all input that existed after T was first seen. The rule uses no clock: a sender
+ * that is dead or restoring holds time back if and only if it has unread input.
  */
 export class RepartitionTimes {
   readonly plan: RepartitionPlan;
@@ -75,10 +74,13 @@ export class RepartitionTimes {
     return this.#senders.flatMap(({ inputs }) => inputs);
   }
 
-  /** The ends of the topic count only if their leaders are as new as those that senders wrote to. */
+  /**
+   * The leader epochs that senders have seen. The ends of the topic count only if they come from leaders at
+   * least as new.
+   */
   leaderEpochSum(commitOf: CommitOf): number {
     return largest(
-      this.#senders.map((sender) => this.#reportOf(sender, commitOf)?.leaderEpochSum ?? 0),
+      this.#senders.map((sender) => this.#lastReport(sender, commitOf)?.leaderEpochSum ?? 0),
       0,
     );
   }
@@ -94,7 +96,7 @@ export class RepartitionTimes {
     endOf: OffsetOf,
     earlier: ReadonlyMap<string, InputBounds>,
   ): InputBounds | undefined {
-    const reports = this.#senders.map((sender) => this.#reportOf(sender, commitOf));
+    const reports = this.#senders.map((sender) => this.#lastReport(sender, commitOf));
     if (reports.every((report) => report === undefined)) return undefined;
     const reached = reachedBy(reports);
     if (this.#isSingleSequence && reports[0]?.limit === Infinity) return withoutLimit(reached);
@@ -102,7 +104,7 @@ export class RepartitionTimes {
     let { limit, drained } = awaited;
     let heldBackBy: TopicPartition | undefined;
     for (const [index, sender] of this.#senders.entries()) {
-      const unread = pass(sender, { ...awaited, endOf }, commitOf);
+      const unread = passBarriers(sender, { ...awaited, endOf }, commitOf);
       const report = reports[index];
       const ownTime = report?.isIdle === false ? report.reached : -1;
       const senderLimit = Math.min(report?.limit ?? -1, Math.max(ownTime, sender.passed.limit));
@@ -116,8 +118,9 @@ export class RepartitionTimes {
   }
 
   /**
-   * A quiet topic must not hold back the records that it is joined with, so its bounds follow them.
-   * The bounds fall again once a record with a wrong clock no longer waits.
+   * The times that receivers wait for. An idle topic must not hold back the records that it is joined with,
+   * so its bounds follow those records. The bounds decrease again once a record with a wrong clock no longer
+   * waits.
    */
   #awaitedTime(commitOf: CommitOf, reached: number): AwaitedTime {
     let limit = reached;
@@ -130,7 +133,7 @@ export class RepartitionTimes {
     return { limit, drained };
   }
 
-  #reportOf({ inputs }: Sender, commitOf: CommitOf): Report | undefined {
+  #lastReport({ inputs }: Sender, commitOf: CommitOf): Report | undefined {
     const all = inputs.map((input) => commitOf(input)?.metadata);
     const sent = all[0]?.sent[this.#key];
     if (sent === undefined) return undefined;
@@ -146,12 +149,12 @@ export class RepartitionTimes {
   }
 }
 
-/** The time that spreads to all partitions of the topic. */
+/** The time that is propagated to all partitions of the topic. */
 function reachedBy(reports: readonly (Report | undefined)[]): number {
   // The wall clock of an idle sender must not close the windows of one that has older records.
   const areIdle = reports.every((report) => report?.isIdle === true);
   const counted = reports.flatMap((report) => (report?.isIdle === areIdle ? [report] : []));
-  // A jump that a sender does not trust by itself counts if a second sender has made it too.
+  // A time jump that one sender does not trust alone counts if a second sender has made it too.
   const [, confirmed = -1] = counted.map(({ newest }) => newest).sort((a, b) => b - a);
   return largest(
     counted.map(({ reached }) => reached),
@@ -159,8 +162,11 @@ function reachedBy(reports: readonly (Report | undefined)[]): number {
   );
 }
 
-/** Moves a sender past the barriers that it has committed, and returns an input that it has not. */
-function pass(sender: Sender, newest: Barrier, commitOf: CommitOf): InputSpec | undefined {
+/**
+ * Moves a sender past the barriers that it has committed. Returns an input that is still before a barrier, if
+ * there is one.
+ */
+function passBarriers(sender: Sender, newest: Barrier, commitOf: CommitOf): InputSpec | undefined {
   for (const barrier of [sender.barrier ?? newest, newest]) {
     sender.barrier = barrier;
     const unread = sender.inputs.find(

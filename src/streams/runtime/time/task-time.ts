@@ -87,7 +87,8 @@ export class TaskTime {
           const hasLag = upstream.some((name) => lagging.includes(name));
           return { topic, ...processor.sentTime(topic, hasLag) };
         });
-      // In a repartition topic, the results of one record would confirm each other's time.
+      // Cap the time of a repartition topic, where several results of one record would confirm each other's
+      // time.
       const trusted = Math.min(
         time.records.time,
         time.isSource ? Infinity : time.boundsAt(position).reached,
@@ -97,7 +98,10 @@ export class TaskTime {
     });
   }
 
-  /** The time of a repartition topic must not make the unread records of a source late. */
+  /**
+   * The time of the slowest source with unread records. The time of a repartition topic must not make those
+   * records late.
+   */
   #timeOfLaggingSources(): number {
     let slowest = Infinity;
     for (const { time, position } of this.inputs)

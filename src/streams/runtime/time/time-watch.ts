@@ -3,11 +3,11 @@ import type { RuntimeContext } from "../context.ts";
 import type { Layout } from "../layout.ts";
 import { decodeMetadata } from "../offsets/offset-metadata.ts";
 import { highWatermarks, leaderEpochSum } from "../reading/log-bounds.ts";
-import { byPartition, nameOf } from "../reading/partition-map.ts";
+import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
 import type { ActiveTask } from "../tasks/active-task.ts";
 import { ProgramTimes } from "./program-times.ts";
 
-/** While nothing is committed, only one of this many rounds asks the coordinator. */
+/** While nothing is committed, only one in this many rounds fetches the offsets. */
 const QUIET_ROUNDS = 5;
 
 /** Reads the times of senders from the group's offsets, and gives them to the receivers of this instance. */
@@ -53,7 +53,7 @@ export class TimeWatch {
     }
     const wanted = new Map(
       [...inputs, ...read.flatMap(({ upstream }) => upstream)].map((input) => [
-        nameOf(input),
+        formatPartitionName(input),
         input,
       ]),
     );
