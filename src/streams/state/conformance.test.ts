@@ -90,7 +90,7 @@ for (const [name, machineOf] of Object.entries(machines)) {
 
     for (const [what, topicId, wallMs, reason] of [
       ["a recent run stay", "one", 43_200_000, undefined],
-      ["another cluster or from before a reset are discarded", "two", 0, /another topic/],
+      ["another cluster or from before a reset are discarded", "two", 0, /an earlier topic/],
       [
         "a run so long ago that tombstones may be gone are discarded",
         "one",
