@@ -167,7 +167,7 @@ function valueInWords(declared: Setting): string {
   }
   const nouns = {
     boolean: "true or false",
-    string: "a text",
+    string: "a string",
     int: "a whole number",
     short: "a whole number",
     long: "a whole number",

@@ -113,7 +113,7 @@ export async function runDelete(
       action: "delete",
       differences: [],
     })),
-    question: `Delete ${subjects.join(", ")}${which}${permanent ? " for ever" : ""}?`,
+    question: `Delete ${subjects.join(", ")}${which}${permanent ? " permanently" : ""}?`,
     apply: () =>
       Promise.all(
         subjects.map((name) =>
