@@ -1,8 +1,6 @@
 /** Makes `docs/reference/api/` from the exports of the package. */
-import * as fs from "node:fs";
-import { join, posix } from "node:path";
-import { SourceReader, type ExportedName, type Member } from "./exported-names.ts";
-import { root } from "../lib.ts";
+import type { Member } from "./declarations.ts";
+import { isSchema, packageExports, type ExportedName } from "./exported-names.ts";
 import { optionsTable } from "./options-document.ts";
 
 const FOLDER = "docs/reference/api";
@@ -77,7 +75,6 @@ const pages: readonly Page[] = [
 ];
 
 /** Schemas get a table instead of a section each; `docs/internals/formats.md` lists their fields. */
-const SCHEMA_FOLDERS = ["src/protocol/messages", "src/protocol/records"];
 const SCHEMAS = `## Schemas
 
 Each message and stored record has a schema \`name\`, the type \`Name\` that it decodes to, and the type \`NameInput\` that it
@@ -92,35 +89,11 @@ const kinds: readonly (readonly [kind: ExportedName["kind"], title: string])[] =
   ["type", "Types"],
 ];
 
-/** The source file of each entry point, by the name that programs import. */
-export function entryPoints(): ReadonlyMap<string, string> {
-  const { name, exports } = JSON.parse(
-    fs.readFileSync(join(root, "package.json"), "utf8"),
-  ) as PackageFile;
-  const found = new Map<string, string>();
-  for (const [path, target] of Object.entries(exports)) {
-    if (typeof target === "string") continue;
-    found.set(
-      posix.join(name, path),
-      target.import.default.replace("./dist/", "src/").replace(/js$/, "ts"),
-    );
-  }
-  return found;
-}
-
-interface PackageFile {
-  readonly name: string;
-  readonly exports: Readonly<
-    Record<string, string | { readonly import: { readonly default: string } }>
-  >;
-}
-
 /** Each exported name with the entry points that export it. */
 export function everyName(): ReadonlyMap<ExportedName, readonly string[]> {
-  const reader = new SourceReader();
   const byPlace = new Map<string, { readonly found: ExportedName; readonly from: string[] }>();
-  for (const [entry, file] of entryPoints()) {
-    for (const found of reader.exportedNames(file)) {
+  for (const [entry, names] of packageExports()) {
+    for (const found of names) {
       const place = `${found.file} ${found.name}`;
       const before = byPlace.get(place);
       if (before === undefined) byPlace.set(place, { found, from: [entry] });
@@ -128,11 +101,6 @@ export function everyName(): ReadonlyMap<ExportedName, readonly string[]> {
     }
   }
   return new Map([...byPlace.values()].map(({ found, from }) => [found, from]));
-}
-
-/** Whether a name belongs to a schema. */
-export function isSchema({ file }: ExportedName): boolean {
-  return SCHEMA_FOLDERS.some((folder) => file.startsWith(`${folder}/`));
 }
 
 /** The pages by their paths. */
@@ -219,14 +187,15 @@ async function pageText(
 }
 
 async function nameText(
-  { name, kind, doc, signature, members, file }: ExportedName,
+  exported: ExportedName,
   entries: readonly string[],
   page: Page,
   pageIndex: PageIndex,
 ): Promise<string> {
+  const { name, kind, doc, signature, members } = exported;
   const from = entries.map((entry) => `\`${entry}\``).join(", ");
   const parts = [`### \`${name}\` ${kind}\n`, `${prose(doc, page, pageIndex)}\n`];
-  parts.push((await optionsTable(file, signature)) ?? code(signature));
+  parts.push((await optionsTable(exported)) ?? code(signature));
   for (const member of members) {
     if (member.isOverride && member.doc === "") continue;
     parts.push(memberText(name, member, page, pageIndex));

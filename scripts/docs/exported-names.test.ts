@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
 import { join } from "node:path/posix";
 import { test } from "node:test";
-import { SourceReader } from "./exported-names.ts";
+import { readExports } from "./exported-names.ts";
 
 const folder = join("scripts", "docs", "fixtures", "exported-names");
 
+const files = new Map(["index.ts", "classes.ts"].map((file) => [file, join(folder, file)]));
+const exported = readExports(join(folder, "tsconfig.json"), files);
+
 /** The names that a module exports, by name. */
 function namesOf(file: string) {
-  const names = new SourceReader().exportedNames(join(folder, file));
-  return new Map(names.map((found) => [found.name, found]));
+  return new Map(exported.get(file)?.map((found) => [found.name, found]));
 }
 
 test("names are found through every kind of export, with their declarations", () => {
@@ -70,13 +72,24 @@ test("a class has its public members without bodies, and overloads are joined", 
   );
 });
 
-test("a class lists the members of abstract bases that are not exported", () => {
-  const admin = new SourceReader()
-    .exportedNames("src/client/index.ts")
-    .find(({ name }) => name === "Admin");
-  assert.equal(admin?.signature, "class Admin implements AsyncDisposable");
-  const names = admin.members.map(({ name }) => name);
-  assert.deepEqual(names.slice(0, 2), ["constructor", "listTopics"]);
-  for (const name of ["listGroups", "createAcls", "close"]) assert.ok(names.includes(name), name);
-  assert.equal(new Set(names).size, names.length);
+test("a class lists the members of base classes that are not exported", () => {
+  const child = namesOf("classes.ts").get("Child");
+  assert.equal(child?.signature, "class Child extends Error");
+  assert.deepEqual(
+    child.members.map(({ signature }) => signature),
+    ["oldest(): void;", "override replaced(): void;", "inherited(): void;", "own(): void;"],
+  );
+});
+
+test("the parts of a name are its public members, also inherited ones, and its string literals", () => {
+  const partsOf = (file: string, name: string) => [...namesOf(file).get(name)!.parts].sort();
+  assert.deepEqual(partsOf("index.ts", "Shape"), [["width", "Wide."]]);
+  assert.deepEqual(
+    partsOf("index.ts", "Either").map(([name]) => name),
+    ['"a"', '"b"'],
+  );
+  assert.deepEqual(
+    partsOf("classes.ts", "Child").map(([name]) => name),
+    ["inherited", "oldest", "own", "replaced"],
+  );
 });

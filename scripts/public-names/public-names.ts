@@ -10,9 +10,24 @@ import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metri
 import { nodeFamilies } from "../../src/host/monitor/metrics/node-metrics.ts";
 import { registryApp } from "../../src/registry/registry-app.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
+import { packageExports } from "../docs/exported-names.ts";
 import { root } from "../lib.ts";
-import { addExports } from "./exports.ts";
 import { addNames, LIST_FILE, listText, parseList, type NameList } from "./name-list.ts";
+
+/** Adds the names of each entry point, and the members of each of these: methods, options, fields and constants. */
+function addExports(list: NameList): void {
+  for (const [entry, exported] of packageExports()) {
+    addNames(
+      list,
+      `import ${entry}`,
+      exported.map(({ name }) => name),
+    );
+    for (const { name, parts } of exported) {
+      // The type of `version` is its value, which each release changes.
+      if (name !== "version" && parts.size > 0) addNames(list, `members of ${name}`, parts.keys());
+    }
+  }
+}
 
 async function addCommands(list: NameList): Promise<void> {
   for (const { word, also = [], load } of catalog) {

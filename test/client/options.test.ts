@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { connect } from "../../src/client/index.ts";
 import { callArguments } from "../../src/client/admin/arguments.ts";
-import { SourceReader } from "../../scripts/docs/exported-names.ts";
+import { packageExports } from "../../scripts/docs/exported-names.ts";
 import { testBroker } from "../../src/testing/index.ts";
 
 const broker = await testBroker({ clock: "virtual" });
@@ -99,10 +99,9 @@ test("a topic accepts its settings as config and as configs", async () => {
 });
 
 test("every admin call validates all its arguments", async () => {
-  const reader = new SourceReader();
-  const admin = reader
-    .exportedNames("src/client/admin/admin.ts")
-    .find(({ name }) => name === "Admin");
+  const admin = packageExports()
+    .get("moldau/client")
+    ?.find(({ name }) => name === "Admin");
   for (const [call, kinds] of Object.entries(callArguments)) {
     const signature = admin?.members.find(({ name }) => name === call)?.signature ?? "";
     const names = [...signature.matchAll(/[(,]\s*(\w+)\??: /g)].map(([, name]) => name);
