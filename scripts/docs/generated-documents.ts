@@ -1,8 +1,7 @@
 /** The files that `npm run docs` writes, besides `docs/reference/api`. */
 import { formatsDocument } from "./formats-document.ts";
 import { wasmModule } from "../build/wasm-module.ts";
-import { modulePicture } from "./module-picture.ts";
-import { producePicture } from "./produce-picture.ts";
+import { modulePicture, producePicture } from "./pictures.ts";
 import { settingsDocument } from "./settings-document.ts";
 
 export const generatedDocuments: ReadonlyMap<string, () => string> = new Map([

@@ -1,0 +1,104 @@
+/** The two pictures of `docs/internals/architecture.md`, made from the sources. */
+import { importsOf, moduleOf, readLayers, readSources } from "../checks/check-layers.ts";
+import { graphPicture, type Box } from "./graph-picture.ts";
+
+const COLORS = { broker: "#a9cbf5", client: "#a8dcb5", both: "#d5d9e0", tools: "#f2d492" };
+
+type Imports = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** The modules that each module imports, without those that only its tests import. */
+function moduleImports(): Imports {
+  const imports = new Map(
+    Object.keys(readLayers().modules).map((name) => [name, new Set<string>()]),
+  );
+  for (const file of readSources()) {
+    const from = moduleOf(file.path);
+    if (from === undefined || /\.(?:test|fixture|fuzz|bench)\.ts$/.test(file.path)) continue;
+    for (const to of importsOf(file).map(({ target }) => moduleOf(target))) {
+      if (to !== undefined && to !== from) imports.get(from)?.add(to);
+    }
+  }
+  return imports;
+}
+
+/** The modules that a module imports, directly or through others. */
+function reachable(imports: Imports, from: string): Set<string> {
+  const found = new Set(imports.get(from));
+  for (const name of found) for (const next of imports.get(name) ?? []) found.add(next);
+  return found;
+}
+
+export function modulePicture(): string {
+  const imports = moduleImports();
+  const inBroker = reachable(imports, "server").add("server");
+  const inClient = reachable(imports, "client").add("client");
+  const boxOf = (name: string): Box => {
+    const [ifInClient, otherwise] = inBroker.has(name)
+      ? [COLORS.both, COLORS.broker]
+      : [COLORS.client, COLORS.tools];
+    return { lines: [name], color: inClient.has(name) ? ifInClient : otherwise };
+  };
+  // Arrows to the modules that a third of all modules import would hide the other arrows.
+  const isCommon = (name: string): boolean =>
+    [...imports.values()].filter((imported) => imported.has(name)).length * 3 >= imports.size;
+  const shown = [...imports.keys()].filter((name) => !isCommon(name));
+  const drawn = new Map([...imports].filter(([name]) => !isCommon(name)));
+  const arrows = shown.flatMap((from, index) => {
+    const targets = shown.filter((to) => imports.get(from)?.has(to));
+    // With a → b → c, the arrow a → c says nothing new.
+    return targets
+      .filter((to) => !targets.some((other) => reachable(drawn, other).has(to)))
+      .map((to) => [index, shown.indexOf(to)] as const);
+  });
+  return graphPicture({
+    about: "The modules of src/. An arrow leads from a module to one that it imports.",
+    boxWidth: 108,
+    boxes: shown.map(boxOf),
+    arrows,
+    footer: {
+      "imported by many modules": [...imports.keys()].filter(isCommon).map(boxOf),
+      "the colors show what a module is for": [
+        { lines: ["for brokers"], color: COLORS.broker },
+        { lines: ["for clients"], color: COLORS.client },
+        { lines: ["for both"], color: COLORS.both },
+        { lines: ["for tools"], color: COLORS.tools },
+      ],
+    },
+  });
+}
+
+/** The module, then `Class.method`, a function or a file of that module, then what it does. */
+const PRODUCE_STEPS = [
+  ["server", "ClientConnection.received", "receives the request"],
+  ["server", "makeDispatcher", "decodes it, finds the handler"],
+  ["broker", "handlers/produce.ts", "finds the partitions"],
+  ["records", "validateInOneStep", "checks the batch in one pass"],
+  ["broker", "Partition.appendAsLeader", "checks the in-sync replicas"],
+  ["storage", "Log.appendAsLeader", "sets offsets, writes the batch"],
+  ["broker", "Partition.#advance", "raises the high watermark"],
+  ["server", "Exchange.respond", "sends responses in order"],
+] as const;
+
+/** @throws Error for a step that the source no longer has */
+export function producePicture(): string {
+  const sources = readSources();
+  const boxes = PRODUCE_STEPS.map(([module, name, does]): Box => {
+    const [owner = "", method] = name.split(".");
+    const exists = sources.some(({ path, text }) => {
+      if (moduleOf(path) !== module) return false;
+      if (name.endsWith(".ts")) return path.endsWith(`/${name}`);
+      return method === undefined
+        ? text.includes(`function ${owner}(`)
+        : text.includes(`class ${owner} `) && text.includes(`\n  ${method}(`);
+    });
+    if (!exists) throw new Error(`src/${module} has no ${name}; update scripts/docs/pictures.ts`);
+    const color = module === "records" ? COLORS.both : COLORS.broker;
+    return { lines: [`${module}: ${name}`, does], color };
+  });
+  return graphPicture({
+    about: "The path of a produce request through the modules, from top to bottom.",
+    boxWidth: 290,
+    boxes,
+    arrows: boxes.slice(1).map((_box, index) => [index, index + 1]),
+  });
+}
