@@ -160,3 +160,10 @@ test("a folder that may be new is created by its first upload, and only once", a
   rmSync(root, { recursive: true });
   await assertGone(store);
 });
+
+test("deleting a key that names a folder changes nothing, whichever error the system has for it", async (t) => {
+  const store = newFolder(t).open();
+  await store.put("t/0/a", BYTES);
+  await store.delete("t/0");
+  assert.deepEqual(await keysIn(store), ["t/0/a"]);
+});

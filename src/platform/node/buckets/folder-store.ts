@@ -116,7 +116,7 @@ export class FolderStore implements ObjectStore {
     const path = this.#pathOf(key);
     await this.#calls.run(`delete ${path}`, options, (call) =>
       this.#writes.run(call, async () => {
-        await unlessMissing(unlink(path).then(() => syncFolder(dirname(path))));
+        await unlessMissing(removeObject(path));
         await this.#mount.check(call.what);
         try {
           for (const folder of this.#foldersOf(path)) await rmdir(folder);
@@ -218,6 +218,17 @@ async function readRange(call: Call, path: string, { range, into }: GetOptions):
   } finally {
     await file.close();
   }
+}
+
+async function removeObject(path: string): Promise<void> {
+  try {
+    await unlink(path);
+  } catch (thrown) {
+    // A folder is not an object. Linux reports one with EISDIR, but macOS and Windows with EPERM.
+    if ((await stat(path)).isDirectory()) return;
+    throw thrown;
+  }
+  await syncFolder(dirname(path));
 }
 
 async function removeOlder(folder: string, limitMs: number): Promise<void> {
