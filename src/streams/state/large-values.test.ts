@@ -69,3 +69,7 @@ for (const damage of ["DELETE FROM values_1", "UPDATE values_1 SET value = x'00'
     assert.throws(() => file.store("s").scan(int32(0), {}), { code: "STATE_DAMAGED" });
   });
 }
+
+test("syncs of the file flush the cache of the drive on macOS too", (t) => {
+  assert.equal(openFile(t).select("PRAGMA fullfsync"), 1);
+});

@@ -41,8 +41,10 @@ export class SqliteFile implements TaskFile {
 
   #setUp(): void {
     // A power failure cannot damage the file. It may lose the last writes, which the changelog has.
+    // On macOS that needs `fullfsync`, because a plain sync does not flush the cache of the drive.
     this.#database.exec(`
       PRAGMA locking_mode = EXCLUSIVE;
+      PRAGMA fullfsync = ON;
       PRAGMA journal_mode = WAL;
       PRAGMA synchronous = NORMAL;
       PRAGMA cache_size = -${PAGE_CACHE_KIB}`);
