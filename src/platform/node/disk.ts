@@ -12,6 +12,7 @@ import {
 } from "../disk.ts";
 import { DirectorySyncs } from "./directory-syncs.ts";
 import { readThreads, syncThreads } from "./disk-threads.ts";
+import { openFilesMax } from "./open-files.ts";
 import { windowsDisk } from "./windows-disk.ts";
 
 const isWindows = process.platform === "win32";
@@ -152,7 +153,7 @@ class NodeDiskFile implements DiskFile {
 
 /**
  * Creates a directory and its parents. Node's `recursive` option loops forever if a parent exists and creating
- * the child fails with ENOENT, as in `/proc`.
+ * the child fails with ENOENT, as in the proc file system.
  */
 function makeDirectories(path: string): void {
   if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return;
@@ -298,16 +299,7 @@ const posixDisk: Disk = {
     const stats = guarded("statfs", path, () => fs.statfsSync(path));
     return { freeBytes: stats.bavail * stats.bsize, totalBytes: stats.blocks * stats.bsize };
   },
-  openFilesMax() {
-    try {
-      const limits = fs.readFileSync("/proc/self/limits", "utf8");
-      const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
-      return soft === undefined ? Infinity : Number(soft);
-    } catch {
-      // Only Linux has this file, and low limits are common only there.
-      return Infinity;
-    }
-  },
+  openFilesMax,
 };
 
 /** The machine's files. */
