@@ -2,6 +2,7 @@
 import { availableParallelism } from "node:os";
 import {
   binary,
+  filesBelow,
   printResult,
   programStep,
   readArguments,
@@ -12,6 +13,7 @@ import {
 } from "../lib.ts";
 import { checkAssertions } from "./check-assertions.ts";
 import { checkLayers, readLayers, readSources } from "./check-layers.ts";
+import { checkPortability } from "./check-portability.ts";
 import { checkSpreads } from "./check-spreads.ts";
 
 const USAGE = `Check the sources
@@ -58,6 +60,12 @@ const groups = {
     ownStep("layers", () => checkLayers(readLayers(), readSources())),
     ownStep("spread arguments", () => checkSpreads(readSources())),
     ownStep("assertion messages", () => checkAssertions(readSources())),
+    ownStep("portability", () =>
+      checkPortability(
+        readSources(),
+        [...sourceFolders, "docs", "deploy"].flatMap((folder) => filesBelow(folder, "")),
+      ),
+    ),
     programStep("format", binary("oxfmt"), ["--check", ...sourceFolders]),
     programStep("dependencies", binary("knip"), []),
     programStep("dependencies of the package", binary("knip"), ["--production"]),

@@ -84,6 +84,7 @@ test("a connection is not read while too many of its requests wait for responses
   const count = IN_FLIGHT_REQUESTS_MAX + 500;
   const frame = frameOf(Buffer.from("w"));
   socket.write(Buffer.concat(Array.from({ length: count }, () => frame)));
+  await eventually(nodeClock, "the requests have arrived", () => handled >= IN_FLIGHT_REQUESTS_MAX);
   for (let i = 0; i < 5; i++) await roundTrip(port);
   assert.equal(handled - 5, IN_FLIGHT_REQUESTS_MAX);
   const reading = readBytes(socket, count * frame.length);
@@ -370,11 +371,14 @@ test("the waiting requests of one connection take little memory", async (t) => {
   const socket = await connect(port);
   const frame = frameOf(Buffer.alloc(100_000));
   for (let i = 0; i < 100; i++) socket.write(frame);
+  // How soon they arrive depends on the socket buffers, which are smaller on macOS than on Linux.
+  await eventually(nodeClock, "the first requests have arrived", () => waiting >= 11);
   for (let i = 0; i < 20; i++) await roundTrip(port);
   assert.equal(waiting, 11);
   const used = buffers.usedBytes;
   assert.ok(used > 1024 * 1024);
   for (const exchange of exchanges.splice(0)) exchange.respond("none");
+  await eventually(nodeClock, "the next requests have arrived", () => waiting >= 22);
   for (let i = 0; i < 20; i++) await roundTrip(port);
   assert.equal(waiting, 22);
   socket.destroy();
