@@ -117,6 +117,8 @@ test("wide characters take two columns", () => {
   assert.equal(displayWidth("abc"), 3);
   assert.equal(displayWidth("日本"), 4);
   assert.equal(displayWidth("é"), 1);
+  // Emoji with a variation selector, a full-width sign, and an ideograph outside the basic plane.
+  for (const wide of ["❤️", "⚠️", "￥", "𠮷"]) assert.equal(displayWidth(wide), 2, wide);
 });
 
 test("sizes are printed with a fitting unit", () => {

@@ -1,3 +1,4 @@
+import { createRequire } from "node:module";
 import { csvField } from "../../core/csv.ts";
 import { largest } from "../../core/lists.ts";
 import { paintFor, widthOf, type Paint, type Terminal } from "../terminal/terminal.ts";
@@ -82,11 +83,16 @@ function shrink<T>(columns: readonly Column<T>[], widths: number[], available: n
   }
 }
 
+/** Created on first use: it takes a millisecond, and most tables cut nothing. */
+let segmenter: Intl.Segmenter | undefined;
+
 function cutTo(text: string, width: number): string {
   if (displayWidth(text) <= width) return text;
   let cut = "";
-  for (const { segment } of segmenter().segment(text)) {
-    if (displayWidth(cut) + displayWidth(segment) >= width) break;
+  let cutWidth = 0;
+  for (const { segment } of (segmenter ??= new Intl.Segmenter()).segment(text)) {
+    cutWidth += displayWidth(segment);
+    if (cutWidth >= width) break;
     cut += segment;
   }
   return `${cut}…`;
@@ -100,25 +106,21 @@ function cellText(value: Cell): string {
   return String(value).replace(/[\u0000-\u001f\u007f-\u009f]/g, "\ufffd");
 }
 
-let madeSegmenter: Intl.Segmenter | undefined;
+/** ASCII, and the symbols that the command line itself prints. Each of these characters takes one column. */
+const NARROW_TEXT = /^[\p{ASCII}…→✓✗█░]*$/u;
 
-/** Created on first use: it takes a millisecond, and most texts do not need it. */
-function segmenter(): Intl.Segmenter {
-  madeSegmenter ??= new Intl.Segmenter();
-  return madeSegmenter;
-}
+let stringWidth: ((text: string) => number) | undefined;
 
 /** The width of a text on a terminal: East Asian wide characters and emoji take two columns. */
 export function displayWidth(text: string): number {
-  // oxlint-disable-next-line no-control-regex
-  if (/^[\u0020-\u007e…→]*$/.test(text)) return text.length;
-  let width = 0;
-  for (const { segment } of segmenter().segment(text)) {
-    const wide =
-      /\p{Emoji_Presentation}|[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\uff00-\uff60]/u;
-    width += wide.test(segment) ? 2 : 1;
-  }
-  return width;
+  if (NARROW_TEXT.test(text)) return text.length;
+  // Loading the library takes longer than a short command, and most output does not need it.
+  stringWidth ??= loadStringWidth();
+  return stringWidth(text);
+}
+
+function loadStringWidth(): (text: string) => number {
+  return createRequire(import.meta.url)("string-width").default;
 }
 
 /** Renders CSV (RFC 4180). `formatCell` quotes and escapes each value. */
