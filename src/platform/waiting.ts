@@ -49,3 +49,13 @@ export async function untilAborted<T>(
     signal.removeEventListener("abort", onAbort);
   }
 }
+
+/**
+ * Waits for a dynamic `import`. A virtual clock stands still meanwhile, and the caller continues in an event of its
+ * own, so that a simulation does not depend on how long the loading takes.
+ */
+export async function loadModule<T>(clock: Clock, loading: Promise<T>): Promise<T> {
+  clock.standStillFor?.(loading);
+  await yieldToEventLoop(clock);
+  return loading;
+}

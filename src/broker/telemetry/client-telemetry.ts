@@ -4,13 +4,14 @@ import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { randomUuid, type Random } from "../../platform/random.ts";
+import { loadModule } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { GetTelemetrySubscriptionsResponseInput } from "../../protocol/messages/get-telemetry-subscriptions.ts";
 import type { PushTelemetryRequest } from "../../protocol/messages/push-telemetry.ts";
 import { codecId, compressionCodecs, decompress } from "../../records/compression.ts";
 import type { ClientSoftware } from "../observer/observer.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { readMetrics, type MetricPoint } from "./otlp-reader.ts";
+import type { MetricPoint, readMetrics } from "./otlp-reader.ts";
 import { subscriptionOf, type ClientProperties, type Subscription } from "./subscription.ts";
 
 /** Clients whose metrics are kept. The one that pushed least recently makes way for another. */
@@ -63,6 +64,7 @@ export class ClientTelemetry {
   /** In the order of their last push. */
   readonly #clients = new Map<Uuid, Client>();
   #seriesCount = 0;
+  #readMetrics: typeof readMetrics | undefined;
 
   constructor(broker: Parts, random: Random) {
     this.#broker = broker;
@@ -94,6 +96,10 @@ export class ClientTelemetry {
 
   async push(client: Sender, request: PushTelemetryRequest): Promise<ErrorCode> {
     const { clientInstanceId, subscriptionId, terminating, compressionType } = request;
+    // The reader needs the Protobuf library, which would slow down every start of a broker.
+    this.#readMetrics ??= (
+      await loadModule(this.#broker.clock, import("./otlp-reader.ts"))
+    ).readMetrics;
     const { id, metrics, intervalMs } = await this.#subscriptionOf(client, clientInstanceId);
     const known = this.#clients.get(clientInstanceId);
     if (clientInstanceId === ZERO_UUID || known?.isTerminated === true) {
@@ -109,7 +115,7 @@ export class ClientTelemetry {
     let points: MetricPoint[];
     try {
       const bytes = decompress(codec, request.metrics, this.#bytesMax * DECOMPRESSED_TIMES_MAX);
-      points = readMetrics(bytes, POINTS_PER_PUSH_MAX);
+      points = this.#readMetrics(bytes, POINTS_PER_PUSH_MAX);
     } catch (thrown) {
       if (thrown instanceof MoldauError || thrown instanceof RangeError) {
         return ErrorCode.INVALID_RECORD;

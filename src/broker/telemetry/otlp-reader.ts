@@ -3,7 +3,7 @@
  * the published .proto files. Histograms and summaries are skipped: no Kafka client sends any.
  */
 
-import { readUnsignedVarint, type ByteCursor } from "../../core/varint.ts";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 
 /** One value of a metric. */
 export interface MetricPoint {
@@ -15,10 +15,6 @@ export interface MetricPoint {
   readonly labels: ReadonlyMap<string, string>;
 }
 
-const WIRE_VARINT = 0;
-const WIRE_FIXED64 = 1;
-const WIRE_BYTES = 2;
-const WIRE_FIXED32 = 5;
 const DELTA = 1;
 
 /** The fields of a message by number; the last one wins where one is expected. */
@@ -87,31 +83,20 @@ function labelsIn(pairs: readonly Buffer[]): Map<string, string> {
   return labels;
 }
 
+/** @throws RangeError if the bytes are damaged */
 function fieldsOf(bytes: Buffer): Fields {
   const buffers = new Map<number, Buffer[]>();
   const numbers = new Map<number, number>();
-  const cursor: ByteCursor = { bytes, at: 0, end: bytes.length };
-  const take = (size: number): Buffer => {
-    const end = cursor.at + size;
-    if (end > bytes.length) throw new RangeError("a field extends beyond its message");
-    const taken = bytes.subarray(cursor.at, end);
-    cursor.at = end;
-    return taken;
-  };
-  while (cursor.at < bytes.length) {
-    const tag = readUnsignedVarint(cursor);
-    const [field, wireType] = [tag >>> 3, tag & 7];
-    let taken: Buffer;
-    if (wireType === WIRE_VARINT) {
-      numbers.set(field, readVarint64(take));
-      continue;
-    } else if (wireType === WIRE_BYTES) taken = take(readUnsignedVarint(cursor));
-    else if (wireType === WIRE_FIXED64) taken = take(8);
-    else if (wireType === WIRE_FIXED32) taken = take(4);
-    else throw new RangeError(`wire type ${wireType} does not exist`);
-    const known = buffers.get(field);
-    if (known === undefined) buffers.set(field, [taken]);
-    else known.push(taken);
+  const reader = new BinaryReader(bytes);
+  try {
+    while (reader.pos < reader.len) {
+      const [field, wireType] = reader.tag();
+      if (wireType === WireType.Varint) numbers.set(field, Number(reader.int64()));
+      else if (buffers.has(field)) buffers.get(field)?.push(contentOf(reader, wireType));
+      else buffers.set(field, [contentOf(reader, wireType)]);
+    }
+  } catch (cause) {
+    throw new RangeError("the metrics are not a valid Protobuf message", { cause });
   }
   return {
     all: (field) => buffers.get(field) ?? [],
@@ -120,13 +105,9 @@ function fieldsOf(bytes: Buffer): Fields {
   };
 }
 
-/** Up to ten bytes, as integers of 64 bits have. */
-function readVarint64(take: (size: number) => Buffer): number {
-  let value = 0n;
-  for (let shift = 0n; shift < 70n; shift += 7n) {
-    const byte = take(1)[0] ?? 0;
-    value |= BigInt(byte & 0x7f) << shift;
-    if (byte < 0x80) return Number(BigInt.asIntN(64, value));
-  }
-  throw new RangeError("an integer is longer than ten bytes");
+/** The bytes of a field that is no varint, without a copy. */
+function contentOf(reader: BinaryReader, wireType: WireType): Buffer {
+  if (wireType === WireType.StartGroup) throw new RangeError("OTLP has no groups");
+  const bytes = wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType);
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

@@ -3,6 +3,7 @@ import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
 import { moldauVersion } from "../../core/version.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { Platform } from "../../platform/platform.ts";
+import { loadModule } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import {
@@ -25,7 +26,7 @@ import { apiCall } from "../../wire/api-call.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import type { ClientMetrics } from "./client-metrics.ts";
 import { Measurer } from "./measurements.ts";
-import { encodeMetrics } from "./otlp-metrics.ts";
+import type { encodeMetrics } from "./otlp-metrics.ts";
 
 const subscriptionsCall = apiCall(
   ApiKey.GET_TELEMETRY_SUBSCRIPTIONS,
@@ -62,6 +63,7 @@ interface Subscription {
   readonly bytesMax: number;
   readonly temporality: "delta" | "cumulative";
   readonly compression: CompressionCodec;
+  readonly encode: typeof encodeMetrics;
 }
 
 /**
@@ -176,7 +178,9 @@ export class TelemetryReporter {
     const isWanted = response.requestedMetrics.length > 0;
     this.#options.metrics.keepsDeparted = isWanted;
     if (!isWanted) return intervalMs;
-    this.#subscription = subscriptionOf(response, intervalMs);
+    // The encoder needs the Protobuf library, which most clients never load.
+    const encoder = await loadModule(this.#options.platform.clock, import("./otlp-metrics.ts"));
+    this.#subscription = subscriptionOf(response, intervalMs, encoder.encodeMetrics);
     // Clients that start together should not push together.
     const part = JITTER_MIN + this.#options.platform.random.below(JITTER_STEPS) / JITTER_STEPS;
     return intervalMs * part;
@@ -213,7 +217,7 @@ export class TelemetryReporter {
     return subscription.intervalMs;
   }
 
-  #measure({ wanted, temporality }: Subscription, nowMs: number): Buffer {
+  #measure({ wanted, temporality, encode }: Subscription, nowMs: number): Buffer {
     const { rack } = this.#options;
     const resources = this.#measurer.measure({
       wanted,
@@ -221,7 +225,7 @@ export class TelemetryReporter {
       elapsedMs: nowMs - this.#measuredMs,
       common: rack === undefined ? {} : { client_rack: rack },
     });
-    return encodeMetrics(resources, {
+    return encode(resources, {
       startMs: temporality === "delta" ? this.#measuredMs : this.#startMs,
       nowMs,
       temporality,
@@ -256,8 +260,10 @@ export class TelemetryReporter {
 function subscriptionOf(
   response: GetTelemetrySubscriptionsResponse,
   intervalMs: number,
+  encode: Subscription["encode"],
 ): Subscription {
   return {
+    encode,
     id: response.subscriptionId,
     wanted: response.requestedMetrics,
     intervalMs,
