@@ -9,6 +9,7 @@ import type {
   RecordMetadata,
   TopicLike,
 } from "../client/producer/records/producer-record.ts";
+import { configWithAlias } from "../client/topics/config-alias.ts";
 import { pushAll } from "../core/lists.ts";
 
 /** Runs a function with a client that faults do not affect, while time passes. */
@@ -19,7 +20,7 @@ export const createOptions = declareOptions({
   partitions: whole({ min: 1 }),
   /** Settings by Kafka's names, such as `cleanup.policy`. */
   config: settings(),
-  /** An alias of `config`. */
+  /** @deprecated Use `config`. This name has the same effect. */
   configs: settings(),
 });
 
@@ -46,7 +47,7 @@ export class TopicView<T extends TopicLike> {
       admin.createTopic({
         name,
         partitions: given.partitions ?? partitions,
-        config: { ...config, ...given.configs, ...given.config },
+        config: { ...config, ...configWithAlias(given) },
       }),
     );
     return this;

@@ -30,7 +30,7 @@ export async function createTopicLike(
         name: target,
         partitions: partitions.length,
         replicationFactor,
-        configs: Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""])),
+        config: Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""])),
       },
     ],
     bounds,

@@ -98,10 +98,10 @@ export async function ensureTopic(
 
 /** Returns false if the topic exists meanwhile. */
 async function create(cluster: Cluster, topic: AnyTopic, deadline: Deadline): Promise<boolean> {
-  const { name, partitions, replicationFactor, config: configs } = topic;
+  const { name, partitions, replicationFactor, config } = topic;
   const [outcome] = await createTopics(
     cluster,
-    [{ name, partitions, replicationFactor, configs }],
+    [{ name, partitions, replicationFactor, config }],
     callOptions(deadline),
   );
   if (outcome?.error === undefined) return true;

@@ -19,6 +19,7 @@ import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { brokerError, clientError } from "../errors.ts";
+import { configWithAlias } from "../topics/config-alias.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
@@ -60,7 +61,7 @@ export const newTopic = declareOptions({
   assignments,
   /** Settings by Kafka's names, such as `retention.ms`. */
   config: settings(),
-  /** An alias of `config`. */
+  /** @deprecated Use `config`. This name has the same effect. */
   configs: settings(),
 });
 
@@ -180,7 +181,7 @@ function creatable(topic: NewTopic, version: number) {
       partitionIndex,
       brokerIds,
     })),
-    configs: Object.entries({ ...topic.configs, ...topic.config }).map(([key, value]) => ({
+    configs: Object.entries(configWithAlias(topic)).map(([key, value]) => ({
       name: key,
       value: String(value),
     })),

@@ -43,7 +43,12 @@ import {
 } from "./loops/streams.ts";
 import { assignTopics, checkGroupTopics } from "./core/topic-assignment.ts";
 import { TransactionReads } from "../reading/transaction-reads.ts";
-import { TopicSelection, type RecordOf, type TopicsToRead } from "../reading/topic-selection.ts";
+import {
+  TopicSelection,
+  asDecoded,
+  type RecordOf,
+  type TopicsToRead,
+} from "../reading/topic-selection.ts";
 
 /** Members keep their partitions through a rebalance. */
 const ASSIGNORS: MembershipOptions["assignors"] = ["cooperative-sticky"];
@@ -121,19 +126,13 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     options: ConsumeOptions = {},
     parts: ConsumerParts = {},
   ) {
-    const selection = new TopicSelection(topics, cluster.platform, (message, facts) =>
-      cluster.logger.warn(message, facts),
-    );
+    const selection = TopicSelection.forConsumer(topics, cluster);
     const resolved = resolveOptions(options, cluster.rack);
     const metrics = cluster.metrics.addConsumer(resolved.group, resolved.instanceId);
     this.#core = new ConsumerCore(cluster, selection, resolved, metrics);
     this.#committer = new Committer(this.#core);
     this.#createMembership = parts.createMembership ?? createMembership;
-    const { onDecodeError } = resolved;
-    this.#deadLetters =
-      typeof onDecodeError === "object"
-        ? new DeadLetterTopic(cluster, onDecodeError.deadLetter)
-        : undefined;
+    this.#deadLetters = DeadLetterTopic.forDecodeErrors(cluster, resolved.onDecodeError);
     this.#registration = new ClientRegistration(this.#core, this, parts.kept, () => this.#stop());
     this.#idle = new IdleConsumer(cluster, resolved.group, () => this.#leaveWhenIdle());
     this.#owner = {
@@ -156,17 +155,12 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   /** Iterates over single records. */
   [Symbol.asyncIterator](): AsyncIterableIterator<RecordOf<T>> {
-    // The codecs of these topics decoded the records, as `RecordOf` says.
-    return new RecordIterator(
-      this.#owner,
-    ) as AsyncIterableIterator<unknown> as AsyncIterableIterator<RecordOf<T>>;
+    return asDecoded(new RecordIterator(this.#owner));
   }
 
   /** Iterates over batches. The records of a batch count as processed when the program asks for the next one. */
   batches(options: BatchesOptions = {}): AsyncIterableIterator<RecordOf<T>[]> {
-    return new BatchIterator(this.#owner, options) as AsyncIterableIterator<
-      unknown[]
-    > as AsyncIterableIterator<RecordOf<T>[]>;
+    return asDecoded(new BatchIterator(this.#owner, options));
   }
 
   /**
@@ -225,10 +219,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   /** The partitions that this consumer reads. */
   get assignment(): readonly TopicPartition[] {
-    return [...this.#core.partitions.values()].map(({ topic, partition }) => ({
-      topic,
-      partition,
-    }));
+    return this.#core.topicPartitions();
   }
 
   /** Iterates over assignments and revocations from now on, until the consumer is closed. */

@@ -37,6 +37,16 @@ export class DeadLetterTopic {
   readonly #producers = new Map<DeadLetterForm["compression"], Producer>();
   #isClosed = false;
 
+  /** The topic that the option `onDecodeError` names, if it names one. */
+  static forDecodeErrors(
+    cluster: Cluster,
+    onDecodeError: string | { readonly deadLetter: string },
+  ): DeadLetterTopic | undefined {
+    return typeof onDecodeError === "object"
+      ? new DeadLetterTopic(cluster, onDecodeError.deadLetter)
+      : undefined;
+  }
+
   constructor(cluster: Cluster, topic: string) {
     this.#cluster = cluster;
     this.#topic = topic;

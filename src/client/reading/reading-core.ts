@@ -1,3 +1,4 @@
+import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
 import type { Membership } from "../group/membership.ts";
@@ -39,6 +40,8 @@ export const CLOSE_DRAIN_MS = 5_000;
 
 /** The base of consumers and share consumers for their loops: waiting for records, failures, and closing. */
 export abstract class ReadingCore<P> {
+  /** The assigned partitions. */
+  abstract readonly partitions: ReadonlyMap<string, TopicPartition>;
   readonly cluster: Cluster;
   readonly channel: string;
   readonly metrics: ConsumerMetrics;
@@ -70,6 +73,11 @@ export abstract class ReadingCore<P> {
   /** Aborted when the consumer is closed. */
   get closing(): AbortSignal {
     return this.#closing.signal;
+  }
+
+  /** Copies of the assigned partitions for the program, without their state. */
+  topicPartitions(): TopicPartition[] {
+    return [...this.partitions.values()].map(({ topic, partition }) => ({ topic, partition }));
   }
 
   /** Whether a loop waits for records. */

@@ -1,4 +1,5 @@
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 import { clientError, type KafkaError } from "../errors.ts";
 import type { Subscription } from "../group/membership.ts";
 import { checkTopicName, type AnyTopic, type Topic } from "../topics/topic.ts";
@@ -26,6 +27,16 @@ export class TopicSelection {
   readonly names: readonly string[] | undefined;
   readonly #pattern: RegExp | undefined;
   readonly #decoders = new Map<string, TopicDecoder>();
+
+  /** The selection of a consumer, whose codecs use the platform and the logger of its cluster. */
+  static forConsumer(
+    topics: TopicsToRead,
+    cluster: Pick<Cluster, "platform" | "logger">,
+  ): TopicSelection {
+    return new TopicSelection(topics, cluster.platform, (message, facts) =>
+      cluster.logger.warn(message, facts),
+    );
+  }
 
   /** Throws a `KafkaError` `INVALID_ARGUMENT` without a topic, or if one is repeated. */
   constructor(topics: TopicsToRead, platform?: ClientPlatform, warn?: Warn) {
@@ -76,4 +87,9 @@ function isList(topics: TopicLike | readonly TopicLike[]): topics is readonly To
 
 function invalid(message: string): KafkaError {
   return clientError("INVALID_ARGUMENT", message);
+}
+
+/** Gives the items of a loop their declared type. The codecs of the selected topics have decoded them. */
+export function asDecoded<Item>(loop: AsyncIterableIterator<unknown>): AsyncIterableIterator<Item> {
+  return loop as AsyncIterableIterator<Item>;
 }

@@ -12,7 +12,7 @@ import { IdleConsumer, type KeptConsumers } from "../reading/idle-consumer.ts";
 import { RecordIterator } from "../reading/record-iterator.ts";
 import { CLOSE_DRAIN_MS } from "../reading/reading-core.ts";
 import type { LoopOwner } from "../reading/record-taker.ts";
-import { TopicSelection, type TopicLike } from "../reading/topic-selection.ts";
+import { TopicSelection, asDecoded, type TopicLike } from "../reading/topic-selection.ts";
 import { clientError } from "../errors.ts";
 import { EpochMember } from "../group/epoch/epoch-member.ts";
 import type { MembershipOptions } from "../group/membership.ts";
@@ -89,9 +89,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     options: ShareOptions,
     parts: { readonly kept?: KeptConsumers | undefined } = {},
   ) {
-    const selection = new TopicSelection(topics, cluster.platform, (message, facts) =>
-      cluster.logger.warn(message, facts),
-    );
+    const selection = TopicSelection.forConsumer(topics, cluster);
     if (selection.names === undefined) {
       const message = "a share group reads topics by name, not by a pattern";
       throw clientError("INVALID_ARGUMENT", message);
@@ -100,17 +98,13 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     checkDeadLetter(resolved.deadLetter, selection.names);
     const metrics = cluster.metrics.addConsumer(resolved.group);
     const core = new ShareCore(cluster, selection, resolved, metrics);
-    const { onDecodeError } = resolved;
     this.#core = core;
     this.#registration = new ClientRegistration(core, this, parts.kept, () => this.#stop());
     this.#idle = new IdleConsumer(cluster, undefined, () => this.#leaveWhenIdle());
     core.onMembershipFailed = () => {
       this.#starting = undefined;
     };
-    this.#deadLetters =
-      typeof onDecodeError === "object"
-        ? new DeadLetterTopic(cluster, onDecodeError.deadLetter)
-        : undefined;
+    this.#deadLetters = DeadLetterTopic.forDecodeErrors(cluster, resolved.onDecodeError);
     const decoding = new ShareDecoding(core, this.#deadLetters);
     this.#owner = {
       core,
@@ -145,17 +139,12 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 
   /** Iterates over single records. */
   [Symbol.asyncIterator](): AsyncIterableIterator<ShareRecordOf<T>> {
-    // The codecs of these topics decoded the records, as `ShareRecordOf` says.
-    return new RecordIterator(
-      this.#owner,
-    ) as AsyncIterableIterator<unknown> as AsyncIterableIterator<ShareRecordOf<T>>;
+    return asDecoded(new RecordIterator(this.#owner));
   }
 
   /** Iterates over batches. */
   batches(options: BatchesOptions = {}): AsyncIterableIterator<ShareRecordOf<T>[]> {
-    return new ShareBatches(this.#owner, options) as AsyncIterableIterator<
-      unknown[]
-    > as AsyncIterableIterator<ShareRecordOf<T>[]>;
+    return asDecoded(new ShareBatches(this.#owner, options));
   }
 
   /**
@@ -188,10 +177,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 
   /** The partitions that this member gets records of. Other members may share them. */
   get assignment(): readonly TopicPartition[] {
-    return [...this.#core.partitions.values()].map(({ topic, partition }) => ({
-      topic,
-      partition,
-    }));
+    return this.#core.topicPartitions();
   }
 
   /** The id of this member in its group; empty before it has joined. */

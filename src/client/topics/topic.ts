@@ -2,6 +2,7 @@ import { MoldauError } from "../../core/errors.ts";
 import { flag, mapOf, oneOf, settings, unchecked, whole } from "../options/kinds.ts";
 import { checkArgument, unionOf } from "../options/options.ts";
 import { codecFor, type Codec, type CodecLike, type InputOf, type OutputOf } from "./codec.ts";
+import { configWithAlias } from "./config-alias.ts";
 
 /** The headers of a typed topic by name; those with a `?` are optional. All are UTF-8 strings. */
 export type HeaderShape = Readonly<Record<string, "string" | "string?">>;
@@ -38,7 +39,7 @@ export interface TopicOptions<
   readonly replicationFactor?: number;
   /** The settings for `admin.ensure`, by Kafka's names, such as `cleanup.policy`. */
   readonly config?: C;
-  /** An alias of `config`. */
+  /** @deprecated Use `config`. This name has the same effect. */
   readonly configs?: C;
 }
 
@@ -128,7 +129,7 @@ export function topic<
   checkTopicName(name);
   checkArgument(topicOptions, options, "");
   const config: Record<string, string> = {};
-  for (const [setting, value] of Object.entries({ ...options.configs, ...options.config })) {
+  for (const [setting, value] of Object.entries(configWithAlias(options))) {
     config[setting] = `${value}`;
   }
   return {
