@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Clock } from "../platform/clock.ts";
 import { batchesIn } from "../records/record-batch.ts";
+import type { RaftDriverOptions } from "./driver-options.ts";
 import { readControlRecords, type ControlRecord } from "./log/control-records.ts";
 import { peersOf } from "./driver.fixture.ts";
-import { RaftDriver, type RaftDriverOptions } from "./driver.ts";
+import { RaftDriver } from "./driver.ts";
 import { batchAt, MetadataLog, textCodec } from "./log/metadata-log.fixture.ts";
 import {
   beginRequest,

@@ -1,26 +1,17 @@
 import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
-import type { Disk } from "../platform/disk.ts";
-import type { Random } from "../platform/random.ts";
-import { BatchBuilder } from "../records/build.ts";
-import type { RefusedAppend } from "../storage/append.ts";
 import type { Log } from "../storage/log.ts";
-import type { Logger } from "../logging/logger.ts";
-import { buildControlRecords, type ControlRecord } from "./log/control-records.ts";
+import type { RaftDriverOptions } from "./driver-options.ts";
 import { LogOutline, type OffsetAndEpoch } from "./epochs.ts";
-import {
-  changeTooLarge,
-  MetadataLogError,
-  MetadataLogFullError,
-  NotLeaderError,
-} from "./errors.ts";
+import { MetadataLogError, MetadataLogFullError, NotLeaderError } from "./errors.ts";
 import { ElectionWriter } from "./election-writer.ts";
 import { EventQueue } from "./event-queue.ts";
 import { HistoryCheck } from "./history-check.ts";
+import { LeaderAppender } from "./log/leader-appender.ts";
 import { LogLoader } from "./log/log-loader.ts";
 import { LogServer, type FetchLimits } from "./log/log-server.ts";
-import { LogWriter, type DiskReserve, type LeaderAppend } from "./log/log-writer.ts";
+import { LogWriter } from "./log/log-writer.ts";
 import type {
   FetchRequest,
   FetchSnapshotRequest,
@@ -33,56 +24,19 @@ import { checkMayStart, refuseOtherQuorum, type LocalReplica } from "./only-vote
 import { describeQuorum, type QuorumDescription } from "./quorum-description.ts";
 import type { AnsweredFetch, FetchedSnapshotBytes } from "./peers/peer-fetch-messages.ts";
 import type { AnsweringReplica } from "./peers/peer-requests.ts";
-import type { Peers } from "./peers/peers.ts";
 import { OwnVoterEntry } from "./voters/own-voter-entry.ts";
-import { defaultTimeouts, type RaftTimeouts } from "./raft-options.ts";
+import { defaultTimeouts } from "./raft-options.ts";
 import { Raft } from "./raft.ts";
-import type { Elected, Ready } from "./ready.ts";
+import type { Ready } from "./ready.ts";
 import { repeatFetch } from "./log/repeated-fetch.ts";
 import { Replicator } from "./log/replicator.ts";
-import { BATCH_BYTES_MAX, type Snapshot } from "./log/snapshot.ts";
-import { SnapshotCleaner, type SnapshotRetention } from "./log/snapshot-cleaner.ts";
-import type { RaftBatch, RaftListener, RecordCodec } from "./state-machine.ts";
+import type { Snapshot } from "./log/snapshot.ts";
+import { SnapshotCleaner } from "./log/snapshot-cleaner.ts";
+import type { RaftBatch } from "./state-machine.ts";
 import type { Transition } from "./transitions.ts";
 import { supportedKraftVersions, VoterChanges } from "./voters/voter-changes.ts";
 import { VoterLines } from "./voters/voter-lines.ts";
-import {
-  VoterHistory,
-  type ReplicaKey,
-  type Voter,
-  type VoterEndpoint,
-  type VoterSet,
-} from "./voters/voter-set.ts";
-
-export interface RaftDriverOptions<T> {
-  readonly platform: { readonly disk: Disk; readonly clock: Clock; readonly random: Random };
-  readonly logger: Logger;
-  /** The metadata log, loaded and recovered. The driver closes it. */
-  readonly log: Log;
-  /** Its folder. */
-  readonly folder: string;
-  readonly self: ReplicaKey;
-  readonly selfEndpoints: readonly VoterEndpoint[];
-  /** The way to the other voters. Without it only a quorum of one can be opened. */
-  readonly peers?: Peers;
-  /** The voters of `controller.quorum.voters`; empty if the voters are in the log. */
-  readonly staticVoters: VoterSet;
-  readonly codec: RecordCodec<T>;
-  readonly listener: RaftListener<T>;
-  readonly timeouts?: RaftTimeouts;
-  /** Whether this node may vote. Default true. */
-  readonly isController?: boolean;
-  /** `controller.quorum.auto.join.enable`. Default false. */
-  readonly autoJoin?: boolean;
-  readonly retention: SnapshotRetention;
-  /** Space for a full disk. Elections and the records of the leader always use it. */
-  readonly reserve?: DiskReserve & {
-    /** Whether a proposal may use it. */
-    isFor(records: readonly T[]): boolean;
-  };
-  /** The metadata log failed, or contradicts itself: this process must end. */
-  readonly onFatal: (error: Error) => void;
-}
+import { VoterHistory, type Voter, type VoterEndpoint, type VoterSet } from "./voters/voter-set.ts";
 
 /** How long a leader that stops waits until the other voters know. */
 const HAND_OVER_MAX_MS = 1000;
@@ -103,6 +57,7 @@ export class RaftDriver<T> implements AnsweringReplica {
   readonly #writer: LogWriter;
   readonly #elections: ElectionWriter;
   readonly #raft: Raft;
+  readonly #appender: LeaderAppender<T>;
   readonly #server: LogServer;
   readonly #replicator: Replicator<T>;
   readonly #cleaner: SnapshotCleaner;
@@ -122,8 +77,6 @@ export class RaftDriver<T> implements AnsweringReplica {
   #isOpening = true;
   /** Set while a decision is on its way to the disk. Events, requests and answers wait for it. */
   #persisting: Promise<void> | undefined;
-  /** The last epoch whose first batch this node has appended as its leader. */
-  #ledEpoch = -1;
   #closed = false;
   #failure: Error | undefined;
   /** Called when the other voters know that this node does not lead any more. */
@@ -165,21 +118,21 @@ export class RaftDriver<T> implements AnsweringReplica {
       bootstrapIds: options.peers?.bootstrapIds ?? [],
       ...(options.timeouts === undefined ? {} : { timeouts: options.timeouts }),
     });
-    this.#server = new LogServer(this.#raft, log, directory, this.#clock);
-    this.#replicator = new Replicator({
+    const parts = {
       raft: this.#raft,
       loader: this.#loader,
       writer: this.#writer,
-      directory,
       clock: this.#clock,
-      logger,
-    });
+    };
+    this.#appender = new LeaderAppender({ ...options, ...parts, voters });
+    this.#server = new LogServer(this.#raft, log, directory, this.#clock);
+    this.#replicator = new Replicator({ ...parts, directory, logger });
     this.voterChanges = new VoterChanges({
       raft: this.#raft,
       clock: this.#clock,
       self: () => this.asVoter,
       append: (records) => {
-        this.#appendControl(records, this.#raft.epoch, this.#clock.nowMs());
+        this.#appender.appendControl(records, this.#raft.epoch, this.#clock.nowMs());
         this.#pump();
       },
       rangeOf: (voter) => options.peers?.voters.rangeOf(voter) ?? Promise.resolve(undefined),
@@ -252,7 +205,9 @@ export class RaftDriver<T> implements AnsweringReplica {
   }
 
   get isLeader(): boolean {
-    return this.#raft.state.kind === "leader" && this.#ledEpoch === this.epoch && !this.#isOver;
+    return (
+      this.#raft.state.kind === "leader" && this.#appender.ledEpoch === this.epoch && !this.#isOver
+    );
   }
 
   /** This node's state in the consensus, such as `follower`; `observer` for a follower that may not vote. */
@@ -340,7 +295,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     if (!this.isLeader) throw new NotLeaderError("this node does not lead the quorum");
     const nowMs = this.#clock.nowMs();
     const { epoch } = this.#raft;
-    const { batch, bytes } = this.#encode(records, nowMs);
+    const { batch, bytes } = this.#appender.encode(records, nowMs);
     try {
       this.#options.listener.append(batch);
     } catch (thrown) {
@@ -348,7 +303,7 @@ export class RaftDriver<T> implements AnsweringReplica {
       throw thrown;
     }
     const usesReserve = this.#options.reserve?.isFor(records) ?? false;
-    const refusal = this.#tryAppend(bytes, { epoch, nowMs, usesReserve });
+    const refusal = this.#appender.tryAppend(bytes, { epoch, nowMs, usesReserve });
     if (refusal !== undefined) {
       // The log was cut back to its end before; the state must forget the batch too.
       this.#loader.revert();
@@ -357,24 +312,6 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#writer.flush();
     this.#retryFetchesSoon();
     return batch;
-  }
-
-  #encode(
-    records: readonly T[],
-    nowMs: number,
-  ): { readonly batch: RaftBatch<T>; readonly bytes: Buffer } {
-    const baseOffset = this.#log.logEndOffset;
-    const { epoch } = this.#raft;
-    const builder = new BatchBuilder({ baseOffset, partitionLeaderEpoch: epoch });
-    for (const record of records) {
-      const value = this.#options.codec.encode(record);
-      builder.append({ timestamp: nowMs, key: null, value });
-    }
-    const bytes = builder.finish();
-    if (bytes.length > BATCH_BYTES_MAX) throw changeTooLarge(bytes.length);
-    const lastOffset = baseOffset + records.length - 1;
-    const appended = { epoch, appendTimestampMs: nowMs, sizeBytes: bytes.length, records };
-    return { batch: { baseOffset, lastOffset, ...appended }, bytes };
   }
 
   /** Resolves when no fsync is under way: all proposals are on disk, or the disk has refused or failed. */
@@ -617,7 +554,7 @@ export class RaftDriver<T> implements AnsweringReplica {
   /** The steps within this node. */
   #apply({ elected, highWatermark, leader, fetchedSnapshot }: Ready): void {
     const { listener, self } = this.#options;
-    if (elected !== undefined) this.#beginEpoch(elected);
+    if (elected !== undefined) this.#appender.beginEpoch(elected);
     if (highWatermark !== undefined) {
       this.#log.advanceHighWatermark(highWatermark);
       listener.commit(highWatermark);
@@ -702,53 +639,6 @@ export class RaftDriver<T> implements AnsweringReplica {
       this.#isRetryingFetches = false;
       if (!this.#isOver) this.#server.retryFetches();
     });
-  }
-
-  /**
-   * The first batch of an epoch names its leader. Voters that are only known from formatting are repeated
-   * in it, so that they reach all replicas through the log.
-   */
-  #beginEpoch({ epoch, leaderId, voters, grantingVoters }: Elected): void {
-    const nowMs = this.#clock.nowMs();
-    const control: ControlRecord[] = [{ kind: "leader-change", leaderId, voters, grantingVoters }];
-    const { kraftVersion } = this.#history;
-    if (kraftVersion > 0 && this.#history.votersOffset < 0) {
-      control.push({ kind: "kraft-version", kraftVersion });
-      control.push({ kind: "voters", voters: this.#ownEntryRefreshed() });
-    }
-    this.#ledEpoch = epoch;
-    this.#appendControl(control, epoch, nowMs);
-  }
-
-  #appendControl(control: readonly ControlRecord[], epoch: number, nowMs: number): void {
-    const baseOffset = this.#log.logEndOffset;
-    const lastOffset = baseOffset + control.length - 1;
-    const bytes = buildControlRecords(control, { baseOffset, epoch, timestampMs: nowMs });
-    const refusal = this.#tryAppend(bytes, { epoch, nowMs, usesReserve: true });
-    if (refusal !== undefined) {
-      const { message, cause } = refusal;
-      throw new MetadataLogError(`the metadata log cannot be written: ${message}`, cause);
-    }
-    const appended = { epoch, appendTimestampMs: nowMs, sizeBytes: bytes.length, records: [] };
-    this.#loader.apply({ control, baseOffset, lastOffset, ...appended });
-    this.#raft.votersChanged(this.#clock.monotonicMs());
-    this.#writer.flush();
-  }
-
-  /** The voters, with this node's addresses as they are now. */
-  #ownEntryRefreshed(): VoterSet {
-    const { self, selfEndpoints } = this.#options;
-    const { voters } = this.#history;
-    const own = voters.voter(self.id);
-    if (own === undefined || selfEndpoints.length === 0) return voters;
-    return voters.with({ ...own, endpoints: selfEndpoints });
-  }
-
-  /** Appends, or returns the refusal of a full disk. */
-  #tryAppend(bytes: Buffer, append: LeaderAppend): RefusedAppend | undefined {
-    const refusal = this.#writer.appendAsLeader(bytes, append);
-    if (refusal === undefined) this.#raft.appended(this.#log.logEndOffset);
-    return refusal;
   }
 
   #schedule(): void {
