@@ -4,6 +4,7 @@
  * through: each construct is translated or refused. RE2 would differ in other places, and has no lookahead.
  */
 import { MoldauError } from "../core/errors.ts";
+import { ASCII_CLASSES, escapeCodePoint, JavaPatternReader } from "../core/java-pattern-reader.ts";
 
 export interface JavaPattern {
   /** As `Matcher.matches`. */
@@ -37,23 +38,10 @@ const SPACE = String.raw` \t-\r`;
 
 /** The contents of the classes `\d` and `\p{Digit}`. Java's have only ASCII, unless they are named after Unicode. */
 const CLASSES: ReadonlyMap<string, string> = new Map([
-  ...Object.entries({
-    d: "0-9",
-    w: "a-zA-Z0-9_",
-    s: SPACE,
-    "{Lower}": "a-z",
-    "{Upper}": "A-Z",
-    "{Alpha}": "a-zA-Z",
-    "{Digit}": "0-9",
-    "{Alnum}": "a-zA-Z0-9",
-    "{XDigit}": "0-9a-fA-F",
-    "{Punct}": "!-/:-@\\[-`{-~",
-    "{Graph}": "!-~",
-    "{Print}": " -~",
-    "{Blank}": " \\t",
-    "{Space}": SPACE,
-    "{ASCII}": "\\x00-\\x7f",
-  }),
+  ["d", "0-9"],
+  ["w", "a-zA-Z0-9_"],
+  ["s", SPACE],
+  ...Object.entries(ASCII_CLASSES).map(([name, content]) => [`{${name}}`, content] as const),
   ...["L", "Lu", "Ll", "M", "N", "Nd", "P"].map((name) => [`{${name}}`, `\\p{${name}}`] as const),
 ]);
 /** Versions of Java differ on the meaning of these with `(?i)`. */
@@ -66,20 +54,20 @@ class Translation {
   readonly #pattern: string;
   readonly #groupsByName = new Map<string, number>();
   readonly #unreliableGroups = new Set<number>();
-  #rest: string;
+  readonly #reader: JavaPatternReader;
   #groupCount = 0;
   #flags = { ignoresCase: false, dotMatchesAll: false };
 
   constructor(pattern: string) {
     this.#pattern = pattern;
-    this.#rest = pattern.replace(/\\Q(.*?)(?:\\E|$)|\\./gsu, (all, quoted: string | undefined) =>
-      quoted === undefined ? all : quoted.replace(/./gsu, (one) => `\\x{${hexOf(codeOf(one))}}`),
+    this.#reader = new JavaPatternReader(pattern, (quoted) =>
+      quoted.replace(/./gsu, (character) => `\\x{${codeOf(character).toString(16)}}`),
     );
   }
 
   result(): JavaPattern {
     const { source } = this.#alternatives();
-    if (this.#rest !== "") throw this.#refusal("a ) without a (");
+    if (!this.#reader.isAtEnd) throw this.#refusal("a ) without a (");
     return {
       whole: new RegExp(`^(?:${source})$`, "u"),
       each: new RegExp(source, "gu"),
@@ -91,7 +79,7 @@ class Translation {
 
   #alternatives(): Part {
     let part = this.#sequence();
-    while (this.#skip(/^\|/)) {
+    while (this.#reader.skip(/\|/y)) {
       const next = this.#sequence();
       part = {
         source: `${part.source}|${next.source}`,
@@ -105,8 +93,8 @@ class Translation {
 
   #sequence(): Part {
     const parts: Part[] = [];
-    while (/^[^|)]/.test(this.#rest)) {
-      if (!this.#skipFlags(/^\(\?([is]*)(?:-([is]*))?\)/)) parts.push(this.#repetition());
+    while (/^[^|)]/.test(this.#reader.rest)) {
+      if (!this.#skipFlags(/\(\?([is]*)(?:-([is]*))?\)/y)) parts.push(this.#repetition());
     }
     return {
       source: parts.map(({ source }) => source).join(""),
@@ -117,10 +105,10 @@ class Translation {
   }
 
   #repetition(): Part {
-    const firstInner = this.#groupCount + (/^\((?!\?)|^\(\?<\w/.test(this.#rest) ? 2 : 1);
+    const firstInner = this.#groupCount + (/^\((?!\?)|^\(\?<\w/.test(this.#reader.rest) ? 2 : 1);
     const part = this.#atom();
     const [written, sign, from, to, mode] =
-      this.#take(/^(?:([?*+])|\{(\d{1,9})(?:,(\d{0,9}))?\})([?+]?)/) ?? [];
+      this.#reader.take(/(?:([?*+])|\{(\d{1,9})(?:,(\d{0,9}))?\})([?+]?)/y) ?? [];
     if (written === undefined) return part;
     if (mode === "+") throw this.#unsupported(`the possessive quantifier ${written}`);
     const min = Number(from ?? (sign === "+" ? 1 : 0));
@@ -142,13 +130,15 @@ class Translation {
   }
 
   #atom(): Part {
-    if (this.#skip(/^\(/)) return this.#group();
-    if (this.#skip(/^(?:\^|\\A)/)) return position("^");
-    if (this.#skip(/^(?:\$|\\Z)/)) return position(END);
-    if (this.#skip(/^\\z/)) return position("$");
-    if (this.#skip(/^\./)) return character(this.#flags.dotMatchesAll ? "[^]" : `[^${LINE_END}]`);
-    if (this.#skip(/^\[/)) return character(this.#brackets());
-    if (/^[?*+{]/.test(this.#rest)) throw this.#refusal(`a ${this.#rest[0]} that repeats nothing`);
+    if (this.#reader.skip(/\(/y)) return this.#group();
+    if (this.#reader.skip(/(?:\^|\\A)/y)) return position("^");
+    if (this.#reader.skip(/(?:\$|\\Z)/y)) return position(END);
+    if (this.#reader.skip(/\\z/y)) return position("$");
+    if (this.#reader.skip(/\./y))
+      return character(this.#flags.dotMatchesAll ? "[^]" : `[^${LINE_END}]`);
+    if (this.#reader.skip(/\[/y)) return character(this.#brackets());
+    if (/^[?*+{]/.test(this.#reader.rest))
+      throw this.#refusal(`a ${this.#reader.rest[0]} that repeats nothing`);
     return character(this.#namedClass() ?? this.#range(this.#literal()));
   }
 
@@ -157,7 +147,7 @@ class Translation {
     const first = this.#groupCount + 1;
     const opening = this.#groupOpening();
     const inner = this.#alternatives();
-    if (!this.#skip(/^\)/)) throw this.#refusal("a ( without a )");
+    if (!this.#reader.skip(/\)/y)) throw this.#refusal("a ( without a )");
     this.#flags = outerFlags;
     const source = `(${opening}${inner.source})`;
     if (opening === "") return { ...inner, source, certainGroups: [first, ...inner.certainGroups] };
@@ -168,12 +158,13 @@ class Translation {
 
   /** Reads the kind of a group, and returns the text that follows the parenthesis in JavaScript. */
   #groupOpening(): string {
-    if (this.#skipFlags(/^\?([is]*)(?:-([is]*))?:/)) return "?:";
+    if (this.#skipFlags(/\?([is]*)(?:-([is]*))?:/y)) return "?:";
     // Java measures a lookbehind in another way, which makes no difference for plain text.
-    const [look] = this.#take(/^\?(?:[=!]|<[=!](?=(?:[\w =,@:|^-]|\\[.,\\+])*\)))/) ?? [];
+    const [look] = this.#reader.take(/\?(?:[=!]|<[=!](?=(?:[\w =,@:|^-]|\\[.,\\+])*\)))/y) ?? [];
     if (look !== undefined) return look;
-    const [, name] = this.#take(/^\?<([a-zA-Z][a-zA-Z0-9]*)>/) ?? [];
-    if (this.#rest.startsWith("?")) throw this.#unsupported(`(${this.#rest.slice(0, 3)}…`);
+    const [, name] = this.#reader.take(/\?<([a-zA-Z][a-zA-Z0-9]*)>/y) ?? [];
+    if (this.#reader.rest.startsWith("?"))
+      throw this.#unsupported(`(${this.#reader.rest.slice(0, 3)}…`);
     this.#groupCount++;
     if (name === undefined) return "";
     if (this.#groupsByName.has(name)) throw this.#refusal(`two groups named ${name}`);
@@ -182,20 +173,20 @@ class Translation {
   }
 
   #brackets(): string {
-    const isNegated = this.#skip(/^\^/);
+    const isNegated = this.#reader.skip(/\^/y);
     const members: string[] = [];
     // In Java a ] at the start is a member.
     do {
-      if (this.#rest === "") throw this.#refusal("a [ without a ]");
-      if (/^(?:\[|&&)/.test(this.#rest)) throw this.#unsupported("[ or && within brackets");
+      if (this.#reader.isAtEnd) throw this.#refusal("a [ without a ]");
+      if (/^(?:\[|&&)/.test(this.#reader.rest)) throw this.#unsupported("[ or && within brackets");
       members.push(this.#namedClass() ?? this.#member());
-    } while (!this.#skip(/^\]/));
+    } while (!this.#reader.skip(/\]/y));
     return `(?${isNegated ? "!" : "="}${members.join("|")})[^]`;
   }
 
   #member(): string {
     const from = this.#literal();
-    const to = this.#skip(/^-(?=[^[\]])/) ? this.#literal() : from;
+    const to = this.#reader.skip(/-(?=[^[\]])/y) ? this.#literal() : from;
     if (to < from) throw this.#refusal("a range of characters that ends before it begins");
     return this.#range(from, to);
   }
@@ -206,11 +197,11 @@ class Translation {
       const swapped = codeOf(letter) ^ CASE_BIT;
       return swapped >= from && swapped <= to;
     });
-    return `[\\u{${hexOf(from)}}-\\u{${hexOf(to)}}${others.join("")}]`;
+    return `[${escapeCodePoint(from)}-${escapeCodePoint(to)}${others.join("")}]`;
   }
 
   #namedClass(): string | undefined {
-    const [written, letter = "", name] = this.#take(/^\\(?:([dsw])|p(\{[^}]*\}))/i) ?? [];
+    const [written, letter = "", name] = this.#reader.take(/\\(?:([dsw])|p(\{[^}]*\}))/iy) ?? [];
     if (written === undefined) return undefined;
     const content = CLASSES.get(name ?? letter.toLowerCase());
     if (content === undefined) throw this.#unsupported(written);
@@ -223,16 +214,17 @@ class Translation {
   /** Reads one character, and returns its code point. */
   #literal(): number {
     const [hex] =
-      this.#take(/^\\(?:x\p{AHex}{2}|u(?![dD][89a-fA-F])\p{AHex}{4}|x\{\p{AHex}{1,5}\})/u) ?? [];
+      this.#reader.take(/\\(?:x\p{AHex}{2}|u(?![dD][89a-fA-F])\p{AHex}{4}|x\{\p{AHex}{1,5}\})/uy) ??
+      [];
     if (hex !== undefined) return Number.parseInt(hex.replace(/\P{AHex}/gu, ""), 16);
-    const [, escaped, plain] = this.#take(/^(?:\\([^a-zA-Z0-9]|[tnfr])|([^\\]))/u) ?? [];
+    const [, escaped, plain] = this.#reader.take(/(?:\\([^a-zA-Z0-9]|[tnfr])|([^\\]))/uy) ?? [];
     if (escaped !== undefined) return CONTROLS[escaped] ?? codeOf(escaped);
     if (plain !== undefined) return codeOf(plain);
-    throw this.#unsupported(this.#rest.slice(0, 2));
+    throw this.#unsupported(this.#reader.rest.slice(0, 2));
   }
 
   #skipFlags(form: RegExp): boolean {
-    const [written, on = "", off = ""] = this.#take(form) ?? [];
+    const [written, on = "", off = ""] = this.#reader.take(form) ?? [];
     const next = (flag: string, was: boolean): boolean =>
       !off.includes(flag) && (was || on.includes(flag));
     const { ignoresCase, dotMatchesAll } = this.#flags;
@@ -244,16 +236,6 @@ class Translation {
     for (let group = first; group <= this.#groupCount; group++) {
       if (!except.includes(group)) this.#unreliableGroups.add(group);
     }
-  }
-
-  #take(form: RegExp): RegExpExecArray | null {
-    const match = form.exec(this.#rest);
-    this.#rest = this.#rest.slice(match?.[0].length ?? 0);
-    return match;
-  }
-
-  #skip(form: RegExp): boolean {
-    return this.#take(form) !== null;
   }
 
   #unsupported(construct: string): MoldauError {
@@ -277,8 +259,4 @@ function character(source: string): Part {
 
 function codeOf(text: string): number {
   return text.codePointAt(0) ?? 0;
-}
-
-function hexOf(code: number): string {
-  return code.toString(16);
 }

@@ -1,6 +1,6 @@
 import { define, isObject, orderedText } from "../json-text.ts";
 import { SchemaProblem } from "../schema-problem.ts";
-import { javaPattern } from "./java-pattern.ts";
+import { schemaPattern } from "./schema-pattern.ts";
 import { defaultOf, typeOfValue, type JsonNode } from "./json-node.ts";
 import { Terms, type Term } from "./json-terms.ts";
 
@@ -29,7 +29,7 @@ export class JsonDefaults {
   #newTerms(): Terms {
     this.#steps = 0;
     const matches = (pattern: string, text: string): boolean | undefined => {
-      if (!this.#patterns.has(pattern)) this.#patterns.set(pattern, javaPattern(pattern));
+      if (!this.#patterns.has(pattern)) this.#patterns.set(pattern, schemaPattern(pattern));
       return this.#patterns.get(pattern)?.test(text);
     };
     return new Terms(matches, (steps) => (this.#steps += steps));

@@ -1,5 +1,5 @@
 import type { ValueKind, ValueOutline } from "../value-outline.ts";
-import { javaPattern } from "./java-pattern.ts";
+import { schemaPattern } from "./schema-pattern.ts";
 import { ALL_TYPES, TYPE, type JsonNode } from "./json-node.ts";
 
 const KINDS: readonly (readonly [bits: number, kind: ValueKind])[] = [
@@ -36,7 +36,7 @@ function propertyTypes(node: JsonNode, name: string, known: Map<JsonNode, number
   const property =
     node.properties?.get(name) ??
     [...(node.patternProperties ?? [])].find(([pattern]) =>
-      javaPattern(pattern)?.test(name),
+      schemaPattern(pattern)?.test(name),
     )?.[1] ??
     node.additionalProperties;
   types = property?.possibleTypes ?? ALL_TYPES;

@@ -2,7 +2,7 @@ import { messageOf } from "../../core/errors.ts";
 import { isObject, type JsonObject } from "../json-text.ts";
 import type { ReferencedSchema } from "../schema-format.ts";
 import { SchemaProblem, shortText } from "../schema-problem.ts";
-import { javaPattern } from "./java-pattern.ts";
+import { schemaPattern } from "./schema-pattern.ts";
 import {
   ALL_TYPES,
   ANYTHING,
@@ -191,7 +191,7 @@ class Parser {
   }
 
   #pattern(pattern: string | undefined): string | undefined {
-    if (this.#isStrict && pattern !== undefined && javaPattern(pattern) === undefined) {
+    if (this.#isStrict && pattern !== undefined && schemaPattern(pattern) === undefined) {
       this.#refuse(`${shortText(pattern)} is not a regular expression`);
     }
     return pattern;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { comparableSchema } from "../compare-schemas.ts";
 import { parseSchema } from "../parse-schema.ts";
-import { javaPattern } from "./java-pattern.ts";
+import { schemaPattern } from "./schema-pattern.ts";
 
 const text = { type: "string" };
 const draft = (number: string): string => `http://json-schema.org/draft-${number}/schema#`;
@@ -80,7 +80,7 @@ test("patterns may be those of Java", () => {
     [String.raw`^\p{L}.$`, "é😀", "1a"],
   ] as const) {
     assert.deepEqual(
-      [fitting, unfit].map((one) => javaPattern(pattern)?.test(one)),
+      [fitting, unfit].map((one) => schemaPattern(pattern)?.test(one)),
       [true, false],
       pattern,
     );

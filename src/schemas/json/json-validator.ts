@@ -1,7 +1,7 @@
 import type { ValidateFunction } from "ajv";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { messageOf } from "../../core/errors.ts";
-import { javaPattern } from "./java-pattern.ts";
+import { schemaPattern } from "./schema-pattern.ts";
 import { ANYTHING, keywordsOf, type JsonNode } from "./json-node.ts";
 import { checkResolved, invalidJson, type JsonDocument } from "./json-parser.ts";
 import { STRING_FORMATS } from "./string-formats.ts";
@@ -12,11 +12,11 @@ const NESTED_PROPERTIES_MAX = 500;
 /** The library's form for an engine of regular expressions. */
 const regExp = Object.assign(
   (pattern: string): RegExp => {
-    const compiled = javaPattern(pattern);
+    const compiled = schemaPattern(pattern);
     if (compiled === undefined) throw new Error(`"${pattern}" is not a regular expression`);
     return compiled;
   },
-  { code: "javaPattern" },
+  { code: "schemaPattern" },
 );
 
 /**

@@ -1,8 +1,14 @@
+import {
+  ASCII_CLASSES,
+  escapeCodePoint,
+  JavaPatternReader,
+} from "../../core/java-pattern-reader.ts";
+
 /**
  * Compiles a pattern of a JSON Schema; `undefined` if it is none. The specification asks for JavaScript's expressions, but
  * Confluent's registry takes Java's, so schemas have them too.
  */
-export function javaPattern(pattern: string): RegExp | undefined {
+export function schemaPattern(pattern: string): RegExp | undefined {
   const exact = compiled(pattern, "u");
   if (exact !== undefined) return exact;
   const translator = new Translator(pattern);
@@ -20,19 +26,8 @@ function compiled(source: string, flags: string): RegExp | undefined {
 
 /** The content of a character class for Java's names of ASCII classes. */
 const CLASSES: ReadonlyMap<string, string> = new Map([
-  ["Lower", "a-z"],
-  ["Upper", "A-Z"],
-  ["Alpha", "a-zA-Z"],
-  ["Digit", "0-9"],
-  ["Alnum", "a-zA-Z0-9"],
-  ["XDigit", "0-9a-fA-F"],
-  ["Punct", "!-\\/:-@\\[-`\\{-~"],
-  ["Graph", "!-~"],
-  ["Print", " -~"],
-  ["Blank", " \\t"],
-  ["Space", " \\t-\\r"],
+  ...Object.entries(ASCII_CLASSES),
   ["Cntrl", "\\x00-\\x1f\\x7f"],
-  ["ASCII", "\\x00-\\x7f"],
 ]);
 
 const ESCAPES: ReadonlyMap<string, string> = new Map([
@@ -60,59 +55,56 @@ const INVALID = "(?";
  */
 class Translator {
   readonly flags = new Set(["u"]);
-  readonly #pattern: string;
-  #at = 0;
+  readonly #reader: JavaPatternReader;
   #ignoresSpace = false;
 
   constructor(pattern: string) {
-    this.#pattern = pattern.replace(/\\(?:Q(.*?)(?:\\E|$)|.)/gs, (all, text?: string) =>
-      text === undefined ? all : text.replace(/[^\w]/gu, "\\$&"),
-    );
+    this.#reader = new JavaPatternReader(pattern, (quoted) => quoted.replace(/[^\w]/gu, "\\$&"));
   }
 
   translate(): string {
     let source = "";
-    while (this.#at < this.#pattern.length) source += this.#part();
+    while (!this.#reader.isAtEnd) source += this.#part();
     return source;
   }
 
   #part(): string {
-    const [, letters, end] = this.#take(FLAGS) ?? [];
+    const [, letters, end] = this.#reader.take(FLAGS) ?? [];
     if (letters !== undefined) {
       for (const flag of ["i", "m", "s"]) if (letters.includes(flag)) this.flags.add(flag);
       this.#ignoresSpace ||= letters.includes("x");
       return end === ":" ? "(?:" : "";
     }
-    const [group] = this.#take(GROUP) ?? [];
+    const [group] = this.#reader.take(GROUP) ?? [];
     if (group !== undefined) return group === "(?>" ? "(?:" : group;
-    const [, count, lazy = ""] = this.#take(QUANTIFIER) ?? [];
+    const [, count, lazy = ""] = this.#reader.take(QUANTIFIER) ?? [];
     if (count !== undefined) return count + lazy;
-    if (this.#ignoresSpace && this.#take(/\s+|#.*/y) !== undefined) return "";
-    if (this.#take(/\[/y) !== undefined) return this.#class();
+    if (this.#ignoresSpace && this.#reader.skip(/\s+|#.*/y)) return "";
+    if (this.#reader.skip(/\[/y)) return this.#class();
     return this.#escape() ?? this.#character().replace(/[\]{}]/, "\\$&");
   }
 
   /** Reads a class after its bracket. Java's may contain classes, and intersect them with `&&`. */
   #class(): string {
-    const isNegated = this.#take(/\^/y) !== undefined;
+    const isNegated = this.#reader.skip(/\^/y);
     const operands: string[] = [];
-    let plain = this.#take(/\]/y) === undefined ? "" : "\\]";
+    let plain = this.#reader.take(/\]/y) === undefined ? "" : "\\]";
     let inner: string[] = [];
     const endOperand = (): void => {
       operands.push(`(?:${[`[${plain}]`, ...inner].join("|")})`);
       [plain, inner] = ["", []];
     };
-    while (this.#take(/\]/y) === undefined) {
-      if (this.#at >= this.#pattern.length) return INVALID;
-      if (this.#take(/&&/y) !== undefined) endOperand();
-      else if (this.#take(/\[/y) !== undefined) inner.push(this.#class());
+    while (this.#reader.take(/\]/y) === undefined) {
+      if (this.#reader.isAtEnd) return INVALID;
+      if (this.#reader.skip(/&&/y)) endOperand();
+      else if (this.#reader.skip(/\[/y)) inner.push(this.#class());
       else {
         const item = this.#classItem();
         // A dash behind a class such as \w is a character.
         if (/^(?:\[|\\[dDsSwWpP])/.test(item)) inner.push(item);
         else
           plain +=
-            this.#take(/-(?![[\]]|\\[dDsSwWpP])/y) === undefined
+            this.#reader.take(/-(?![[\]]|\\[dDsSwWpP])/y) === undefined
               ? item
               : `${item}-${this.#classItem()}`;
       }
@@ -128,7 +120,7 @@ class Translator {
   }
 
   #escape(): string | undefined {
-    const [escape] = this.#take(ESCAPE) ?? [];
+    const [escape] = this.#reader.take(ESCAPE) ?? [];
     if (escape === undefined) return undefined;
     const rest = escape.slice(1);
     if (/^[pP]./.test(rest))
@@ -139,19 +131,12 @@ class Translator {
   }
 
   #character(): string {
-    return this.#take(/./suy)?.[0] ?? "";
-  }
-
-  #take(token: RegExp): RegExpExecArray | undefined {
-    token.lastIndex = this.#at;
-    const match = token.exec(this.#pattern) ?? undefined;
-    if (match !== undefined) this.#at = token.lastIndex;
-    return match;
+    return this.#reader.take(/./suy)?.[0] ?? "";
   }
 }
 
 function literal(character: string): string {
-  return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
+  return escapeCodePoint(character.codePointAt(0) ?? 0);
 }
 
 /** `\p{…}`: an ASCII class, a category or a script. JavaScript has no blocks such as `InGreek`, so they allow any character. */
