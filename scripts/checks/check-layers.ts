@@ -191,7 +191,7 @@ export function readLayers(): Layers {
 /** All TypeScript files with imports to check; the test of this file has imports in strings. */
 export function readSources(): SourceFile[] {
   return ["src", "bench", "test", "scripts", "examples"]
-    .flatMap((folder) => [".ts", ".tsx"].flatMap((ending) => filesBelow(folder, ending)))
+    .flatMap((folder) => [".ts", ".tsx", ".mjs"].flatMap((ending) => filesBelow(folder, ending)))
     .filter((path) => path !== "scripts/checks/check-layers.test.ts")
     .map((path) => ({ path, text: fs.readFileSync(join(root, path), "utf8") }));
 }
