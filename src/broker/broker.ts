@@ -21,6 +21,7 @@ import { SettingsWithoutEffect } from "./controller/settings-without-effect.ts";
 import { ProducerIds, type ProducerIdBlock } from "./controller/producer-ids.ts";
 import { TopicCreator } from "./controller/topic-creator.ts";
 import { FetchMemory } from "./fetch/memory.ts";
+import { FetchRegions } from "./fetch/regions.ts";
 import { FetchSessions } from "./fetch/session.ts";
 import { ReadyFetches } from "./fetch/wait.ts";
 import type { BrokerParts, Listeners } from "./handlers/route.ts";
@@ -121,6 +122,7 @@ export class Broker implements BrokerParts {
   readonly scanThreads: ScanThreads;
   readonly fetchSessions: FetchSessions;
   readonly fetchMemory: FetchMemory;
+  readonly fetchRegions: FetchRegions;
   readonly leaderQuota: ReplicationQuota;
   readonly readyFetches: ReadyFetches;
   readonly quotas: ClientQuotas;
@@ -181,6 +183,7 @@ export class Broker implements BrokerParts {
     this.quotas = new ClientQuotas({ config, clock, metadata: this.metadata });
     this.clientTelemetry = new ClientTelemetry(this, options.random);
     this.fetchMemory = new FetchMemory({ clock });
+    this.fetchRegions = new FetchRegions(options);
     this.readyFetches = new ReadyFetches((run) => clock.defer(run));
     this.scanThreads = new ScanThreads(options);
     this.producerIds = new ProducerIds(() => this.#allocateProducerIds());
@@ -249,6 +252,7 @@ export class Broker implements BrokerParts {
     this.groups.close();
     this.scanThreads.close();
     this.fetchMemory.close();
+    this.fetchRegions.close();
     this.#replication.close();
     this.#directories.close();
     this.replicaMoves.close();

@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import { MoldauError } from "../core/errors.ts";
+import type { FileRegions } from "./file-region.ts";
 
 /**
  * Why a disk operation failed: `full` also for quotas, `open-files` for the limits of open files, `failed` for
@@ -45,6 +46,8 @@ export interface FileStatus {
  */
 export interface DiskFile {
   readonly path: string;
+  /** Without them the file's bytes are always copied into responses. */
+  readonly regions?: FileRegions | undefined;
   /** Current size in bytes. */
   size(): number;
   /** Reads up to `length` bytes at `position`; returns their number. */
@@ -68,6 +71,8 @@ export interface DiskFile {
   /** The same, blocking. */
   datasyncNow(): void;
   close(): void;
+  /** Closes on another thread and ignores errors. Closing a large deleted file takes long. */
+  closeInBackground?(): void;
 }
 
 /** A lock against other processes, also Apache Kafka, until it is released or the process ends. */
@@ -112,6 +117,8 @@ export interface Disk {
   space(path: string): { readonly freeBytes: number; readonly totalBytes: number };
   /** Limit of open files and connections of this process; Infinity if unknown. */
   openFilesMax(): number;
+  /** Changes when the machine starts, and so names its page cache; `undefined` if unknown. */
+  bootId?(): string | undefined;
 }
 
 /**

@@ -21,3 +21,14 @@ export function isRegion(chunk: Chunk): chunk is FileRegion {
 export function hasNoRegion(chunks: readonly Chunk[]): chunks is readonly Uint8Array[] {
   return !chunks.some(isRegion);
 }
+
+/** The regions of one open file. */
+export interface FileRegions {
+  /** Fewer bytes are cheaper to copy. */
+  readonly bytesMin: number;
+  at(position: number, length: number): FileRegion;
+  /** Whether these bytes can be read without waiting for the disk. */
+  isCached(position: number, length: number): boolean;
+  /** Reads into the page cache on another thread. Resolves with the number of bytes read, which is too small after an error. */
+  load(position: number, length: number): Promise<number>;
+}

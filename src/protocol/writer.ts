@@ -246,7 +246,7 @@ export class Writer {
     const buffers: readonly Buffer[] = value;
     let total = 0;
     for (const buffer of buffers) {
-      if (!(buffer instanceof Uint8Array)) this.failType("records", buffer);
+      if (!(buffer instanceof Uint8Array) && !isRegion(buffer)) this.failType("records", buffer);
       total += buffer.length;
     }
     this.writeBytesLength(total, compact);
@@ -254,7 +254,7 @@ export class Writer {
   }
 
   #passOn(buffer: Buffer): void {
-    if (buffer.length <= COPIED_RECORDS_BYTES_MAX) {
+    if (buffer.length <= COPIED_RECORDS_BYTES_MAX && buffer instanceof Uint8Array) {
       this.writeRaw(buffer);
       return;
     }
@@ -353,6 +353,24 @@ export class Writer {
   failUnsupported(name: string): never {
     return this.fail("UNSUPPORTED_FIELD", `this version cannot carry ${name}`);
   }
+}
+
+/** Records that stay in their file. The writer needs only their length. */
+interface RecordsRegion {
+  readonly descriptor: number;
+  readonly length: number;
+}
+
+/**
+ * Makes a region of a file the value of a field of records. It becomes one of the encoded chunks, although their type says
+ * `Buffer`, so the message is only for a connection that sends regions.
+ */
+export function regionAsRecords(region: RecordsRegion): readonly Buffer[] {
+  return [region as unknown as Buffer];
+}
+
+function isRegion(value: unknown): boolean {
+  return typeof value === "object" && value !== null && "descriptor" in value;
 }
 
 function describe(value: unknown): string {

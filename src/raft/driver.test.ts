@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { SimConnection } from "../platform/simulated/network.ts";
+import type { SimConnection } from "../platform/simulated/connection.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
 import { hostOf, PORT, Quorum } from "./driver.fixture.ts";
 import { runDriversWithFaults, runVoterChangesWithFaults } from "./random-runs.fixture.ts";

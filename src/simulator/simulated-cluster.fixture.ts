@@ -30,6 +30,8 @@ export interface SimulatedClusterOptions {
   readonly voters?: readonly number[];
   /** The seed of the simulated world. */
   readonly seed?: number;
+  /** Reads of this size are sent as regions of files. By default all are copied. */
+  readonly regionBytesMin?: number | undefined;
   /** Settings of all nodes, each `name=value`. */
   readonly set?: readonly string[];
   /** Receives the log lines of all nodes, instead of {@link SimulatedCluster.errors} and `warnings`. */
@@ -52,7 +54,7 @@ export class SimulatedCluster {
   /** No node runs yet. Time passes only within `world.clock.wait`. */
   constructor(options: SimulatedClusterOptions) {
     this.#options = options;
-    this.world = new SimWorld({ seed: options.seed ?? 1 });
+    this.world = new SimWorld({ seed: options.seed ?? 1, regionBytesMin: options.regionBytesMin });
     this.#network = this.world.host("client").start().platform.network;
   }
 

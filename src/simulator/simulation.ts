@@ -55,6 +55,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
   const world = new SimWorld({
     seed,
     trace,
+    regionBytesMin: plan.regionBytesMin,
     network: {
       delayMs: [0.05, plan.networkDelayMsMax],
       resetProbability: plan.resetProbability,

@@ -12,7 +12,7 @@ import { OffsetIndex } from "./indexes/offset-index.ts";
 import { decodeProducerSnapshot } from "./producers/producer-snapshot.ts";
 import { readMetaProperties } from "./directories/meta-properties.ts";
 import { LogSegment } from "./segments/log-segment.ts";
-import { OpenFiles } from "./segments/log-file.ts";
+import { OpenFiles } from "./segments/open-files.ts";
 import type { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
 import {

@@ -6,7 +6,7 @@ import type { Logger } from "../logging/logger.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import type { Reserves } from "./disk-space/log-space.ts";
 import type { WriteThrottle } from "./flushing/write-throttle.ts";
-import type { OpenFiles } from "./segments/log-file.ts";
+import type { OpenFiles } from "./segments/open-files.ts";
 import type { PrefetchedReads } from "./reading/prefetched-reads.ts";
 import type { ReadBuffers } from "./reading/read-buffers.ts";
 import type { TailCache } from "./reading/tail-cache.ts";

@@ -24,6 +24,8 @@ import type { LogParts } from "./log-parts.ts";
 import { Log } from "./log.ts";
 import { writePartitionMetadata } from "./partition-metadata.ts";
 import { ProducerSnapshots } from "./producers/producer-snapshot.ts";
+import { KeptCopy } from "./regions/kept-copy.ts";
+import { SentRegions } from "./regions/sent-regions.ts";
 import { DamagedFileError, LogDirectoryError } from "./storage-error.ts";
 import { settleTemporaryFiles } from "./temporary-files.ts";
 import { addEarlierEpochs, refuseLostEpochs } from "./tiered/tiered-epochs.ts";
@@ -103,6 +105,7 @@ class Loading {
   readonly #log: LogToLoad;
   readonly #place: SegmentPlace;
   readonly #producers: LogProducers;
+  readonly #sent: SentRegions;
   readonly epochs: LeaderEpochCache;
   #segments: LogSegment[] = [];
   /** Segments with missing or impossible indexes. */
@@ -117,6 +120,7 @@ class Loading {
     this.#environment = environment;
     this.#log = log;
     this.#place = { disk, openFiles, logger, folder: log.folder, config: log.config };
+    this.#sent = new SentRegions(this.#place);
     this.epochs = new LeaderEpochCache(disk, log.folder);
     this.#producers = new LogProducers(new ProducerSnapshots(disk, log.folder), {
       logger,
@@ -160,6 +164,7 @@ class Loading {
       segments: loaded,
       epochs: this.epochs,
       producers: this.#producers,
+      sent: this.#sent,
       logStartOffset,
       logEndOffset,
       highWatermark: Math.max(highWatermark, logStartOffset, loaded.first.baseOffset),
@@ -348,7 +353,20 @@ class Loading {
     );
     // In this order, so that a crash in between leaves no gap.
     this.#putAside(index + 1);
-    segment.truncateFile(validBytes);
+    if (this.#sent.mayBeSent(segment, { offset: nextOffset, position: validBytes })) {
+      this.#cutByCopy(segment, validBytes);
+    } else {
+      segment.truncateFile(validBytes);
+    }
+  }
+
+  /** Damage has hit records that the last process sent, and its sockets may still refer to them. */
+  #cutByCopy(segment: LogSegment, validBytes: number): void {
+    const { disk } = this.#environment;
+    const copy = new KeptCopy(disk, segment.file, validBytes);
+    copy.writeNow();
+    segment.truncateFile(validBytes, copy);
+    disk.syncDirectory(this.#log.folder);
   }
 
   /** Puts the segments from `index` on aside, because they follow a gap. */

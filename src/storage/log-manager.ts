@@ -31,7 +31,7 @@ import {
 } from "./directories/log-directories.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment, TruncatedLog } from "./log-environment.ts";
-import { OpenFiles } from "./segments/log-file.ts";
+import { OpenFiles } from "./segments/open-files.ts";
 import { createLog, loadLog } from "./log-loader.ts";
 import {
   loadDirectory,

@@ -6,7 +6,7 @@ import { batchesIn } from "../records/record-batch.ts";
 import { SimWorld, type SimHost } from "../platform/simulated/platform.ts";
 import type { SimRandom } from "../platform/simulated/random.ts";
 import { silentLogger } from "../logging/logger.ts";
-import { OpenFiles } from "./segments/log-file.ts";
+import { OpenFiles } from "./segments/open-files.ts";
 import { LogManager } from "./log-manager.ts";
 import { LogSegment } from "./segments/log-segment.ts";
 import type { Log } from "./log.ts";

@@ -4,6 +4,7 @@ import type { Uuid } from "../core/uuid.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogProducers } from "./producers/log-producers.ts";
+import type { SentRegions } from "./regions/sent-regions.ts";
 import type { LogSegment, SegmentPlace } from "./segments/log-segment.ts";
 import type { LogSegments } from "./segments/log-segments.ts";
 
@@ -18,6 +19,7 @@ export interface LogParts {
   readonly segments: LogSegments;
   readonly epochs: LeaderEpochCache;
   readonly producers: LogProducers;
+  readonly sent: SentRegions;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;

@@ -4,14 +4,19 @@ import type { CutSync } from "./flushing/cut-sync.ts";
 import type { LogFlusher } from "./flushing/log-flusher.ts";
 import type { LogEnvironment, TruncatedLog } from "./log-environment.ts";
 import { loadIntoPageCache, type CachedLog } from "./page-cache.ts";
+import { KeptCopy } from "./regions/kept-copy.ts";
+import type { SentRegions } from "./regions/sent-regions.ts";
 import { CutRecords, type CutLog } from "./segments/cut-records.ts";
+
+const START = { offset: 0, position: 0 } as const;
 
 /** The private parts of a log that a truncation needs. */
 interface TruncatedParts {
   readonly flusher: LogFlusher;
   readonly sync: CutSync;
+  readonly sent: SentRegions;
   /** Does the next step towards `offset`, and leaves its sync to {@link sync}. False if it cannot. */
-  readonly cutStep: (offset: number) => boolean;
+  readonly cutStep: (offset: number, copy: KeptCopy | undefined) => boolean;
 }
 
 type TruncatingLog = CutLog &
@@ -21,6 +26,7 @@ type TruncatingLog = CutLog &
 /**
  * Truncates a log without blocking the event loop. Each step is on the disk before the next: the copy of the records, the
  * checkpoints, the removal of later segments, the cut of the last one. Between the steps the log is a prefix of what it was.
+ * If records that were sent as regions are cut, a {@link KeptCopy} replaces the last segment's file.
  */
 export class LogTruncation {
   readonly #environment: LogEnvironment;
@@ -28,6 +34,8 @@ export class LogTruncation {
   readonly #parts: TruncatedParts;
   readonly #cutRecords: CutRecords;
   #isUnderWay = false;
+  /** The follower tries again and again, and one line in the log is enough. */
+  #reportedFailure: string | undefined;
 
   constructor(environment: LogEnvironment, log: TruncatingLog, parts: TruncatedParts) {
     this.#environment = environment;
@@ -51,12 +59,14 @@ export class LogTruncation {
     options: { readonly keepsCommitted: boolean; readonly isWanted: () => boolean },
   ): Promise<boolean> {
     const log = this.#log;
-    const { truncations, logger } = this.#environment;
+    const { truncations } = this.#environment;
     const goesOn = (): boolean => !log.isOffline && options.isWanted();
     if (this.#isUnderWay || !goesOn()) return false;
     if (offset >= log.logEndOffset) return true;
     this.#isUnderWay = true;
     try {
+      // Without this check each attempt on a full disk would leave another folder of kept records.
+      this.#copyFor(offset)?.checkSpace();
       const keep = (): Promise<boolean> => this.#cutRecords.keep(log, offset, goesOn);
       if (options.keepsCommitted && !(await truncations.run(keep))) return false;
       // Below its local start a tiered log is emptied down to its start.
@@ -67,13 +77,30 @@ export class LogTruncation {
       // The metadata log does not wait behind the partitions.
       return await (options.keepsCommitted ? truncations.run(cut) : cut());
     } catch (error) {
-      if (!(error instanceof DiskError) && !(error instanceof MoldauError)) throw error;
-      if (!(error instanceof DiskError)) logger.error(`${log.name}: ${error.message}`);
-      // The files of a deleted log have other names now.
-      else if (!log.isOffline || error.kind !== "not-found") log.directory.survives(error);
+      this.#failed(error);
       return false;
     } finally {
       this.#isUnderWay = false;
+    }
+  }
+
+  /** Does the same steps on the event loop, and keeps no copy of the records that it cuts. */
+  runNow(offset: number): void {
+    const log = this.#log;
+    while (!log.isOffline && offset < log.logEndOffset) {
+      let copy: KeptCopy | undefined;
+      try {
+        copy = this.#copyForStep(offset);
+        copy?.checkSpace();
+        copy?.writeNow();
+      } catch (error) {
+        void copy?.discard();
+        this.#failed(error);
+        return;
+      }
+      const isCut = this.#parts.cutStep(offset, copy);
+      if (!log.isOffline) this.#syncNow();
+      if (!isCut) return;
     }
   }
 
@@ -99,12 +126,75 @@ export class LogTruncation {
     // The cut rebuilds the producer state from the last snapshot before it.
     const first = log.producerSnapshotOffsets.findLast((one) => one <= offset) ?? 0;
     if (goesOn()) await loadIntoPageCache(log, { first, last: offset });
-    while (goesOn() && this.#parts.cutStep(offset) && !log.isOffline) {
+    while (goesOn()) {
+      // A wait between this decision and a step without a copy would let a fetch send the records that are cut.
+      const copy = this.#copyForStep(offset);
+      const isCut =
+        copy === undefined
+          ? this.#parts.cutStep(offset, undefined)
+          : await this.#cutByCopy(offset, copy, goesOn);
+      if (!isCut || log.isOffline) return false;
+      this.#reportedFailure = undefined;
       this.#cutRecords.truncated(log.logEndOffset);
       const isDone = log.logEndOffset <= offset;
       await this.#parts.sync.finish(() => log.isOffline);
       if (isDone) return !log.isOffline;
     }
     return false;
+  }
+
+  async #cutByCopy(offset: number, copy: KeptCopy, goesOn: () => boolean): Promise<boolean> {
+    const log = this.#log;
+    const segment = log.segments.at(-1);
+    let isCut = false;
+    try {
+      copy.checkSpace();
+      await copy.write(goesOn);
+      const isValid = goesOn() && copy.isCurrent && log.segments.at(-1) === segment;
+      isCut = isValid && this.#parts.cutStep(offset, copy);
+      return isCut;
+    } finally {
+      if (!isCut) await copy.discard();
+    }
+  }
+
+  /** The copy that the cut of the segment with `offset` needs. It is not written yet. */
+  #copyFor(offset: number): KeptCopy | undefined {
+    const segment = this.#log.segments.findLast(({ baseOffset }) => baseOffset <= offset);
+    // This test needs no read, and ends most calls.
+    if (segment === undefined || !this.#parts.sent.mayBeSent(segment, START)) return undefined;
+    const batch = segment.findBatch(offset);
+    if (batch === undefined) return undefined;
+    const from = { offset: Math.min(offset, batch.baseOffset), position: batch.position };
+    if (!this.#parts.sent.mayBeSent(segment, from)) return undefined;
+    return new KeptCopy(this.#environment.disk, segment.file, batch.position);
+  }
+
+  /** Steps that remove whole segments need no copy, because the pages of a deleted file never change. */
+  #copyForStep(offset: number): KeptCopy | undefined {
+    return this.#log.segments.at(-1)!.baseOffset <= offset ? this.#copyFor(offset) : undefined;
+  }
+
+  #syncNow(): void {
+    try {
+      this.#parts.sync.finishNow();
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#log.directory.fail(error);
+    }
+  }
+
+  #failed(error: unknown): void {
+    const log = this.#log;
+    if (error instanceof DiskError) {
+      // The files of a deleted log have other names now.
+      if (!log.isOffline || error.kind !== "not-found") log.directory.survives(error);
+      return;
+    }
+    if (!(error instanceof MoldauError)) throw error;
+    if (error.message !== this.#reportedFailure) {
+      this.#environment.logger.error(`${log.name}: ${error.message}`);
+    }
+    this.#reportedFailure = error.message;
   }
 }

@@ -44,6 +44,8 @@ import { failedAppend, offlineAppend, reportDamage } from "./log-failures.ts";
 import { LogRetention } from "./log-retention.ts";
 import { LogPins } from "./tiered/log-pins.ts";
 import { LogTiering } from "./tiered/log-tiering.ts";
+import type { KeptCopy } from "./regions/kept-copy.ts";
+import type { SentRegions } from "./regions/sent-regions.ts";
 import { FlushRefusedError, OfflineDirectoryError } from "./storage-error.ts";
 import type { ActiveProducer, ProducerState } from "./producers/producer-state.ts";
 import type { AbortedTransaction } from "./indexes/transaction-index.ts";
@@ -79,6 +81,7 @@ export class Log implements TopicPartition {
   readonly #queries: LogQueries;
   readonly #flusher: LogFlusher;
   readonly #cutSync: CutSync;
+  readonly #sent: SentRegions;
   #config: LogConfig;
   #validator: AppendValidator;
   #logStartOffset: number;
@@ -112,7 +115,8 @@ export class Log implements TopicPartition {
     this.#logEndOffset = parts.logEndOffset;
     this.#highWatermark = parts.highWatermark;
     this.#cutSync = new CutSync(environment.disk, parts.folder);
-    this.#queries = new LogQueries(this, parts.segments, environment);
+    this.#sent = parts.sent;
+    this.#queries = new LogQueries(this, parts, environment);
     const { folder, segments, epochs, producers } = parts;
     this.space = new LogSpace(environment.reserves, parts.directory);
     const flushed = { folder, segments, epochs, producers, space: this.space };
@@ -134,7 +138,8 @@ export class Log implements TopicPartition {
     this.truncation = new LogTruncation(environment, this, {
       flusher: this.#flusher,
       sync: this.#cutSync,
-      cutStep: (offset) => this.#cutStep(offset),
+      sent: parts.sent,
+      cutStep: (offset, copy) => this.#cutStep(offset, copy),
     });
     this.#flusher.appended(parts.unflushedBytes);
     if (parts.unflushedBytes > 0) environment.onUnflushed(this, parts.unflushedBytes);
@@ -387,15 +392,11 @@ export class Log implements TopicPartition {
 
   /** Drops everything from the batch with `offset` on. It blocks the event loop; see {@link truncation}. */
   truncateTo(offset: number): void {
-    while (!this.isOffline && offset < this.#logEndOffset) {
-      const isCut = this.#cutStep(offset);
-      if (!this.isOffline) this.#change(() => this.#cutSync.finishNow());
-      if (!isCut) return;
-    }
+    this.truncation.runNow(offset);
   }
 
   /** Removes the segments behind the one with `offset`, or else cuts that one. False if damage keeps the log as it is. */
-  #cutStep(offset: number): boolean {
+  #cutStep(offset: number, copy: KeptCopy | undefined): boolean {
     if (this.#segments.first.baseOffset > offset) {
       // A higher start would make this replica, as a leader, delete the older records from the object store.
       this.truncateFullyAndStartAt(Math.min(offset, this.#logStartOffset));
@@ -420,8 +421,8 @@ export class Log implements TopicPartition {
       this.#flusher.truncated(end, last);
       this.#beforeTruncation(end);
       if (next !== undefined) this.#discard(this.#segments.removeFrom(index + 1).reverse(), 0);
-      this.#cutSync.owe(last, { withFolder: next !== undefined });
-      last.truncateTo(end, this.#environment.clock.nowMs());
+      this.#cutSync.owe(last, { withFolder: next !== undefined || copy !== undefined });
+      last.truncateTo(end, this.#environment.clock.nowMs(), copy);
       this.#producers.rebuild(this.#segments, this.#logStartOffset, end);
       this.#producers.state.onHighWatermark(this.#highWatermark);
     });
@@ -631,9 +632,9 @@ export class Log implements TopicPartition {
 
   #closeFiles(): void {
     this.#queries.invalidate();
-    for (const segment of this.#segments.all) {
+    for (const file of [...this.#segments.all, this.#sent]) {
       try {
-        segment.close();
+        file.close();
       } catch (error) {
         // Flushed records are on the disk, and a failed flush was reported.
         if (!(error instanceof DiskError)) throw error;

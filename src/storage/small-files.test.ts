@@ -13,7 +13,7 @@ import {
   segmentFileName,
 } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
-import { OpenFiles } from "./segments/log-file.ts";
+import { OpenFiles } from "./segments/open-files.ts";
 import { parseMetaProperties } from "./directories/meta-properties.ts";
 import { decodeProducerSnapshot, encodeProducerSnapshot } from "./producers/producer-snapshot.ts";
 import { DamagedFileError } from "./storage-error.ts";

@@ -7,7 +7,8 @@ import {
   SegmentSuffix,
   SWAP_SUFFIX,
 } from "./file-names.ts";
-import { LogFile, type OpenFiles } from "./segments/log-file.ts";
+import { LogFile } from "./segments/log-file.ts";
+import type { OpenFiles } from "./segments/open-files.ts";
 
 /**
  * Cleans up a partition folder after a crash during deletion or compaction. It deletes `.deleted`

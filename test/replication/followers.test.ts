@@ -118,3 +118,19 @@ for (let seed = 1; seed <= SEEDS; seed++) {
     });
   });
 }
+
+test("a follower that catches up gets regions of files, and followers in sync get none", async () => {
+  await Orders.run({ regionBytesMin: 1 }, async (orders) => {
+    const { fetchRegions } = orders.node(1).broker;
+    orders.append(batchOf(2));
+    await orders.areEqual();
+    orders.losePower(3);
+    const missed = batchOf(100);
+    orders.append(missed);
+    await orders.cluster.until("it is committed", () => orders.leader?.highWatermark === 102);
+    assert.equal(fetchRegions.sentBytes, 0);
+    await orders.start(3);
+    await orders.areEqual();
+    assert.ok(fetchRegions.sentBytes >= missed.length);
+  });
+});

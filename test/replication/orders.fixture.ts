@@ -15,7 +15,10 @@ import {
   electLeadersRequest,
   electLeadersResponse,
 } from "../../src/protocol/messages/elect-leaders.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import {
+  SimulatedCluster,
+  type SimulatedClusterOptions,
+} from "../../src/simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../src/server/node.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
@@ -38,11 +41,11 @@ export class Orders {
   }
 
   static run(
-    { seed = 1, set = [] }: { readonly seed?: number; readonly set?: readonly string[] },
+    { set = [], ...world }: Pick<SimulatedClusterOptions, "seed" | "set" | "regionBytesMin">,
     work: (orders: Orders) => Promise<void>,
   ): Promise<void> {
     const quorum = { roles: "controller", voters: [CONTROLLER] };
-    const options = { ...quorum, seed, set: [...SHORT_TIMEOUTS, ...set] };
+    const options = { ...quorum, ...world, set: [...SHORT_TIMEOUTS, ...set] };
     return SimulatedCluster.run(options, async (cluster) => {
       const orders = new Orders(cluster);
       await Promise.all(BROKERS.map((id) => orders.start(id)));

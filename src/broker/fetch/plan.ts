@@ -10,6 +10,7 @@ import type { RequestContext } from "../request/request-context.ts";
 import type { Steps } from "../turns/turns.ts";
 import type { SessionRequest } from "./active-partitions.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
+import type { FetchRegions } from "./regions.ts";
 import {
   FINAL_EPOCH,
   INITIAL_EPOCH,
@@ -41,6 +42,8 @@ export interface FetchPlan {
   readonly partitions: Map<string, FetchPartition>;
   readonly usesTopicIds: boolean;
   readonly maxBytes: number;
+  /** Whether the connection sends regions of files. */
+  readonly acceptsRegion: () => boolean;
   readonly isolationLevel: number;
   /** The broker that fetches; `undefined` for a client. */
   readonly follower: Follower | undefined;
@@ -64,14 +67,16 @@ interface Parts {
   readonly config: BrokerConfig;
   readonly metadata: MetadataView;
   readonly fetchSessions: FetchSessions;
+  readonly fetchRegions: FetchRegions;
 }
 
 /** The plan of a request, or the error of its session. */
 export function* planFetch(
   request: FetchRequest,
-  { apiVersion, access }: Pick<RequestContext, "apiVersion" | "access">,
-  { clock, config, metadata, fetchSessions }: Parts,
+  context: RequestContext,
+  { clock, config, metadata, fetchSessions, fetchRegions }: Parts,
 ): Steps<FetchPlan | ErrorCode> {
+  const { apiVersion, access } = context;
   const usesTopicIds = apiVersion >= TOPIC_ID_VERSION;
   const wanted = yield* requestedPartitions(request, usesTopicIds, metadata);
   const { sessionId, sessionEpoch } = request;
@@ -111,6 +116,7 @@ export function* planFetch(
     partitions,
     usesTopicIds,
     maxBytes: Math.min(request.maxBytes, config.get("fetch.max.bytes"), STEP_BYTES_MAX),
+    acceptsRegion: () => fetchRegions.areAccepted(context),
     isolationLevel: request.isolationLevel,
     follower,
     readsFromFollowers,

@@ -2,6 +2,7 @@ import type { Clock } from "../../platform/clock.ts";
 import { UNDEFINED_EPOCH } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { FetchResponseInput } from "../../protocol/messages/fetch.ts";
+import { regionAsRecords } from "../../protocol/writer.ts";
 import { emptyRead, type ReadOptions, type ReadResult } from "../../storage/reading/log-reader.ts";
 import { PendingRead } from "../../tiering/reading/pending-read.ts";
 import { hasMovedToBucket, isOnlyInBucket } from "../../tiering/reading/tiered-partition.ts";
@@ -57,6 +58,8 @@ export interface Reading {
   memoryBytes: number;
   diskWaitMs: number;
   bytes: number;
+  /** The part of `bytes` that is in regions of files. */
+  regionBytes: number;
   /** There is no use in waiting: the response can take no more, or sends the client to another broker. */
   isFull: boolean;
   failed: boolean;
@@ -100,6 +103,7 @@ export function* readAll(
     memoryBytes: broker.fetchMemory.allowanceBytes,
     diskWaitMs: 0,
     bytes: 0,
+    regionBytes: 0,
     isFull: false,
     failed: false,
     lacksMemory: false,
@@ -343,6 +347,7 @@ function readRecords(
     upToOffset,
     minOneBatch,
     withAborted: committed,
+    acceptsRegion: plan.acceptsRegion,
   };
   const read =
     tiering !== undefined && isOnlyInBucket(log, fetchOffset)
@@ -350,21 +355,28 @@ function readRecords(
       : log.fetch(fetchOffset, options);
   const answerWith = (result: ReadResult): PartitionAnswer => {
     if (result.errorCode !== ErrorCode.NONE) return refuse(wanted, result.errorCode);
-    reading.bytes += result.sizeBytes;
+    const chunks = takeRecords(plan, reading, result);
     if (isThrottled) quota.record(result.sizeBytes);
     if (result.nextOffset < upToOffset && left <= wanted.partitionMaxBytes) reading.isFull = true;
-    if (result.release !== undefined) reading.releases.push(result.release);
-    // A follower asks again at once, so it would gain nothing.
-    if (result.prefetch !== undefined && follower === undefined) {
-      reading.prefetches.push(result.prefetch);
-    }
-    const records = result.sizeBytes === 0 ? {} : { records: result.chunks };
+    const records = result.sizeBytes === 0 ? {} : { records: chunks };
     if (!committed) return { ...answer, ...records };
     return { ...answer, ...records, abortedTransactions: result.aborted ?? [] };
   };
   return read instanceof Promise
     ? { ...seen, fetchOffset, result: read, answerWith }
     : answerWith(read);
+}
+
+/** Adds the records of a partition to a reading, which releases them later. Returns them as a value for the response. */
+function takeRecords(plan: FetchPlan, reading: Reading, result: ReadResult): readonly Buffer[] {
+  const { sizeBytes, release, prefetch, region } = result;
+  reading.bytes += sizeBytes;
+  if (release !== undefined) reading.releases.push(release);
+  // A follower asks again at once, so it would gain nothing.
+  if (prefetch !== undefined && plan.follower === undefined) reading.prefetches.push(prefetch);
+  if (region === undefined) return result.chunks;
+  reading.regionBytes += sizeBytes;
+  return regionAsRecords(region);
 }
 
 /** A partition whose records are not downloaded yet counts as one without records. */

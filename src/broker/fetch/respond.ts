@@ -10,6 +10,7 @@ import type { FetchPartition } from "./fetch-partition.ts";
 import type { FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan } from "./plan.ts";
 import { releaseRecords, type PartitionAnswer, type Reading, type TopicAnswer } from "./read.ts";
+import type { FetchRegions } from "./regions.ts";
 import { NO_SESSION, type FetchSessions } from "./session.ts";
 
 /** The observer is told this often that a client still fetches its idle partitions. */
@@ -19,6 +20,7 @@ interface Parts {
   readonly fetchSessions: FetchSessions;
   readonly metadata: MetadataView;
   readonly fetchMemory: FetchMemory;
+  readonly fetchRegions: FetchRegions;
   readonly observer: Observer | undefined;
   readonly quotas: ClientQuotas;
 }
@@ -28,7 +30,7 @@ export function* respond(
   plan: FetchPlan,
   reading: Reading,
   context: RequestContext,
-  { metadata, fetchMemory, fetchSessions, observer, quotas }: Parts,
+  { metadata, fetchMemory, fetchRegions, fetchSessions, observer, quotas }: Parts,
 ): Steps<FetchResponseInput> {
   const throttleTimeMs = plan.follower === undefined ? quotas.fetched(context, reading.bytes) : 0;
   if (throttleTimeMs > 0) {
@@ -40,7 +42,10 @@ export function* respond(
   }
   if (reading.releases.length > 0) {
     fetchMemory.hold(reading.bytes);
+    const { regionBytes } = reading;
+    const regionsSent = regionBytes > 0 ? fetchRegions.hold(context, regionBytes) : undefined;
     context.onSent = shortLived(() => {
+      regionsSent?.();
       fetchMemory.release(reading.bytes);
       releaseRecords(reading);
       for (const prefetch of reading.prefetches) prefetch();

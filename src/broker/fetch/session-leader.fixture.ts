@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { stateWith } from "../../controller/cluster-state.fixture.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import { registerBroker } from "../../metadata/image-writer.ts";
 import { METADATA_VERSION_LATEST } from "../../metadata/features.ts";
@@ -19,6 +20,7 @@ import { ClientQuotas } from "../quotas/client-quotas.ts";
 import { settled } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { FetchMemory } from "./memory.ts";
+import { FetchRegions } from "./regions.ts";
 import { FetchSessions } from "./session.ts";
 import { ReadyFetches } from "./wait.ts";
 
@@ -66,6 +68,7 @@ export class SessionLeader extends ManagedReplicas {
       observer: this.observer,
       fetchSessions: this.sessions,
       fetchMemory: new FetchMemory({ clock }),
+      fetchRegions: new FetchRegions({ clock, logger: silentLogger }),
       leaderQuota: new ReplicationQuota({ nodeId: NODE, config, clock, role: "leader" }),
       quotas: new ClientQuotas({ config, clock, metadata }),
       readyFetches: new ReadyFetches((run) => clock.defer(run)),

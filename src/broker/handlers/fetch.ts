@@ -20,6 +20,7 @@ type Parts = Uses<
   | "clock"
   | "config"
   | "fetchMemory"
+  | "fetchRegions"
   | "fetchSessions"
   | "leaderQuota"
   | "metadata"

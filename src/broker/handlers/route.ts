@@ -15,6 +15,7 @@ import type { CertificateCheck } from "../controller/own-settings.ts";
 import type { ProducerIds } from "../controller/producer-ids.ts";
 import type { TopicCreator } from "../controller/topic-creator.ts";
 import type { FetchMemory } from "../fetch/memory.ts";
+import type { FetchRegions } from "../fetch/regions.ts";
 import type { FetchSessions } from "../fetch/session.ts";
 import type { ReadyFetches } from "../fetch/wait.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
@@ -87,6 +88,7 @@ export interface BrokerParts {
   readonly scanThreads: ScanThreads;
   readonly fetchSessions: FetchSessions;
   readonly fetchMemory: FetchMemory;
+  readonly fetchRegions: FetchRegions;
   /** The quota for replicas that fetch from this broker. */
   readonly leaderQuota: ReplicationQuota;
   readonly readyFetches: ReadyFetches;

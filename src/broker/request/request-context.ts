@@ -15,6 +15,12 @@ export const ANONYMOUS: Principal = { type: "User", name: "ANONYMOUS" };
 export interface ClientLink {
   /** Calls `run` when the connection has ended. A later call with the same key replaces it. */
   whenClosed(key: string, run: () => void): void;
+  /** Whether a response may contain regions of files, and why not. Reading them may load native code. */
+  readonly sendsRegions?: boolean;
+  readonly whyNoRegions?: string | undefined;
+  readonly isClosed?: boolean;
+  /** Closes the connection at once. */
+  destroy?(): void;
 }
 
 /** What a handler knows of a request besides its body. */

@@ -10,8 +10,10 @@ import {
   type DiskLock,
   type FileStatus,
 } from "../disk.ts";
+import type { FileRegions } from "../file-region.ts";
 import { DirectorySyncs } from "./directory-syncs.ts";
 import { readThreads, syncThreads } from "./disk-threads.ts";
+import { NodeFileRegions } from "./file-regions.ts";
 import { openFilesMax } from "./open-files.ts";
 import { windowsDisk } from "./windows-disk.ts";
 
@@ -68,6 +70,10 @@ class NodeDiskFile implements DiskFile {
   constructor(path: string, fd: number) {
     this.path = path;
     this.#fd = fd;
+  }
+
+  get regions(): FileRegions {
+    return new NodeFileRegions(this.#fd);
   }
 
   size(): number {
@@ -148,6 +154,10 @@ class NodeDiskFile implements DiskFile {
 
   close(): void {
     guarded("close", this.path, () => fs.closeSync(this.#fd));
+  }
+
+  closeInBackground(): void {
+    fs.close(this.#fd, () => undefined);
   }
 }
 
@@ -300,6 +310,13 @@ const posixDisk: Disk = {
     return { freeBytes: stats.bavail * stats.bsize, totalBytes: stats.blocks * stats.bsize };
   },
   openFilesMax,
+  bootId() {
+    try {
+      return fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+    } catch {
+      return undefined;
+    }
+  },
 };
 
 /** The machine's files. */

@@ -1,3 +1,4 @@
+import { assert } from "../../core/assert.ts";
 import type { SimRandom } from "./random.ts";
 
 /** Size of a page: the unit of the page cache. */
@@ -21,6 +22,10 @@ export interface SyncInFlight {
  */
 export class SimFileContent {
   sizeBytes = 0;
+  /** The end of the highest region that was sent since the machine started. Sockets may refer to the bytes below it. */
+  sentBytes = 0;
+  /** Counts the changes that no process has made: flipped bits and power losses. */
+  accidents = 0;
   #pages = new Map<number, Buffer>();
   #dirty = new Set<number>();
   /** Smallest size since the last sync. Old pages beyond it must not come back after the next one. */
@@ -73,6 +78,7 @@ export class SimFileContent {
   }
 
   write(bytes: Uint8Array, offset: number, length: number, position: number): void {
+    assert(position >= this.sentBytes, "bytes that were sent as a region must not be overwritten");
     for (let done = 0; done < length;) {
       const index = Math.floor((position + done) / PAGE_BYTES);
       const within = (position + done) % PAGE_BYTES;
@@ -102,6 +108,7 @@ export class SimFileContent {
   }
 
   truncate(sizeBytes: number): void {
+    assert(sizeBytes >= this.sentBytes, "bytes that were sent as a region must not be truncated");
     if (sizeBytes < this.sizeBytes) {
       this.#cutTo = Math.min(this.#cutTo, sizeBytes);
       const pagesKept = Math.ceil(sizeBytes / PAGE_BYTES);
@@ -155,6 +162,7 @@ export class SimFileContent {
 
   /** Flips bits in both versions, as a failing device does to stored data. */
   flip(position: number, mask: number): void {
+    this.accidents++;
     const index = Math.floor(position / PAGE_BYTES);
     for (const pages of [this.#pages, this.#devicePages]) {
       const page = Buffer.from(pages.get(index) ?? Buffer.alloc(PAGE_BYTES));
@@ -169,6 +177,8 @@ export class SimFileContent {
    * together with all later writes.
    */
   losePower(random: SimRandom): void {
+    this.accidents++;
+    this.sentBytes = 0;
     const unsynced = this.#unsyncedPages();
     const cutTo = Math.min(this.#cutTo, ...[...this.#inFlight].map((sync) => sync.cutTo));
     const kept = surviving(unsynced, random);

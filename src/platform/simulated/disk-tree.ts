@@ -14,6 +14,8 @@ export class SimFileNode {
   handles = 0;
   /** When the last requested sync completes. The next one does not complete before. */
   syncedAtMs = 0;
+  /** The bytes that were last loaded into the page cache, and when. */
+  loaded = { from: 0, to: 0, atMs: -Infinity };
 
   constructor(id: number, modifiedMs: number) {
     this.id = id;

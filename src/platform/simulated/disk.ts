@@ -1,338 +1,26 @@
-import { crc32c } from "../../core/crc32c.ts";
+import type { DiskError } from "../disk.ts";
 import {
-  DiskError,
   type Disk,
   type DiskErrorKind,
   type DiskFile,
   type DiskLock,
   type FileStatus,
 } from "../disk.ts";
-import type { WorldClock } from "./clock.ts";
-import { DiskFaults, type DiskOperation } from "./disk-faults.ts";
-import { PAGE_BYTES, type SyncInFlight } from "./disk-file.ts";
+import type { DiskFaults } from "./disk-faults.ts";
+import { PAGE_BYTES } from "./disk-file.ts";
 import { SimProcessDisk } from "./process-disk.ts";
 import type { SimProcessLife } from "./process-life.ts";
-import type { SimRandom } from "./random.ts";
-import type { SimTrace } from "./trace.ts";
 import {
   filesBelow,
-  NameJournal,
   settleNames,
   SimDirectoryNode,
   SimFileNode,
   type SimNode,
 } from "./disk-tree.ts";
-import { SimWriteback, type WriteLimits } from "./disk-writeback.ts";
+import { Machine, type DiskDelays, type SimDiskOptions } from "./disk-machine.ts";
+import { SimDiskFile } from "./open-file.ts";
 
-/** Durations of a device in milliseconds. */
-export interface DiskDelays {
-  readonly syncMs: readonly [min: number, max: number];
-  readonly readMs: readonly [min: number, max: number];
-  /** Synchronous syncs, and synchronous reads beyond the page cache, block the process for as long. */
-  readonly blocks?: boolean;
-  /** Without them writes take no time. */
-  readonly writes?: WriteLimits;
-}
-
-export interface SimDiskOptions {
-  readonly clock: WorldClock;
-  readonly random: SimRandom;
-  readonly trace?: SimTrace;
-  readonly delays?: DiskDelays;
-  /** Size of the volume; default 1 TiB. */
-  readonly capacityBytes?: number;
-  /** Limit of open files per process; default Infinity. */
-  readonly openFilesMax?: number;
-}
-
-const DELAYS: DiskDelays = { syncMs: [0.1, 12], readMs: [0.05, 4] };
-export const CAPACITY_BYTES = 2 ** 40;
-/** The page cache has this much of the end of a file, for this long after its last write. */
-const CACHED_BYTES = 16 * 1024 * 1024;
-export const CACHED_MS = 30_000;
-
-/** The state that a disk shares with its open files. */
-class Machine {
-  readonly clock: WorldClock;
-  readonly random: SimRandom;
-  readonly trace: SimTrace | undefined;
-  delays = DELAYS;
-  writeback: SimWriteback | undefined;
-  readonly faults = new DiskFaults();
-  readonly names = new NameJournal();
-  /** Counts the processes of the disk. Handles of earlier ones are invalid. */
-  process = 0;
-  life: SimProcessLife | undefined;
-  capacityBytes: number;
-  usedBytes = 0;
-  openFilesMax: number;
-  openFiles = 0;
-  #interruption: { after: number; readonly interrupt: () => void } | undefined;
-
-  constructor(options: SimDiskOptions) {
-    this.clock = options.clock;
-    this.random = options.random;
-    this.trace = options.trace;
-    this.setDelays(options.delays ?? DELAYS);
-    this.capacityBytes = options.capacityBytes ?? CAPACITY_BYTES;
-    this.openFilesMax = options.openFilesMax ?? Infinity;
-  }
-
-  setDelays(delays: DiskDelays): void {
-    this.delays = delays;
-    this.writeback = delays.writes === undefined ? undefined : new SimWriteback(delays.writes);
-  }
-
-  dirtied(node: SimFileNode, bytes: number): void {
-    if (this.writeback === undefined || this.life === undefined) return;
-    const untilMs = this.writeback.write(node, bytes, {
-      turnStartMs: this.clock.monotonicMs(),
-      nowMs: this.life.monotonicMs(this.clock),
-    });
-    if (untilMs !== undefined) this.life.stall(this.clock, untilMs);
-  }
-
-  delayMs([min, max]: readonly [number, number]): number {
-    return min + this.random.fraction() * (max - min);
-  }
-
-  block(kind: "syncMs" | "readMs"): void {
-    if (this.delays.blocks === true) this.life?.block(this.clock, this.delayMs(this.delays[kind]));
-  }
-
-  /** Tells a process that an asynchronous call is done, unless it has ended. */
-  complete(process: number, done: () => void): void {
-    if (process !== this.process) return;
-    if (this.life === undefined) done();
-    else this.life.call(done);
-  }
-
-  set interruption(plan: { readonly after: number; readonly interrupt: () => void } | undefined) {
-    this.#interruption = plan === undefined ? undefined : { ...plan };
-  }
-
-  /** Counts a call of a process. Returns the interruption that is planned for it. */
-  count(): (() => void) | undefined {
-    const plan = this.#interruption;
-    if (plan === undefined || plan.after-- > 0) return undefined;
-    this.#interruption = undefined;
-    return plan.interrupt;
-  }
-
-  /** Counts a call that cannot be done in part. A planned interruption happens before it. */
-  enter(operation: string, path: string): void {
-    const interrupt = this.count();
-    if (interrupt === undefined) return;
-    interrupt();
-    throw this.fail("failed", operation, path, "interrupted");
-  }
-
-  /** Throws the fault that is planned for this call. */
-  checkFault(operation: DiskOperation, path: string): void {
-    const kind = this.faults.take(operation, path);
-    if (kind !== undefined) throw this.fail(kind, operation, path, "planned");
-  }
-
-  fail(kind: DiskErrorKind, operation: string, path: string, reason: string): DiskError {
-    this.trace?.note("disk error", kind, operation, path, reason);
-    return new DiskError(kind, operation, path, new Error(reason));
-  }
-}
-
-class SimDiskFile implements DiskFile {
-  readonly path: string;
-  readonly #machine: Machine;
-  readonly #node: SimFileNode;
-  readonly #process: number;
-  readonly #isWritable: boolean;
-  readonly #release: (node: SimFileNode) => void;
-  #isOpen = true;
-
-  constructor(
-    machine: Machine,
-    path: string,
-    node: SimFileNode,
-    isWritable: boolean,
-    release: (node: SimFileNode) => void,
-  ) {
-    this.path = path;
-    this.#machine = machine;
-    this.#node = node;
-    this.#process = machine.process;
-    this.#isWritable = isWritable;
-    this.#release = release;
-    node.handles++;
-    machine.openFiles++;
-  }
-
-  size(): number {
-    this.#checkOpen("stat");
-    return this.#node.content.sizeBytes;
-  }
-
-  read(target: Uint8Array, targetOffset: number, length: number, position: number): number {
-    this.#checkOpen("read");
-    this.#machine.enter("read", this.path);
-    this.#machine.checkFault("read", this.path);
-    const { content, modifiedMs } = this.#node;
-    const isOld = this.#machine.clock.nowMs() - modifiedMs > CACHED_MS;
-    if (isOld || content.sizeBytes - position > CACHED_BYTES) this.#machine.block("readMs");
-    return content.read(target, targetOffset, length, position);
-  }
-
-  readAsync(
-    target: Uint8Array,
-    targetOffset: number,
-    length: number,
-    position: number,
-  ): Promise<number> {
-    const machine = this.#machine;
-    return new Promise((resolve, reject) => {
-      try {
-        this.#checkOpen("read");
-        machine.checkFault("read", this.path);
-      } catch (thrown) {
-        this.#later("disk read", machine.delayMs(machine.delays.readMs), () => reject(thrown));
-        return;
-      }
-      this.#later("disk read", machine.delayMs(machine.delays.readMs), () => {
-        resolve(this.#node.content.read(target, targetOffset, length, position));
-      });
-    });
-  }
-
-  write(bytes: Uint8Array, offset: number, length: number, position: number): void {
-    this.#checkOpen("write");
-    if (!this.#isWritable) throw this.#fail("other", "write", "not open for writing");
-    if (length === 0) return;
-    const machine = this.#machine;
-    const { content } = this.#node;
-    const interrupt = machine.count();
-    let possible = length;
-    let kind = interrupt === undefined ? machine.faults.take("write", this.path) : undefined;
-    if (interrupt !== undefined) {
-      possible = machine.random.below(length + 1);
-    } else if (kind !== undefined) {
-      // A write that fails may be done in part.
-      possible = machine.random.below(length);
-    } else {
-      const free = machine.capacityBytes - machine.usedBytes;
-      while (possible > 0 && content.pagesMissing(possible, position) * PAGE_BYTES > free) {
-        kind = "full";
-        possible = Math.max(0, possible - ((position + possible) % PAGE_BYTES || PAGE_BYTES));
-      }
-    }
-    if (possible > 0) {
-      machine.usedBytes += content.pagesMissing(possible, position) * PAGE_BYTES;
-      content.write(bytes, offset, possible, position);
-      machine.dirtied(this.#node, possible);
-      this.#node.modifiedMs = machine.clock.nowMs();
-    }
-    machine.trace?.note(
-      "disk write",
-      this.path,
-      position,
-      possible,
-      crc32c(bytes, offset, offset + possible),
-    );
-    if (interrupt !== undefined) {
-      interrupt();
-      throw this.#fail("failed", "write", "interrupted");
-    }
-    if (kind !== undefined) throw this.#fail(kind, "write", `${possible} of ${length} bytes`);
-  }
-
-  truncate(sizeBytes: number): void {
-    this.#checkOpen("truncate");
-    if (!this.#isWritable) throw this.#fail("other", "truncate", "not open for writing");
-    this.#machine.enter("truncate", this.path);
-    this.#machine.checkFault("truncate", this.path);
-    const { content } = this.#node;
-    const before = content.allocatedBytes;
-    if (this.path.endsWith(".log") && content.hasDataAfter(sizeBytes)) {
-      this.#machine.trace?.reached("truncated logs");
-    }
-    content.truncate(sizeBytes);
-    this.#machine.usedBytes += content.allocatedBytes - before;
-    this.#node.modifiedMs = this.#machine.clock.nowMs();
-    this.#machine.trace?.note("disk truncate", this.path, sizeBytes);
-  }
-
-  datasync(): Promise<void> {
-    const machine = this.#machine;
-    const node = this.#node;
-    return new Promise((resolve, reject) => {
-      let sync: SyncInFlight;
-      try {
-        this.#checkOpen("fdatasync");
-        machine.enter("fdatasync", this.path);
-        sync = node.content.beginSync();
-      } catch (thrown) {
-        this.#later("disk sync", 0, () => reject(thrown));
-        return;
-      }
-      const kind = machine.faults.take("sync", this.path);
-      const nowMs = machine.clock.monotonicMs();
-      const cleanAtMs = nowMs + (machine.writeback?.sync(node, nowMs) ?? 0);
-      node.syncedAtMs = Math.max(
-        node.syncedAtMs,
-        cleanAtMs + machine.delayMs(machine.delays.syncMs),
-      );
-      machine.clock.schedule(node.syncedAtMs - nowMs, "disk sync", () => {
-        machine.trace?.note("disk synced", this.path, kind ?? "done");
-        // The device completes the sync even if the process has ended.
-        if (kind === undefined) node.content.completeSync(sync);
-        else node.content.failSync(sync);
-        machine.complete(this.#process, () => {
-          if (kind === undefined) resolve();
-          else reject(this.#fail(kind, "fdatasync", "planned"));
-        });
-      });
-    });
-  }
-
-  datasyncNow(): void {
-    this.#checkOpen("fdatasync");
-    this.#machine.enter("fdatasync", this.path);
-    const { content } = this.#node;
-    const kind = this.#machine.faults.take("sync", this.path);
-    this.#machine.block("syncMs");
-    const sync = content.beginSync();
-    if (kind === undefined) {
-      content.completeSync(sync);
-      this.#machine.trace?.note("disk synced", this.path, "now");
-      return;
-    }
-    content.failSync(sync);
-    throw this.#fail(kind, "fdatasync", "planned");
-  }
-
-  close(): void {
-    this.#checkOpen("close");
-    this.#isOpen = false;
-    this.#node.handles--;
-    this.#machine.openFiles--;
-    this.#release(this.#node);
-  }
-
-  /** Calls back when the device is done, unless the process has ended. */
-  #later(label: string, delayMs: number, done: () => void): void {
-    this.#machine.clock.schedule(delayMs, label, () => {
-      this.#machine.complete(this.#process, done);
-    });
-  }
-
-  #checkOpen(operation: string): void {
-    if (this.#process !== this.#machine.process) {
-      throw this.#fail("failed", operation, "the process that opened the file has ended");
-    }
-    if (!this.#isOpen) throw this.#fail("other", operation, "the file is closed");
-  }
-
-  #fail(kind: DiskErrorKind, operation: string, reason: string): DiskError {
-    return this.#machine.fail(kind, operation, this.path, reason);
-  }
-}
+export { CACHED_MS, CAPACITY_BYTES, type DiskDelays, type SimDiskOptions } from "./disk-machine.ts";
 
 /**
  * A disk in memory under a seed. It separates written from synced data, for the content of files and for names
@@ -381,6 +69,10 @@ export class SimDisk implements Disk {
 
   openFilesMax(): number {
     return this.#machine.openFilesMax;
+  }
+
+  bootId(): string {
+    return `boot-${this.#machine.boots}`;
   }
 
   /** Durations of calls from now on. */
@@ -436,6 +128,7 @@ export class SimDisk implements Disk {
       }
     }
     this.killProcess();
+    this.#machine.boots++;
     names.losePower(random);
     settleNames(this.#root);
     for (const [, node] of filesBelow(this.#root, "")) files.add(node);

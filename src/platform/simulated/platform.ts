@@ -16,6 +16,8 @@ export interface SimWorldOptions {
   readonly startMs?: number;
   readonly trace?: SimTrace;
   readonly network?: Partial<NetworkConditions>;
+  /** The smallest region of a file that connections send. Without it all bytes are copied. */
+  readonly regionBytesMin?: number | undefined;
 }
 
 export interface SimHostOptions {
@@ -29,6 +31,7 @@ export interface SimHostOptions {
  */
 export class SimWorld {
   readonly seed: number;
+  readonly regionBytesMin: number | undefined;
   readonly trace: SimTrace;
   readonly clock: SimClock;
   readonly network: SimNetwork;
@@ -39,6 +42,7 @@ export class SimWorld {
 
   constructor(options: SimWorldOptions) {
     this.seed = options.seed;
+    this.regionBytesMin = options.regionBytesMin;
     this.trace = options.trace ?? new SimTrace();
     const { seed, trace } = this;
     this.clock = new SimClock({
@@ -86,6 +90,7 @@ export class SimHost {
       clock: world.clock,
       random: new SimRandom(world.seed, `disk ${name}`),
       trace: world.trace,
+      regionBytesMin: world.regionBytesMin,
       ...(options.diskDelays === undefined ? {} : { delays: options.diskDelays }),
       ...(options.capacityBytes === undefined ? {} : { capacityBytes: options.capacityBytes }),
     });

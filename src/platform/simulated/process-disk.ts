@@ -107,6 +107,10 @@ export class SimProcessDisk implements Disk {
     return this.#disk.openFilesMax();
   }
 
+  bootId(): string | undefined {
+    return this.#disk.bootId?.();
+  }
+
   #look(operation: string, path: string): void {
     if (this.#user.isAlive()) return;
     throw new DiskError("failed", operation, path, new Error("the process has ended"));

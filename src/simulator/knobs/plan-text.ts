@@ -53,6 +53,7 @@ export function linesOfPlan(
     ],
     ...(plan.tiering === undefined ? [] : [["bucket", JSON.stringify(plan.tiering)] as const]),
     ["network", `delays up to ${plan.networkDelayMsMax} ms, resets ${plan.resetProbability}`],
+    ["regions", plan.regionBytesMin === undefined ? "none" : `from ${plan.regionBytesMin} bytes`],
     ...plan.brokerSettings.map((text) => {
       const at = text.indexOf("=");
       return [text.slice(0, at), text.slice(at + 1)] as const;

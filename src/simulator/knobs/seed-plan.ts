@@ -50,6 +50,8 @@ export interface SeedPlan {
   readonly faultIntervalMs: number;
   readonly networkDelayMsMax: number;
   readonly resetProbability: number;
+  /** Reads of this size are sent as regions of files, as with `sendfile`; `undefined` if all are copied. */
+  readonly regionBytesMin: number | undefined;
 }
 
 /** The plan of a seed. */
@@ -91,5 +93,6 @@ export function planOf(seed: number): SeedPlan {
     faultIntervalMs: random.pick([200, 1000, 4000, 15_000]),
     networkDelayMsMax: random.pick([0.5, 2, 10, 50]),
     resetProbability: random.chance(0.2) ? 0.002 : 0,
+    regionBytesMin: new SimRandom(seed, "regions").pick([undefined, undefined, 1, 1, 1000]),
   };
 }

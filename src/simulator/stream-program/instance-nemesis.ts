@@ -2,7 +2,7 @@ import { ApiKey } from "../../protocol/apis.ts";
 import { apiKeyOf } from "../faults/link-nemesis.ts";
 import { between, NetworkCuts } from "../faults/network-cuts.ts";
 import type { InstanceFaultKind, StreamProgramPlan } from "../knobs/stream-program-plan.ts";
-import type { SimConnection } from "../../platform/simulated/network.ts";
+import type { SimConnection } from "../../platform/simulated/connection.ts";
 import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 import type { ShopInstance } from "./shop-instance.ts";

@@ -1,6 +1,6 @@
 import type { Disk, DiskFile, DiskLock, FileStatus } from "../../platform/disk.ts";
 import { DiskError } from "../../platform/disk.ts";
-import type { OpenFiles } from "../segments/log-file.ts";
+import type { OpenFiles } from "../segments/open-files.ts";
 
 /** Segment files that are closed at once to open another file. */
 const FILES_RELEASED = 8;
@@ -85,6 +85,10 @@ export class SparingDisk implements Disk {
 
   openFilesMax(): number {
     return this.#disk.openFilesMax();
+  }
+
+  bootId(): string | undefined {
+    return this.#disk.bootId?.();
   }
 
   #sparing<T>(run: () => T): T {

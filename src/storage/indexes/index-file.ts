@@ -158,13 +158,17 @@ export class IndexFile {
     return yield* this.#findInFile(isAbove);
   }
 
-  /** The first `count` entries, those in memory included. */
-  *bytesOf(count: number): FileReads<Buffer> {
+  /** `count` entries from entry `first` on, including the entries in memory. */
+  *bytesOf(count: number, first = 0): FileReads<Buffer> {
     const target = Buffer.allocUnsafe(count * this.#entryBytes);
-    const length = Math.min(count, this.#pendingFrom) * this.#entryBytes;
-    this.#pending?.copy(target, length);
+    const written = this.#pendingFrom - first;
+    const length = Math.max(0, Math.min(count, written)) * this.#entryBytes;
+    if (length < target.length) {
+      this.#pending?.copy(target, length, Math.max(0, -written) * this.#entryBytes);
+    }
     if (length === 0) return target;
-    const read = yield { file: fileAt(this.#disk, this.#path), target, length, position: 0 };
+    const position = first * this.#entryBytes;
+    const read = yield { file: fileAt(this.#disk, this.#path), target, length, position };
     if (read < length) throw new DamagedFileError(this.#path, "entries are missing");
     return target;
   }

@@ -1,13 +1,22 @@
+import { assert } from "../../core/assert.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
 import type { AbortedTransaction } from "../indexes/transaction-index.ts";
 import type { LogEnvironment } from "../log-environment.ts";
+import type { LogParts } from "../log-parts.ts";
+import type { SentRegions } from "../regions/sent-regions.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { LogSegments } from "../segments/log-segments.ts";
 import { readCold, readNow, type FileReads } from "./file-reads.ts";
-import { emptyRead, LogReader, type ReadOptions, type ReadResult } from "./log-reader.ts";
+import {
+  emptyRead,
+  LogReader,
+  type FoundRegion,
+  type ReadOptions,
+  type ReadResult,
+} from "./log-reader.ts";
 import { lookUp, type TimestampLookup, type TimestampSearch } from "./log-timestamps.ts";
 import { RecentRecords } from "./recent-records.ts";
 
@@ -17,6 +26,7 @@ interface QueriedLog {
   readonly isOffline: boolean;
   readonly localStartOffset: number;
   readonly logEndOffset: number;
+  readonly highWatermark: number;
   readonly config: { readonly maxDecompressedMessageBytes: number };
 }
 
@@ -26,10 +36,16 @@ export class LogQueries {
   readonly #segments: LogSegments;
   readonly #environment: LogEnvironment;
   readonly #reader: LogReader;
+  readonly #sent: SentRegions;
   #recent: RecentRecords | undefined;
   #reportedDamage: string | undefined;
 
-  constructor(log: QueriedLog, segments: LogSegments, environment: LogEnvironment) {
+  constructor(
+    log: QueriedLog,
+    { segments, sent }: Pick<LogParts, "segments" | "sent">,
+    environment: LogEnvironment,
+  ) {
+    this.#sent = sent;
     this.#log = log;
     this.#segments = segments;
     this.#environment = environment;
@@ -55,7 +71,7 @@ export class LogQueries {
 
   read(fromOffset: number, options: ReadOptions): ReadResult {
     try {
-      return readNow(this.#read(fromOffset, options));
+      return readNow(this.#read(fromOffset, options, true));
     } catch (error) {
       return emptyRead(this.#failed(error), fromOffset);
     }
@@ -67,7 +83,7 @@ export class LogQueries {
     if (this.isRecent(fromOffset)) return this.read(fromOffset, options);
     const failed = (error: unknown): ReadResult => emptyRead(this.#failed(error), fromOffset);
     try {
-      const result = this.#readCold(() => this.#read(fromOffset, options), options.maxBytes);
+      const result = this.#readCold(() => this.#read(fromOffset, options, false), options.maxBytes);
       return result instanceof Promise ? result.catch(failed) : result;
     } catch (error) {
       return failed(error);
@@ -122,16 +138,19 @@ export class LogQueries {
     return readCold(this.#environment.coldReads, { begin, version, bytes });
   }
 
-  *#read(fromOffset: number, options: ReadOptions): FileReads<ReadResult> {
+  *#read(fromOffset: number, options: ReadOptions, isRecent: boolean): FileReads<ReadResult> {
     const before = this.#withoutRecords(fromOffset, options);
     if (before !== undefined) return before;
-    let result = yield* this.#reader.read(fromOffset, options);
+    const found = yield* this.#reader.read(fromOffset, options, isRecent);
+    const isRegion = "end" in found;
+    const release = isRegion ? undefined : found.release;
+    let aborted: AbortedTransaction[] | undefined;
     if (options.withAborted === true) {
       // In the same work as the records, because compaction drops the entries together with them.
       try {
-        result = { ...result, aborted: yield* this.#aborted(fromOffset, result.nextOffset) };
+        aborted = yield* this.#aborted(fromOffset, isRegion ? found.end.offset : found.nextOffset);
       } catch (error) {
-        result.release?.();
+        release?.();
         this.#failed(error);
         // The records are sound, so the client should try again.
         return emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, fromOffset);
@@ -139,8 +158,29 @@ export class LogQueries {
     }
     // DeleteRecords may have moved the start of the log meanwhile.
     const after = this.#withoutRecords(fromOffset, options);
-    if (after !== undefined) result.release?.();
-    return after ?? result;
+    if (after !== undefined) {
+      release?.();
+      return after;
+    }
+    // The pin comes last, because this work may be given up at any read, and nothing would release it then.
+    const result = isRegion ? this.#pin(found) : found;
+    if (result === undefined) {
+      return yield* this.#read(fromOffset, { ...options, acceptsRegion: undefined }, isRecent);
+    }
+    return aborted === undefined ? result : { ...result, aborted };
+  }
+
+  #pin(found: FoundRegion): ReadResult | undefined {
+    const { highWatermark } = this.#log;
+    const { segment, end, prefetch } = found;
+    assert(end.offset <= highWatermark, "a region must not exceed the high watermark");
+    const pinned = this.#sent.pin(segment, found, highWatermark);
+    if (pinned === undefined) return undefined;
+    const { region, release } = pinned;
+    const errorCode = ErrorCode.NONE;
+    const sizeBytes = region.length;
+    const result = { errorCode, chunks: [], region, sizeBytes, nextOffset: end.offset, release };
+    return prefetch === undefined ? result : { ...result, prefetch };
   }
 
   #withoutRecords(fromOffset: number, { upToOffset }: ReadOptions): ReadResult | undefined {

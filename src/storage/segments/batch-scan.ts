@@ -21,7 +21,7 @@ export interface ScanSource extends ReadableFile {
 }
 
 /** Bytes of one read when the scan needs only headers. */
-const HEADER_WINDOW_BYTES = 8 * 1024;
+export const HEADER_WINDOW_BYTES = 8 * 1024;
 /** Bytes of one read when the scan needs whole batches. */
 export const WHOLE_WINDOW_BYTES = 1024 * 1024;
 

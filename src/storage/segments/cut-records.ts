@@ -8,11 +8,8 @@ import {
   uniqueOf,
 } from "../file-names.ts";
 import type { LogEnvironment } from "../log-environment.ts";
+import { copyRange } from "./file-copy.ts";
 import type { LogSegment } from "./log-segment.ts";
-
-const PART_BYTES = 1024 * 1024;
-/** A copy is synced after so many bytes, so that its dirty pages do not block writes. */
-const SYNC_BYTES = 16 * PART_BYTES;
 
 export interface CutLog extends TopicPartition {
   readonly name: string;
@@ -114,24 +111,12 @@ async function copySegment(
   const first = segment.findBatch(Math.max(offset, segment.baseOffset));
   if (first === undefined) return;
   const sizeBytes = segment.sizeBytes - first.position;
-  const part = Buffer.allocUnsafe(Math.min(PART_BYTES, sizeBytes));
   const file = disk.open(
     `${folder}/${segmentFileName(first.baseOffset, SegmentSuffix.log)}`,
     "create",
   );
   try {
-    for (let at = 0; at < sizeBytes && isValid();) {
-      const read = await segment.file.readAsync(
-        part,
-        Math.min(PART_BYTES, sizeBytes - at),
-        first.position + at,
-      );
-      if (read === 0) break;
-      file.write(part, 0, read, at);
-      at += read;
-      if (at % SYNC_BYTES === 0) await file.datasync();
-    }
-    await file.datasync();
+    await copyRange({ file: segment.file, position: first.position, sizeBytes }, file, isValid);
   } finally {
     file.close();
   }

@@ -1,56 +1,74 @@
 import { assert } from "../../core/assert.ts";
-import type { Disk, DiskFile } from "../../platform/disk.ts";
-import { LOG_FILES_MAX } from "../../platform/file-budget.ts";
+import { DiskError, type Disk, type DiskFile } from "../../platform/disk.ts";
+import type { FileRegion, FileRegions } from "../../platform/file-region.ts";
+import type { CountedFile, OpenFiles } from "./open-files.ts";
 
-/**
- * Limits the number of open segment files by the second-chance algorithm. Idle partitions have none
- * open.
- */
-export class OpenFiles {
-  readonly #max: number;
-  readonly #open = new Set<LogFile>();
+/** A region whose file stays open until `release` is called. */
+export interface PinnedRegion {
+  readonly region: FileRegion;
+  readonly release: () => void;
+}
 
-  /**
-   * @param max segment files that stay open. Beyond it those that were not used lately are closed.
-   */
-  constructor(max: number = LOG_FILES_MAX) {
-    assert(max > 0, "the limit of open files must be positive", { max });
-    this.#max = max;
+/** One descriptor of a {@link LogFile}. It outlives the file's name if an operation or a region still uses it. */
+class Handle implements CountedFile {
+  readonly file: DiskFile;
+  readonly #openFiles: OpenFiles;
+  isOpen = true;
+  regions = 0;
+  #usedLately = true;
+  #pins = 0;
+  #closing = false;
+
+  constructor(file: DiskFile, openFiles: OpenFiles) {
+    this.file = file;
+    this.#openFiles = openFiles;
+    openFiles.opened(this);
   }
 
-  get count(): number {
-    return this.#open.size;
+  noteUse(): void {
+    this.#usedLately = true;
+    this.#closing = false;
   }
 
-  opened(file: LogFile): void {
-    if (this.#open.size >= this.#max) this.release(1);
-    this.#open.add(file);
+  pin(): void {
+    this.#pins++;
   }
 
-  closed(file: LogFile): void {
-    this.#open.delete(file);
-  }
-
-  /** Closes all files, such as those of a log that failed to load. */
-  closeAll(): void {
-    for (const file of this.#open) file.close();
-  }
-
-  /** Closes up to `count` files that are not in use. Returns how many were closed. */
-  release(count: number): number {
-    let released = 0;
-    // The first round removes the marks of recent use, so that the second finds files to close.
-    for (let tries = 2 * this.#open.size; tries > 0 && released < count; tries--) {
-      const { value: file } = this.#open.values().next();
-      if (file === undefined) break;
-      if (file.releaseIfIdle()) {
-        released++;
-        continue;
-      }
-      this.#open.delete(file);
-      this.#open.add(file);
+  unpin(): void {
+    if (--this.#pins > 0 || !this.#closing) return;
+    this.#forget();
+    try {
+      // The file may be deleted by now, and closing it then frees all its blocks.
+      if (this.file.closeInBackground === undefined) this.file.close();
+      else this.file.closeInBackground();
+    } catch (error) {
+      // A flush reports the loss of written data.
+      if (!(error instanceof DiskError)) throw error;
     }
-    return released;
+  }
+
+  close(): void {
+    if (this.#pins > 0) {
+      this.#closing = true;
+    } else if (this.isOpen) {
+      this.#forget();
+      this.file.close();
+    }
+  }
+
+  releaseIfIdle(): boolean {
+    if (this.#pins > 0) return false;
+    if (this.#usedLately) {
+      this.#usedLately = false;
+      return false;
+    }
+    this.close();
+    return true;
+  }
+
+  #forget(): void {
+    this.isOpen = false;
+    this.#openFiles.closed(this);
   }
 }
 
@@ -62,10 +80,10 @@ export class LogFile {
   readonly #disk: Disk;
   readonly #openFiles: OpenFiles;
   #path: string;
-  #file: DiskFile | undefined;
-  #usedLately = false;
-  #pins = 0;
-  #closing = false;
+  #handle: Handle | undefined;
+  #sentBytes = 0;
+  #isReplaced = false;
+  #truncations = 0;
 
   constructor(disk: Disk, openFiles: OpenFiles, path: string) {
     this.#disk = disk;
@@ -77,8 +95,28 @@ export class LogFile {
     return this.#path;
   }
 
+  /** The end of the highest region that this process has made of the file. The bytes below it must never change. */
+  get sentBytes(): number {
+    return this.#sentBytes;
+  }
+
+  /** Whether this process has replaced the file by a copy, to which no socket of an earlier process can refer. */
+  get isReplaced(): boolean {
+    return this.#isReplaced;
+  }
+
+  /** Counts the truncations and replacements. */
+  get truncations(): number {
+    return this.#truncations;
+  }
+
+  /** `undefined` if the disk has no regions. Use it at once, because the file may be closed later. */
+  get regions(): FileRegions | undefined {
+    return this.#use().file.regions;
+  }
+
   read(target: Uint8Array, targetOffset: number, length: number, position: number): number {
-    return this.#use().read(target, targetOffset, length, position);
+    return this.#use().file.read(target, targetOffset, length, position);
   }
 
   /** Reads asynchronously. Returns the number of bytes read. */
@@ -86,8 +124,34 @@ export class LogFile {
     return this.#pinned((file) => file.readAsync(target, 0, length, position));
   }
 
+  /** Reads into the page cache. Returns the number of bytes read, which is too small after an error. */
+  load(position: number, length: number): Promise<number> {
+    return this.#pinned(async (file) => (await file.regions?.load(position, length)) ?? 0);
+  }
+
+  /** Returns `undefined` if the disk has no regions, or if regions keep too many files open. */
+  pinRegion(position: number, length: number): PinnedRegion | undefined {
+    const handle = this.#use();
+    const { sending, mayOpenRegions } = this.#openFiles;
+    if (handle.regions === 0 && !mayOpenRegions) return undefined;
+    const region = handle.file.regions?.at(position, length);
+    if (region === undefined) return undefined;
+    this.#sentBytes = Math.max(this.#sentBytes, position + length);
+    handle.pin();
+    if (handle.regions++ === 0) sending.add(handle);
+    let isPinned = true;
+    const release = (): void => {
+      if (!isPinned) return;
+      isPinned = false;
+      if (--handle.regions === 0) sending.delete(handle);
+      handle.unpin();
+    };
+    return { region, release };
+  }
+
   write(bytes: Uint8Array, offset: number, length: number, position: number): void {
-    this.#use().write(bytes, offset, length, position);
+    assert(position >= this.#sentBytes, "bytes that were sent as a region must not be overwritten");
+    this.#use().file.write(bytes, offset, length, position);
   }
 
   /** Creates the file if it does not exist, and closes it. */
@@ -96,11 +160,30 @@ export class LogFile {
   }
 
   truncate(sizeBytes: number): void {
-    this.#use().truncate(sizeBytes);
+    assert(sizeBytes >= this.#sentBytes, "bytes that were sent as a region must not be truncated");
+    this.#truncations++;
+    this.#use().file.truncate(sizeBytes);
+  }
+
+  /** Gives the file's name to another file. Regions and operations under way keep the old one. */
+  replaceWith(path: string): void {
+    // If the old file were closed, the rename would block until its blocks are free.
+    const old = this.#use();
+    old.pin();
+    try {
+      this.#disk.rename(path, this.#path);
+      old.close();
+      this.#handle = undefined;
+      this.#sentBytes = 0;
+      this.#isReplaced = true;
+      this.#truncations++;
+    } finally {
+      old.unpin();
+    }
   }
 
   size(): number {
-    return this.#use().size();
+    return this.#use().file.size();
   }
 
   /** Resolves when everything that was written before is on the disk. */
@@ -109,7 +192,7 @@ export class LogFile {
   }
 
   datasyncNow(): void {
-    this.#use().datasyncNow();
+    this.#use().file.datasyncNow();
   }
 
   rename(to: string): void {
@@ -119,49 +202,23 @@ export class LogFile {
 
   /** Closes the file after the operations under way. The next use opens it again. */
   close(): void {
-    if (this.#pins > 0) this.#closing = true;
-    else this.#closeNow();
-  }
-
-  /** Closes the file unless it is in use or was used lately. Called by {@link OpenFiles}. */
-  releaseIfIdle(): boolean {
-    if (this.#pins > 0) return false;
-    if (this.#usedLately) {
-      this.#usedLately = false;
-      return false;
-    }
-    this.#closeNow();
-    return true;
+    this.#handle?.close();
   }
 
   /** Runs an operation on the file, which stays open until it ends. */
   async #pinned<T>(run: (file: DiskFile) => Promise<T>): Promise<T> {
-    const file = this.#use();
-    this.#pins++;
+    const handle = this.#use();
+    handle.pin();
     try {
-      return await run(file);
+      return await run(handle.file);
     } finally {
-      this.#pins--;
-      if (this.#closing && this.#pins === 0) this.#closeNow();
+      handle.unpin();
     }
   }
 
-  #use(): DiskFile {
-    this.#usedLately = true;
-    this.#closing = false;
-    if (this.#file === undefined) {
-      this.#file = this.#disk.open(this.#path, "write");
-      this.#openFiles.opened(this);
-    }
-    return this.#file;
-  }
-
-  #closeNow(): void {
-    this.#closing = false;
-    const file = this.#file;
-    if (file === undefined) return;
-    this.#file = undefined;
-    this.#openFiles.closed(this);
-    file.close();
+  #use(): Handle {
+    if (this.#handle?.isOpen === true) this.#handle.noteUse();
+    else this.#handle = new Handle(this.#disk.open(this.#path, "write"), this.#openFiles);
+    return this.#handle;
   }
 }

@@ -1,3 +1,4 @@
+import { assert } from "../../core/assert.ts";
 import type { Disk } from "../../platform/disk.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import type { Random } from "../../platform/random.ts";
@@ -5,11 +6,13 @@ import { batchSizeAt, lastOffsetAt } from "../../records/record-batch.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { BatchScan, greatestTimestampAt } from "./batch-scan.ts";
 import { DELETED_SUFFIX, SegmentSuffix, segmentFileName } from "../file-names.ts";
-import { LogFile, type OpenFiles } from "./log-file.ts";
+import { LogFile } from "./log-file.ts";
+import type { OpenFiles } from "./open-files.ts";
 import { OffsetIndex, type OffsetPosition } from "../indexes/offset-index.ts";
 import { DamagedFileError } from "../storage-error.ts";
 import { TimeIndex, type TimestampOffset } from "../indexes/time-index.ts";
 import { TransactionIndex } from "../indexes/transaction-index.ts";
+import type { KeptCopy } from "../regions/kept-copy.ts";
 import { readNow, type FileReads } from "../reading/file-reads.ts";
 
 /**
@@ -324,14 +327,14 @@ export class LogSegment {
     if (scan.scanEnd !== "whole") throw damaged(this.file.path, scan.position);
   }
 
-  /** Drops the batches from `offset` on, where a batch must begin. */
-  truncateTo(offset: number, nowMs: number): void {
+  /** Drops the batches from `offset` on, where a batch must begin. A `copy` of the other batches replaces the file. */
+  truncateTo(offset: number, nowMs: number, copy?: KeptCopy): void {
     const found = this.findBatch(offset);
     this.offsetIndex.truncateTo(offset);
     this.timeIndex.truncateTo(offset);
     this.transactionIndex.truncateTo(offset);
     if (found !== undefined) this.#sizeBytes = found.position;
-    this.file.truncate(this.#sizeBytes);
+    this.truncateFile(this.#sizeBytes, copy);
     if (this.#sizeBytes === 0) {
       this.#createdMs = nowMs;
       this.#firstBatchTimestamp = undefined;
@@ -342,9 +345,11 @@ export class LogSegment {
     this.resumeAppends();
   }
 
-  /** Cuts the file behind the last good batch, after recovery. */
-  truncateFile(sizeBytes: number): void {
-    this.file.truncate(sizeBytes);
+  /** Cuts the file, or replaces it by a `copy` of that size. */
+  truncateFile(sizeBytes: number, copy?: KeptCopy): void {
+    assert((copy?.sizeBytes ?? sizeBytes) === sizeBytes, "a copy must have exactly the kept bytes");
+    if (copy === undefined) this.file.truncate(sizeBytes);
+    else copy.install();
     this.#sizeBytes = sizeBytes;
   }
 

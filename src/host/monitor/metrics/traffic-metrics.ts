@@ -21,6 +21,10 @@ export const trafficFamilies = {
     "Bytes to followers.",
     TOPIC,
   ),
+  sendfileBytes: counter(
+    "moldau_fetch_sendfile_bytes_total",
+    "Bytes to consumers and followers that were sent with sendfile.",
+  ),
   produces: counter(
     "kafka_server_brokertopicmetrics_totalproducerequests_total",
     "Produce requests, counted once for each partition.",
@@ -44,6 +48,7 @@ export const trafficFamilies = {
 } as const;
 
 export function* addTraffic(out: Exposition, { broker, topics }: WatchedNode): Steps<void> {
+  out.add(trafficFamilies.sendfileBytes, broker.fetchRegions.sentBytes);
   // Prometheus sees the first failure of a topic only if its counter was there before, with 0.
   for (const { topic } of broker.replicas.partitions()) {
     topics.of(topic);
