@@ -33,3 +33,34 @@ export function reportDamage({ name }: FailedLog, error: unknown, logger: Logger
   if (!(error instanceof MoldauError)) throw error;
   logger.error(`${name}: ${error.message}`);
 }
+
+/**
+ * Runs an operation on the disk. After an error, which the directory handles or which is logged,
+ * it returns `otherwise`. It does nothing when the log is closed.
+ */
+export function guarded<T>(
+  log: FailedLog & { readonly isOffline: boolean },
+  logger: Logger,
+  otherwise: T,
+  run: () => T,
+): T {
+  if (log.isOffline) return otherwise;
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof DiskError) log.directory.survives(error);
+    else reportDamage(log, error, logger);
+    return otherwise;
+  }
+}
+
+/** Runs an operation on a directory, which goes offline if the operation fails. It does nothing in an offline directory. */
+export function onDisk(directory: LogDirectory, run: () => void): void {
+  if (directory.isOffline) return;
+  try {
+    run();
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    directory.fail(error);
+  }
+}

@@ -2,7 +2,7 @@ import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
 import { Semaphore } from "../core/semaphore.ts";
 import { topicPartitionName, type TopicPartition } from "../core/topic-partition.ts";
-import { fullDirectoryId, isReservedUuid, METADATA_TOPIC_ID, type Uuid } from "../core/uuid.ts";
+import { METADATA_TOPIC_ID, type Uuid } from "../core/uuid.ts";
 import type { LogConfig } from "../config/log-config.ts";
 import { DiskError, type Disk } from "../platform/disk.ts";
 import { diskProblemOf, isDiskFull } from "../platform/disk-problem.ts";
@@ -12,6 +12,7 @@ import type { Logger } from "../logging/logger.ts";
 import { BackgroundFlush } from "./flushing/background-flush.ts";
 import { LogCleaner } from "./cleaner/log-cleaner.ts";
 import { DiskShortage } from "./disk-space/disk-shortage.ts";
+import { DirectoryReserves } from "./disk-space/directory-reserves.ts";
 import { FileRemover } from "./disk-space/file-remover.ts";
 import {
   asideFolderName,
@@ -19,7 +20,7 @@ import {
   FUTURE_FOLDER_SUFFIX,
   uniqueOf,
 } from "./file-names.ts";
-import { CHECKPOINTS, type CheckpointKind } from "./directories/checkpoint-kinds.ts";
+import { CHECKPOINTS } from "./directories/checkpoint-kinds.ts";
 import { LogCheckpoints } from "./directories/log-checkpoints.ts";
 import { chooseLog, MOVED_FILE } from "./directories/duplicate-logs.ts";
 import { GroupCommit } from "./flushing/group-commit.ts";
@@ -40,13 +41,14 @@ import {
   type ConfigLookup,
   type DirectoryLookup,
 } from "./directories/log-folders.ts";
+import { directoriesFor } from "./directories/log-placement.ts";
+import { onDisk } from "./log-failures.ts";
+import { LogMaintenance } from "./log-maintenance.ts";
 import type { Log } from "./log.ts";
-import { PeriodicTask } from "./periodic-task.ts";
 import { PrefetchedReads } from "./reading/prefetched-reads.ts";
 import { COLD_READ_BYTES_MAX } from "./reading/file-reads.ts";
 import { ReadBuffers } from "./reading/read-buffers.ts";
 import { SparingDisk } from "./disk-space/sparing-disk.ts";
-import { SpaceReserve } from "./disk-space/space-reserve.ts";
 import { LogDirectoryError } from "./storage-error.ts";
 import type { StorageSettings } from "./storage-settings.ts";
 import { TailCache } from "./reading/tail-cache.ts";
@@ -73,10 +75,6 @@ export interface LogManagerOptions {
 
 /** Logs that are closed at the same time when the node stops. */
 const CLOSING_MAX = 16;
-/** Logs that a periodic task handles before other events are handled. */
-const LOGS_PER_TURN = 64;
-/** Segments that retention deletes before other events are handled. */
-const SEGMENTS_PER_TURN = 4;
 /** Truncations that sync at the same time. */
 const TRUNCATIONS_MAX = 2;
 
@@ -99,15 +97,13 @@ export class LogManager {
   readonly #backgroundFlush: BackgroundFlush;
   readonly #checkpoints: LogCheckpoints;
   readonly #cleaner: LogCleaner;
+  readonly #maintenance: LogMaintenance;
   readonly #directorySyncs = new Map<LogDirectory, GroupCommit>();
   readonly #throttles = new Map<LogDirectory, WriteThrottle>();
-  readonly #reserves = new Map<LogDirectory, SpaceReserve>();
+  readonly #reserves = new DirectoryReserves();
   readonly #logs = new Map<string, Log>();
-  /** Logs whose retention runs outside of the periodic check, and whether it has to run once more. */
-  readonly #retentionDue = new Map<Log, boolean>();
   readonly #cleanShutdowns = new Map<LogDirectory, { wasClean: boolean; brokerEpoch: number }>();
   #metadataLog: Log | undefined;
-  #tasks: PeriodicTask[] = [];
   #isClosing = false;
   #folderDeleteDelayMs: number;
 
@@ -136,10 +132,7 @@ export class LogManager {
       random: platform.random,
       logger,
       openFiles,
-      reserves: {
-        hasSpare: (directory) => this.#hasSpareSpace(directory),
-        release: (directory) => this.#releaseSpace(directory),
-      },
+      reserves: this.#reserves,
       readBuffers,
       tailCache: new TailCache({ maxBytes: bounds.tailCacheBytes, poison }),
       coldReads: new Semaphore(COLD_READ_BYTES_MAX),
@@ -152,7 +145,7 @@ export class LogManager {
       onUnflushed: (log, bytes) => this.#backgroundFlush.appended(log, bytes),
       truncations: new Semaphore(TRUNCATIONS_MAX),
       lowerCheckpoints: (log) => this.#checkpoints.lower(log),
-      onRetentionDue: (name) => void this.#applyRetentionSoon(this.#logs.get(name)),
+      onRetentionDue: (name) => void this.#maintenance.applyRetentionSoon(this.#logs.get(name)),
       onTruncated: (truncated) => {
         const log = this.#logs.get(truncated.name);
         this.#cleaner.onTruncated(truncated.directory, log === undefined ? [] : [log]);
@@ -170,6 +163,13 @@ export class LogManager {
       onFailure: (directory, cause) => options.onDirectoryFailure?.(directory, cause),
     });
     this.clusterId = this.#directories.clusterId;
+    this.#maintenance = new LogMaintenance(this.#environment, {
+      logs: this.#logs,
+      logDirs: this.#directories.logDirs,
+      checkpoints: this.#checkpoints,
+      cleaner: this.#cleaner,
+      reserves: this.#reserves,
+    });
     this.#prepareDirectories();
   }
 
@@ -178,11 +178,11 @@ export class LogManager {
     for (const directory of [this.#directories.metadata, ...this.#directories.logDirs]) {
       directory.onShortage = (error) => this.#shortage.note(directory, error);
       this.#throttles.set(directory, new WriteThrottle(clock, logger, directory.path));
-      this.#reserves.set(directory, new SpaceReserve(disk, directory.path));
+      this.#reserves.add(disk, directory);
     }
-    this.#forEachReserve((reserve) => reserve.release());
+    this.#reserves.forEach((reserve) => reserve.release());
     for (const directory of this.#directories.logDirs) {
-      this.#onDisk(directory, () => {
+      onDisk(directory, () => {
         this.#cleanShutdowns.set(directory, directory.takeCleanShutdown());
       });
     }
@@ -217,40 +217,20 @@ export class LogManager {
    * `undefined` when no space is reserved any more.
    */
   releaseMetadataSpace(): (() => void) | undefined {
-    return this.#releaseSpace(this.metadataDirectory);
+    return this.#reserves.release(this.metadataDirectory);
   }
 
   /** Whether the metadata log cannot grow: its disk is full, and nothing is reserved any more. */
   get isMetadataSpaceUsedUp(): boolean {
     const directory = this.metadataDirectory;
-    return directory.isFull && this.#reserves.get(directory)?.isUsedUp === true;
+    return directory.isFull && this.#reserves.isUsedUp(directory);
   }
 
   /** Reserves the space for a full disk now, unless the start needs it. */
   reserveSpace(): void {
-    this.#forEachReserve((reserve) => {
+    this.#reserves.forEach((reserve) => {
       if (!reserve.isNeeded) reserve.hold({ sync: true });
     });
-  }
-
-  #hasSpareSpace(directory: LogDirectory): boolean {
-    let hasSpare = false;
-    this.#onDisk(directory, () => {
-      hasSpare = this.#reserves.get(directory)?.isMostlyLeft ?? false;
-    });
-    return hasSpare;
-  }
-
-  #releaseSpace(directory: LogDirectory): (() => void) | undefined {
-    const reserve = this.#reserves.get(directory);
-    let isFreed = false;
-    this.#onDisk(directory, () => {
-      isFreed = reserve?.releasePart() ?? false;
-    });
-    if (!isFreed) return undefined;
-    return () => {
-      if (!this.#isClosing) this.#onDisk(directory, () => reserve?.hold());
-    };
   }
 
   /** The directory with the metadata log, its snapshots and `quorum-state`. */
@@ -339,10 +319,10 @@ export class LogManager {
     }
     await this.#flushRecovered();
     // Before producers use up the remaining space.
-    this.#forEachReserve((reserve) => {
+    this.#reserves.forEach((reserve) => {
       if (reserve.isNeeded) reserve.hold();
     });
-    this.#startTasks();
+    this.#maintenance.start(this.#options.settings);
   }
 
   /**
@@ -391,7 +371,12 @@ export class LogManager {
     const name = topicPartitionName(topic, partition);
     assert(!this.#logs.has(name), "a new log must not exist yet", { name });
     let refusal: LogDirectoryError | undefined;
-    for (const directory of this.#directoriesFor(options.directoryId, options.isNew ?? true)) {
+    const wanted = { id: options.directoryId, isNew: options.isNew ?? true };
+    for (const directory of directoriesFor(
+      this.#directories.logDirs,
+      this.#logs.values(),
+      wanted,
+    )) {
       try {
         this.#checkpoints.forgetNow(directory, name);
         const log = createLog(this.#environment, {
@@ -503,9 +488,7 @@ export class LogManager {
   /** Deletes the folder that a log had before {@link replaceLog}. */
   deleteReplaced(log: Log, moved: Log): void {
     this.#deleteFolder(log);
-    this.#onDisk(moved.directory, () =>
-      this.#environment.disk.remove(`${moved.folder}/${MOVED_FILE}`),
-    );
+    onDisk(moved.directory, () => this.#environment.disk.remove(`${moved.folder}/${MOVED_FILE}`));
   }
 
   /** Closes the files of a log that this object does not use any more. */
@@ -517,7 +500,7 @@ export class LogManager {
 
   #deleteFolder(log: Log): void {
     const { directory, topic, partition } = log;
-    this.#onDisk(directory, () => {
+    onDisk(directory, () => {
       const { disk, random } = this.#environment;
       const unique = uniqueOf(random.bytes(16));
       const aside = asideFolderName(topic, partition, unique, DELETE_FOLDER_SUFFIX);
@@ -528,13 +511,8 @@ export class LogManager {
   }
 
   /** Applies retention to all logs now. Returns the number of deleted segments. */
-  async deleteOldSegments(): Promise<number> {
-    let count = 0;
-    await this.#forEachLog(async (log) => {
-      count += await this.#applyRetention(log);
-      if (!this.#isClosing) log.rollIfExpired(this.#environment.clock.nowMs());
-    });
-    return count;
+  deleteOldSegments(): Promise<number> {
+    return this.#maintenance.deleteOldSegments();
   }
 
   /** Compacts all logs that need it now. */
@@ -542,45 +520,10 @@ export class LogManager {
     return this.#cleaner.cleanAll();
   }
 
-  async #applyRetentionSoon(log: Log | undefined): Promise<void> {
-    if (log === undefined) return;
-    const isRunning = this.#retentionDue.has(log);
-    this.#retentionDue.set(log, true);
-    if (isRunning) return;
-    while (this.#retentionDue.get(log) === true && !this.#isClosing) {
-      this.#retentionDue.set(log, false);
-      await this.#applyRetention(log, log.directory.isFull);
-    }
-    this.#retentionDue.delete(log);
-  }
-
-  async #applyRetention(log: Log, isDiskFull = false): Promise<number> {
-    const { clock, logger } = this.#environment;
-    if (isDiskFull) log.expireUncopied(clock.nowMs());
-    if (log.config.tiered) await log.retention.prepare();
-    let count = 0;
-    while (!this.#isClosing) {
-      const deleted = log.deleteOldSegments(clock.nowMs(), SEGMENTS_PER_TURN, isDiskFull);
-      const saving = log.retention.saveAwaitedSnapshots();
-      const hasMore = saving !== undefined && (await saving);
-      if (deleted === 0 && !hasMore) break;
-      count += deleted;
-      await new Promise<void>((go) => clock.defer(go));
-    }
-    if (count > 0) {
-      const { name, logStartOffset, localStartOffset } = log;
-      const local = log.config.tiered ? `, and on this disk at ${localStartOffset}` : "";
-      logger.info(`deleted ${count} segments of ${name}; it starts at ${logStartOffset}${local}`);
-    }
-    return count;
-  }
-
   /** Deletes everything that retention does not keep, because the disk of the directory is full. */
-  async #makeSpace(directory: LogDirectory): Promise<void> {
+  #makeSpace(directory: LogDirectory): Promise<void> {
     this.#remover.removeNow(directory);
-    await this.#forEachLog(async (log) => {
-      if (log.directory === directory) await this.#applyRetention(log, true);
-    });
+    return this.#maintenance.makeSpace(directory);
   }
 
   #syncDirectory(directory: LogDirectory): Promise<void> {
@@ -614,15 +557,17 @@ export class LogManager {
   ): Promise<void> {
     if (this.#isClosing) return;
     this.#isClosing = true;
+    this.#maintenance.interrupt();
+    this.#reserves.stop();
     const clean = options.clean ?? true;
     await this.#shortage.stop();
     await this.#cleaner.stop();
     await this.#remover.stop();
-    await Promise.all(this.#tasks.map((task) => task.stop()));
+    await this.#maintenance.stop();
     await this.#backgroundFlush.stop();
     await this.#checkpoints.stop();
     if (clean) {
-      this.#forEachReserve((reserve) => reserve.release());
+      this.#reserves.forEach((reserve) => reserve.release());
       await this.#closeLogs();
       await this.#metadataLog?.close({ keepIndexSize: true });
       await this.checkpoint();
@@ -661,9 +606,7 @@ export class LogManager {
     }
     const { directory, folder } = outdated;
     const why = `is the same partition as ${kept.folder}, which is used`;
-    this.#onDisk(directory, () =>
-      putAside(this.#environment, { directory, folder }, outdated, why),
-    );
+    onDisk(directory, () => putAside(this.#environment, { directory, folder }, outdated, why));
   }
 
   async #closeLogs(): Promise<void> {
@@ -678,123 +621,18 @@ export class LogManager {
     await Promise.all(Array.from({ length: CLOSING_MAX }, closeNext));
   }
 
-  /** The directories that may get a new log, in the order in which they are tried. */
-  #directoriesFor(id: Uuid | undefined, isNew: boolean): LogDirectory[] {
-    const { logDirs } = this.#directories;
-    const online = logDirs.filter((directory) => !directory.isOffline);
-    const counts = new Map(online.map((directory) => [directory, 0]));
-    const ids: (Uuid | undefined)[] = id === undefined ? [id] : [id, fullDirectoryId(id)];
-    const named = online.find((directory) => ids.includes(directory.id));
-    if (named !== undefined) return [named];
-    const wasElsewhere = !isNew || (id !== undefined && !isReservedUuid(id));
-    const offline = logDirs.find((directory) => directory.isOffline);
-    if (wasElsewhere && offline !== undefined) {
-      throw new LogDirectoryError(offline.path, "is offline, and may have the log", {
-        code: "LOG_DIRECTORY_OFFLINE",
-      });
-    }
-    if (online.length > 1) {
-      for (const { directory } of this.#logs.values()) {
-        counts.set(directory, (counts.get(directory) ?? 0) + 1);
-      }
-    }
-    return online.sort(
-      (a, b) => Number(a.isFull) - Number(b.isFull) || (counts.get(a) ?? 0) - (counts.get(b) ?? 0),
-    );
-  }
-
-  #startTasks(): void {
-    if (this.#isClosing) return;
-    const { clock } = this.#environment;
-    const { settings } = this.#options;
-    const delayMs = settings.initialTaskDelayMs;
-    const start = (intervalMs: number, firstMs: number, run: () => Promise<void>): void => {
-      this.#tasks.push(new PeriodicTask(clock, { delayMs: firstMs, intervalMs }, run));
-    };
-    start(settings.retentionCheckIntervalMs, delayMs, async () => {
-      await this.deleteOldSegments();
-    });
-    this.#cleaner.start();
-    start(settings.recoveryPointCheckpointIntervalMs, delayMs, () =>
-      this.#checkpointAll("recoveryPoints"),
-    );
-    start(settings.logStartCheckpointIntervalMs, delayMs, () =>
-      this.#checkpointAll("logStartOffsets"),
-    );
-    const highWatermarkMs = settings.highWatermarkCheckpointIntervalMs;
-    start(highWatermarkMs, highWatermarkMs, async () => {
-      await this.#checkpointAll("highWatermarks");
-      // Flushes in the background move the recovery points. The newer the checkpoint, the less
-      // recovery has to read.
-      await this.#checkpointAll("recoveryPoints");
-      await this.#syncNames();
-      this.#forEachReserve((reserve) => reserve.hold());
-    });
-    const expiryMs = settings.producerIdExpirationCheckIntervalMs;
-    start(expiryMs, expiryMs, () =>
-      this.#forEachLog((log) => log.removeExpiredProducers(clock.nowMs())),
-    );
-  }
-
-  /** Flushes new logs and leader epochs in the background. */
-  async #syncNames(): Promise<void> {
-    for (const log of this.#logs.values()) {
-      if (this.#isClosing) return;
-      if (!log.hasUnsyncedNames || log.isOffline) continue;
-      // The log directory handles a failure.
-      await log.flushNames().catch(() => undefined);
-    }
-  }
-
-  async #checkpointAll(kind: CheckpointKind): Promise<void> {
-    for (const directory of this.#directories.logDirs)
-      await this.#checkpoints.write(directory, kind);
-  }
-
   #checkpointNow(log: TruncatedLog): void {
     const { directory } = log;
     const write = (): void => this.#checkpoints.lowerNow(log);
-    this.#onDisk(directory, () => {
+    onDisk(directory, () => {
       try {
         write();
       } catch (error) {
-        const holdRest = isDiskFull(error) ? this.#releaseSpace(directory) : undefined;
+        const holdRest = isDiskFull(error) ? this.#reserves.release(directory) : undefined;
         if (holdRest === undefined) throw error;
         write();
         holdRest();
       }
     });
-  }
-
-  /** Calls `run` for every log. Other events are handled in between. */
-  async #forEachLog(run: (log: Log) => void | Promise<void>): Promise<void> {
-    const { clock } = this.#environment;
-    let count = 0;
-    for (const log of this.#logs.values()) {
-      if (this.#isClosing) return;
-      await run(log);
-      if (++count % LOGS_PER_TURN === 0) await new Promise<void>((go) => clock.defer(go));
-    }
-  }
-
-  #forEachReserve(run: (reserve: SpaceReserve) => void): void {
-    for (const [directory, reserve] of this.#reserves) {
-      if (directory.isOffline) continue;
-      try {
-        run(reserve);
-      } catch (error) {
-        directory.survives(error);
-      }
-    }
-  }
-
-  #onDisk(directory: LogDirectory, run: () => void): void {
-    if (directory.isOffline) return;
-    try {
-      run();
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      directory.fail(error);
-    }
   }
 }

@@ -2,24 +2,18 @@ import { assert } from "../core/assert.ts";
 import { topicPartitionName, type TopicPartition } from "../core/topic-partition.ts";
 import type { Uuid } from "../core/uuid.ts";
 import type { LogConfig } from "../config/log-config.ts";
-import type { Timer } from "../platform/clock.ts";
 import { DiskError } from "../platform/disk.ts";
-import { ErrorCode } from "../protocol/error-code.ts";
 import type { AllowedBatches } from "../records/batch-rules.ts";
-import {
-  accepted,
-  AppendValidator,
-  factsOf,
-  refused,
-  stampAll,
-  type AppendOptions,
-  type AppendResult,
-  type CheckedBatch,
-  type LargeBatch,
-  type RefusedAppend,
+import type {
+  AppendOptions,
+  AppendResult,
+  CheckedBatch,
+  LargeBatch,
+  RefusedAppend,
 } from "./append.ts";
 import { LogSpace } from "./disk-space/log-space.ts";
 import { CutSync } from "./flushing/cut-sync.ts";
+import { LogAppender } from "./log-appender.ts";
 import { LogTruncation } from "./log-truncation.ts";
 import { CLEANED_SUFFIX, SWAP_SUFFIX } from "./file-names.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
@@ -29,18 +23,12 @@ import type { WriteThrottle } from "./flushing/write-throttle.ts";
 import type { LogParts } from "./log-parts.ts";
 import { LogQueries } from "./reading/log-queries.ts";
 import type { ReadOptions, ReadResult } from "./reading/log-reader.ts";
-import {
-  LogSegment,
-  rollJitter,
-  type AppendFacts,
-  type SegmentPlace,
-} from "./segments/log-segment.ts";
+import { LogSegment, rollJitter, type SegmentPlace } from "./segments/log-segment.ts";
 import type { LogSegments } from "./segments/log-segments.ts";
 import type { EpochEndOffset, LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { findMaxTimestamp, findTimestamp, type TimestampLookup } from "./reading/log-timestamps.ts";
 import type { LogProducers } from "./producers/log-producers.ts";
-import { HELD_BACK } from "./producers/unwritten-batches.ts";
-import { failedAppend, offlineAppend, reportDamage } from "./log-failures.ts";
+import { guarded, reportDamage } from "./log-failures.ts";
 import { LogRetention } from "./log-retention.ts";
 import { LogPins } from "./tiered/log-pins.ts";
 import { LogTiering } from "./tiered/log-tiering.ts";
@@ -80,17 +68,13 @@ export class Log implements TopicPartition {
   readonly #producers: LogProducers;
   readonly #queries: LogQueries;
   readonly #flusher: LogFlusher;
+  readonly #appender: LogAppender;
   readonly #cutSync: CutSync;
   readonly #sent: SentRegions;
   #config: LogConfig;
-  #validator: AppendValidator;
   #logStartOffset: number;
   #logEndOffset: number;
   #highWatermark: number;
-  /** The first offset of the newest append, and its position in the active segment. */
-  #lastAppendOffset = -1;
-  #lastAppendPosition = 0;
-  #flushTimer: Timer | undefined;
   #isClosed = false;
   /** Whether something was written since the log was opened. */
   #isTouched: boolean;
@@ -106,7 +90,6 @@ export class Log implements TopicPartition {
     this.folder = parts.folder;
     this.#isTouched = parts.namesUnsynced;
     this.#config = parts.config;
-    this.#validator = new AppendValidator(parts.config);
     this.#place = parts.place;
     this.#segments = parts.segments;
     this.#epochs = parts.epochs;
@@ -123,6 +106,19 @@ export class Log implements TopicPartition {
     this.#flusher = new LogFlusher(environment, parts.directory, flushed, {
       ...parts,
       logEndOffset: () => this.#logEndOffset,
+    });
+    this.#appender = new LogAppender(environment, this, {
+      ...flushed,
+      queries: this.#queries,
+      flusher: this.#flusher,
+      cutSync: this.#cutSync,
+      onWrite: () => {
+        this.#isTouched = true;
+      },
+      setEnd: (offset) => {
+        this.#logEndOffset = offset;
+        this.onChange?.();
+      },
     });
     this.retention = new LogRetention(this, segments);
     this.pins = new LogPins(environment, this, parts);
@@ -160,7 +156,7 @@ export class Log implements TopicPartition {
     this.#config = config;
     if (config.tiered !== wasTiered) this.tiering.switched();
     this.#place.config = config;
-    this.#validator = new AppendValidator(config);
+    this.#appender.configChanged();
     this.onChange?.();
   }
 
@@ -255,7 +251,7 @@ export class Log implements TopicPartition {
     nowMs: number,
     allowed?: AllowedBatches,
   ): CheckedBatch | RefusedAppend | LargeBatch {
-    return this.#validator.check(batches, nowMs, false, allowed);
+    return this.#appender.checkBatch(batches, nowMs, allowed);
   }
 
   /** Checks a batch in steps, between which other events are handled. It must not change meanwhile. */
@@ -264,15 +260,7 @@ export class Log implements TopicPartition {
     nowMs: number,
     large: LargeBatch,
   ): Promise<CheckedBatch | RefusedAppend> {
-    const { clock } = this.#environment;
-    const pause = async (): Promise<void> => {
-      await new Promise<void>((resolve) => clock.defer(resolve));
-      if (this.isOffline) throw new Error("the log went offline while a batch was checked");
-    };
-    return this.#validator.checkLarge(batches, nowMs, large, pause).catch((error: unknown) => {
-      if (!this.isOffline) throw error;
-      return offlineAppend(this);
-    });
+    return this.#appender.checkLargeBatch(batches, nowMs, large);
   }
 
   /**
@@ -281,25 +269,7 @@ export class Log implements TopicPartition {
    * of the first one.
    */
   appendAsLeader(batches: Buffer, leaderEpoch: number, options: AppendOptions): AppendResult {
-    if (this.isOffline) return offlineAppend(this);
-    const prepared = this.#validator.prepare(batches, options);
-    if (!Buffer.isBuffer(prepared)) return prepared;
-    const answer = this.#producers.check(prepared, options.origin);
-    const unwritten = options.origin === "client" ? this.#producers.unwritten : undefined;
-    const { clock } = this.#environment;
-    if (unwritten?.holdsBack(prepared, answer, this.directory, clock) === true) return HELD_BACK;
-    if (answer !== undefined) return answer;
-    const firstOffset = this.#logEndOffset;
-    const facts = stampAll(prepared, firstOffset, leaderEpoch);
-    const refusal = this.#write(prepared, facts, options.nowMs);
-    unwritten?.note(prepared, refusal, clock);
-    if (refusal !== undefined) return refusal;
-    if (this.#epochs.latestEpoch !== leaderEpoch) {
-      this.#guard(undefined, () => this.#epochs.assign(leaderEpoch, firstOffset));
-    }
-    const isAppendTime =
-      options.origin !== "raft" && this.#config.messageTimestampType === "LogAppendTime";
-    return accepted(facts, isAppendTime ? options.nowMs : -1, this.#afterAppend(facts));
+    return this.#appender.appendAsLeader(batches, leaderEpoch, options);
   }
 
   /**
@@ -307,18 +277,7 @@ export class Log implements TopicPartition {
    * above it. The caller has verified their checksums.
    */
   appendAsFollower(batches: Buffer, nowMs: number): AppendResult {
-    if (this.isOffline) return offlineAppend(this);
-    const facts = this.#guard(undefined, () => factsOf(batches));
-    if (facts === undefined || facts.firstOffset < this.#logEndOffset) {
-      return refused(
-        facts === undefined ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.OFFSET_OUT_OF_RANGE,
-        `fetched batches do not continue the log at ${this.#logEndOffset}`,
-      );
-    }
-    const refusal = this.#write(batches, facts, nowMs);
-    if (refusal !== undefined) return refusal;
-    this.#guard(undefined, () => this.#epochs.assignAll(batches));
-    return accepted(facts, -1, this.#afterAppend(facts));
+    return this.#appender.appendAsFollower(batches, nowMs);
   }
 
   /** Reads whole batches from the one with `fromOffset` on. It blocks the event loop; see {@link fetch}. */
@@ -339,10 +298,9 @@ export class Log implements TopicPartition {
   /** Bytes of the batches between two offsets, for fetches that wait for a number of bytes. For old records it may be more. */
   bytesBetween(fromOffset: number, toOffset: number): number {
     if (fromOffset >= toOffset) return 0;
-    if (toOffset >= this.#logEndOffset && fromOffset === this.#lastAppendOffset) {
-      return this.#segments.active.sizeBytes - this.#lastAppendPosition;
-    }
-    return this.#guard(0, () => this.#queries.bytesBetween(fromOffset, toOffset));
+    const isToEnd = toOffset >= this.#logEndOffset;
+    const known = isToEnd ? this.#appender.lastAppendBytes(fromOffset) : undefined;
+    return known ?? this.#guard(0, () => this.#queries.bytesBetween(fromOffset, toOffset));
   }
 
   /**
@@ -572,7 +530,7 @@ export class Log implements TopicPartition {
    * there. Rejects with `OfflineDirectoryError`, or with `FlushRefusedError` when the disk is full.
    */
   flush(options: { readonly complete?: boolean } = {}): Promise<void> {
-    this.#cancelFlushTimer();
+    this.#appender.cancelFlushTimer();
     return this.#flusher.flush(options);
   }
 
@@ -594,7 +552,7 @@ export class Log implements TopicPartition {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.onChange?.();
-    this.#cancelFlushTimer();
+    this.#appender.cancelFlushTimer();
     try {
       if (this.directory.isOffline) return;
       const { active, all } = this.#segments;
@@ -626,7 +584,7 @@ export class Log implements TopicPartition {
     this.#isClosed = true;
     this.#flusher.abandon();
     this.onChange?.();
-    this.#cancelFlushTimer();
+    this.#appender.cancelFlushTimer();
     this.#closeFiles();
   }
 
@@ -642,83 +600,6 @@ export class Log implements TopicPartition {
     }
   }
 
-  #write(batches: Buffer, facts: AppendFacts, nowMs: number): RefusedAppend | undefined {
-    const reserveRest = this.space.borrow();
-    const refusal = this.#writeBatches(batches, facts, nowMs);
-    reserveRest?.();
-    return refusal;
-  }
-
-  /** Writes whole batches with their final offsets, and updates indexes and producer state. */
-  #writeBatches(batches: Buffer, facts: AppendFacts, nowMs: number): RefusedAppend | undefined {
-    if (facts.sizeBytes > this.#config.segmentBytes) {
-      return refused(
-        ErrorCode.RECORD_LIST_TOO_LARGE,
-        `${facts.sizeBytes} bytes exceed segment.bytes of ${this.#config.segmentBytes}`,
-      );
-    }
-    try {
-      this.#cutSync.finishNow();
-      if (this.#segments.active.shouldRoll(facts, nowMs)) {
-        this.roll(Math.max(this.#logEndOffset, facts.firstOffset));
-      }
-      this.#segments.active.prepareAppend();
-    } catch (error) {
-      return failedAppend(this, error);
-    }
-    this.#isTouched = true;
-    const segment = this.#segments.active;
-    const position = segment.sizeBytes;
-    try {
-      this.throttle.write(segment, batches);
-    } catch (error) {
-      this.#cutBack(segment);
-      return failedAppend(this, error);
-    }
-    try {
-      segment.appended(batches);
-      this.#producers.appended(batches, segment);
-    } catch (error) {
-      // The records are written, but their indexes or producers are not.
-      if (error instanceof DiskError) this.directory.fail(error);
-      return failedAppend(this, error);
-    }
-    this.#lastAppendOffset = facts.firstOffset;
-    this.#lastAppendPosition = position;
-    this.#queries.appended(segment, position, batches);
-    this.#logEndOffset = facts.lastOffset + 1;
-    this.onChange?.();
-    return undefined;
-  }
-
-  /** Begins the flush that the settings ask for before the append is acknowledged. */
-  #afterAppend(facts: AppendFacts): Promise<void> | undefined {
-    this.#flusher.appended(facts.sizeBytes);
-    this.#environment.onUnflushed(this, facts.sizeBytes);
-    if (this.isFlushDue) return this.flush();
-    if (this.#flushTimer === undefined && this.#config.flushMs < FLUSH_MS_MAX) {
-      this.#flushTimer = this.#environment.clock.setTimer(this.#config.flushMs, () => {
-        this.#flushTimer = undefined;
-        this.#flusher.flushInBackground();
-      });
-    }
-    return undefined;
-  }
-
-  #cancelFlushTimer(): void {
-    this.#flushTimer?.cancel();
-    this.#flushTimer = undefined;
-  }
-
-  /** Cuts the bytes that a failed write may have left. If that fails too, the next append does it. */
-  #cutBack(segment: LogSegment): void {
-    try {
-      segment.cutToSize();
-    } catch (error) {
-      this.directory.survives(error);
-    }
-  }
-
   /** Runs a change in several steps. If one fails, the directory goes offline, because the log is in an unknown state. */
   #change(run: () => void): void {
     this.onChange?.();
@@ -730,19 +611,8 @@ export class Log implements TopicPartition {
     }
   }
 
-  /**
-   * Runs an operation on the disk. After an error, which the directory handles or which is logged,
-   * it returns `otherwise`. It does nothing when the log is closed.
-   */
   #guard<T>(otherwise: T, run: () => T): T {
-    if (this.isOffline) return otherwise;
-    try {
-      return run();
-    } catch (error) {
-      if (error instanceof DiskError) this.directory.survives(error);
-      else reportDamage(this, error, this.#environment.logger);
-      return otherwise;
-    }
+    return guarded(this, this.#environment.logger, otherwise, run);
   }
 
   #newSegment(baseOffset: number): LogSegment {
@@ -786,10 +656,7 @@ export class Log implements TopicPartition {
     this.pins.truncated(droppedFrom);
     this.tiering.truncated(droppedFrom);
     this.#isTouched = true;
-    this.#lastAppendOffset = -1;
+    this.#appender.forgetLastAppend();
     this.#environment.onTruncated(this);
   }
 }
-
-/** `flush.ms` from here on means never. */
-const FLUSH_MS_MAX = Number.MAX_SAFE_INTEGER;

@@ -1,0 +1,32 @@
+import { fullDirectoryId, isReservedUuid, type Uuid } from "../../core/uuid.ts";
+import type { LogDirectory } from "./log-directory.ts";
+import type { Log } from "../log.ts";
+import { LogDirectoryError } from "../storage-error.ts";
+
+/** The directories that may get a new log, in the order in which they are tried. */
+export function directoriesFor(
+  logDirs: readonly LogDirectory[],
+  logs: Iterable<Log>,
+  { id, isNew }: { readonly id: Uuid | undefined; readonly isNew: boolean },
+): LogDirectory[] {
+  const online = logDirs.filter((directory) => !directory.isOffline);
+  const counts = new Map(online.map((directory) => [directory, 0]));
+  const ids: (Uuid | undefined)[] = id === undefined ? [id] : [id, fullDirectoryId(id)];
+  const named = online.find((directory) => ids.includes(directory.id));
+  if (named !== undefined) return [named];
+  const wasElsewhere = !isNew || (id !== undefined && !isReservedUuid(id));
+  const offline = logDirs.find((directory) => directory.isOffline);
+  if (wasElsewhere && offline !== undefined) {
+    throw new LogDirectoryError(offline.path, "is offline, and may have the log", {
+      code: "LOG_DIRECTORY_OFFLINE",
+    });
+  }
+  if (online.length > 1) {
+    for (const { directory } of logs) {
+      counts.set(directory, (counts.get(directory) ?? 0) + 1);
+    }
+  }
+  return online.sort(
+    (a, b) => Number(a.isFull) - Number(b.isFull) || (counts.get(a) ?? 0) - (counts.get(b) ?? 0),
+  );
+}
