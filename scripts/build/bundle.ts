@@ -30,6 +30,7 @@ const consoleProgram = join(cli, "console", "process", "console-main.ts");
 /** The programs of threads, each of which is a file of its own. */
 const threadPrograms = [
   join(root, "src", "broker", "produce", "scan-thread.ts"),
+  join(root, "src", "server", "network-threads", "network-thread.ts"),
   join(root, "src", "registry", "work", "schema-thread.ts"),
   join(cli, "console", "process", "watchdog-thread.ts"),
 ];

@@ -15,6 +15,8 @@ interface Part {
   readonly commands?: (seed: number) => readonly (readonly string[])[];
   /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
   readonly tests?: readonly string[];
+  /** Environment variables of the commands. */
+  readonly env?: Readonly<Record<string, string>>;
   readonly debian?: Packages;
   readonly condaForge?: Packages;
 }
@@ -92,6 +94,17 @@ const parts: ReadonlyMap<string, Part> = new Map(
       commands: () => [["interop", "--rest"]],
       debian: CLIENT_PROGRAMS,
     },
+    threads: {
+      about:
+        "the real-time tests, the core of interop and chaos, with every connection on a network thread",
+      commands: () => [
+        ["test", "test/real-time"],
+        ["interop", "--core"],
+        ["chaos", "--nodes", "3", "--cycles", "10", "--transactions"],
+      ],
+      env: { MOLDAU_NETWORK_THREADS: "all" },
+      debian: CLIENT_PROGRAMS,
+    },
     systems: {
       about:
         "the first start; a broker under Wine, on arm64 under qemu and without the pinned Node; the systemd unit; the workflow",
@@ -166,9 +179,10 @@ async function partNamed(name: string): Promise<Part> {
   return { about, commands: () => [["interop", name]], debian: CLIENT_PROGRAMS };
 }
 
-function succeeds(command: readonly string[]): Promise<boolean> {
+function succeeds(command: readonly string[], { env }: Part): Promise<boolean> {
   const child = spawn(process.execPath, ["scripts/run.mjs", ...command], {
     cwd: root,
+    env: { ...process.env, ...env },
     stdio: "inherit",
   });
   return new Promise((resolve, reject) => {
@@ -189,7 +203,7 @@ async function passes(part: Part, seed: number): Promise<boolean> {
   if (installed.code !== 0) return false;
   const commands = [...(part.commands?.(seed) ?? [])];
   if (part.tests !== undefined) commands.push(["test", "--suite", "release", ...part.tests]);
-  return (await Promise.all(commands.map(succeeds))).every(Boolean);
+  return (await Promise.all(commands.map((command) => succeeds(command, part)))).every(Boolean);
 }
 
 const { positionals, values } = readArguments(USAGE, {

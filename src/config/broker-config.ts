@@ -120,7 +120,8 @@ export class BrokerConfig {
       if (before.get(name)?.text !== text) changed.add(name);
     }
     for (const name of [...former.keys(), ...texts.keys()]) {
-      if (LISTENER_PREFIX.test(name) && former.get(name) !== texts.get(name)) changed.add(name);
+      const isWatched = LISTENER_PREFIX.test(name) || name === FORCED_IF_EXPLICIT;
+      if (isWatched && former.get(name) !== texts.get(name)) changed.add(name);
     }
     if (changed.size > 0) for (const listener of this.#listeners) listener(changed);
   }
@@ -265,6 +266,9 @@ function withoutReferences(texts: Texts): Texts {
   const providers = providerNames(texts.get(PROVIDERS));
   return new Map([...texts].filter(([, text]) => !refersTo(providers, text)));
 }
+
+/** Setting this to its default value has an effect too: it turns the threads on, whatever the number of cores. */
+const FORCED_IF_EXPLICIT: BrokerSettingName = "num.network.threads";
 
 const LISTENER_PREFIX = /^listener\.name\.([^.]+)\.(.+)$/;
 

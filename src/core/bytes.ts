@@ -66,3 +66,15 @@ export class UnsafeIntegerError extends MoldauError {
     this.value = value;
   }
 }
+
+/**
+ * Copies all of `source` to `target`, which must have room for it from `at` on. Use it where one side may be shared between threads:
+ * `set`, `Buffer.from` and in some versions of Node `copy` then move single bytes, which takes ten times as long.
+ */
+export function copyBytes(source: Uint8Array, target: Uint8Array, at: number): void {
+  if (source.length < FILLED_BYTES_MIN) target.set(source, at);
+  else Buffer.prototype.fill.call(target, source, at, at + source.length);
+}
+
+/** Below this size the call of `fill` costs more than it saves. */
+const FILLED_BYTES_MIN = 512;

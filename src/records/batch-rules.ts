@@ -12,7 +12,9 @@ export interface AllowedBatches {
   readonly zstd: boolean;
   readonly transactional: boolean;
   /** Set for one batch if another thread has read its records, so that they need not be decompressed again. */
-  readonly scanned?: ScannedBatch;
+  readonly scanned?: ScannedBatch | undefined;
+  /** Set for one batch if a network thread has found its checksum to be right. */
+  readonly isChecksumVerified?: boolean;
 }
 
 /** The rules of a topic for produced batches. */

@@ -1,3 +1,4 @@
+import { copyBytes } from "../core/bytes.ts";
 import { LZ4_BLOCK_MODULE } from "./lz4-block-module.ts";
 import type { CappedOutput } from "./output.ts";
 
@@ -53,7 +54,7 @@ export function appendLz4Block(
   const bytes = new Uint8Array(quick.memory.buffer);
   // From shared memory V8 copies single bytes, unless both sides are aligned alike.
   const at = block.byteOffset % ALIGNMENT_BYTES;
-  bytes.set(block, at);
+  copyBytes(block, bytes, at);
   const isInPlace = output.bytes.buffer === bytes.buffer;
   const base = OUTPUT_AT + (isInPlace ? output.length : 0);
   const toMax = Math.min(

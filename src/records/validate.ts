@@ -107,7 +107,7 @@ export function validateInOneStep(
   try {
     return (
       checkRequest(bytes, start, end, allowed) ??
-      checkBytes(bytes, start, rules) ??
+      checkBytes(bytes, start, rules, allowed) ??
       checkHeader(bytes, start) ??
       acceptScanned(bytes, start, rules, nowMs, allowed.scanned) ??
       checkRecords(bytes, start, rules, nowMs, stepBytesMax)
@@ -185,7 +185,12 @@ function checkRequest(
 }
 
 /** The size and the checksum of the batch. */
-function checkBytes(bytes: Buffer, at: number, rules: BatchRules): InvalidBatch | undefined {
+function checkBytes(
+  bytes: Buffer,
+  at: number,
+  rules: BatchRules,
+  allowed: AllowedBatches,
+): InvalidBatch | undefined {
   const size = batchSizeAt(bytes, at);
   if (size > rules.batchBytesMax) {
     return invalid(
@@ -193,7 +198,7 @@ function checkBytes(bytes: Buffer, at: number, rules: BatchRules): InvalidBatch 
       `The record batch is ${size} bytes, which exceeds the maximum of ${rules.batchBytesMax} (max.message.bytes)`,
     );
   }
-  if (!verifyChecksumAt(bytes, at)) {
+  if (allowed.isChecksumVerified !== true && !verifyChecksumAt(bytes, at)) {
     return invalid(
       ErrorCode.CORRUPT_MESSAGE,
       "Record batch is corrupt: its checksum is not that of its bytes",

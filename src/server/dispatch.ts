@@ -159,6 +159,7 @@ function serve(
     clientPort: exchange.connection.remotePort,
     principal: exchange.connection.principal,
     connection: exchange.connection,
+    verifiedBatches: exchange.verifiedBatches,
     access: undefined,
     onSent: undefined,
     onClosed: undefined,

@@ -17,5 +17,7 @@ export interface NodeState {
   readonly broker: Broker;
   /** The number of open connections by the name of the listener. */
   readonly connectionCounts: () => ReadonlyMap<string, number>;
+  /** The number of connections of each running network thread. */
+  readonly threadConnectionCounts: () => readonly number[];
   readonly certificateEnds: () => readonly CertificateEnd[];
 }

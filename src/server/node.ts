@@ -216,6 +216,7 @@ class Node implements RunningNode {
       broker: this.broker,
       certificateEnds: () => certificateEnds([...this.#listeners.tls, ...this.#ownTls]),
       connectionCounts: () => this.#listeners.connectionCounts(),
+      threadConnectionCounts: () => this.#listeners.threadConnectionCounts,
     };
   }
 
@@ -385,6 +386,7 @@ class Node implements RunningNode {
     for (const tls of this.#ownTls) tls.close();
     await step(() => this.#broker?.close());
     await step(() => this.#roles?.abandon());
+    await step(() => this.#listeners.stopThreads());
     await step(() => this.#logManager.close({ clean: false }));
   }
 
@@ -422,6 +424,7 @@ class Node implements RunningNode {
     this.#listeners.releaseBuffers();
     this.#lines.close();
     for (const tls of this.#ownTls) tls.close();
+    await this.#listeners.stopThreads();
     await this.#logManager.close({ brokerEpoch });
   }
 

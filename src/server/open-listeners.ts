@@ -17,6 +17,7 @@ import type { FrameHandler } from "./connections/connection.ts";
 import { ConnectionGate } from "./connections/connection-gate.ts";
 import { ConnectionRates } from "./connections/connection-rates.ts";
 import { connectionBoundsOf, ConnectionLimits } from "./connections/connection-limits.ts";
+import { ThreadPlacement } from "./network-threads/thread-placement.ts";
 import { ListenerTls } from "./security/listener-tls.ts";
 import { ReceiveBuffers } from "./connections/receive-buffers.ts";
 import { UnreadAnswers } from "./connections/unread-answers.ts";
@@ -63,6 +64,7 @@ export class OpenListeners {
   readonly #answers: UnreadAnswers;
   readonly #files: ConnectionFiles;
   readonly #rates: ConnectionRates;
+  readonly #placement: ThreadPlacement | undefined;
 
   constructor(options: OpenListenersOptions) {
     const { config, image } = options;
@@ -70,6 +72,8 @@ export class OpenListeners {
     this.#options = options;
     this.#buffers = new ReceiveBuffers({ maxBytes: requestBytesMax(config), clock });
     this.#rates = new ConnectionRates({ config, clock, image });
+    const { threads } = options.platform.network;
+    this.#placement = threads && new ThreadPlacement({ threads, config, logger: options.logger });
     this.#files = new ConnectionFiles(disk);
     this.#answers = new UnreadAnswers({
       clock,
@@ -105,6 +109,11 @@ export class OpenListeners {
     );
   }
 
+  /** The number of connections of each running network thread. */
+  get threadConnectionCounts(): readonly number[] {
+    return this.#placement?.connectionCounts ?? [];
+  }
+
   kindOf(listenerName: string): ListenerKind {
     return this.all.find(({ name }) => name === listenerName)?.kind ?? "broker";
   }
@@ -126,8 +135,11 @@ export class OpenListeners {
     const { interBroker } = nodeListeners(config);
     for (const setting of settings) {
       const { name, protocol } = setting;
+      // The quorum's requests are small, and its elections must not depend on a thread.
+      const placement = kind === "broker" ? this.#placement : undefined;
       const acceptor = new Acceptor({
-        network: platform.network,
+        network: placement ?? platform.network,
+        placement,
         clock: platform.clock,
         lines,
         limits,
@@ -188,6 +200,11 @@ export class OpenListeners {
   releaseBuffers(): void {
     this.#buffers.close();
     this.#answers.close();
+  }
+
+  /** Stops the network threads. Logs may be closed only after that, because the threads send from their files. */
+  stopThreads(): Promise<void> | undefined {
+    return this.#placement?.close();
   }
 
   #tlsOf({ name: listener }: ListenerSetting): ListenerTls {

@@ -97,6 +97,9 @@ function handle(
       access?.toTransactionalId(AclOperation.WRITE, transactionalId) !== false;
     if (!mayWrite) return acks === ACKS_NONE ? "close" : refuseTransactional(request);
   }
+  if (context.verifiedBatches !== undefined) {
+    broker.quotas.handled(context, context.verifiedBatches.costMs);
+  }
   const appends = new Appends(request, context, broker);
   const steps =
     appends.throttled() ??
@@ -229,8 +232,19 @@ class Appends {
     }
   }
 
-  #allowedFor(batch: Buffer): AllowedBatches {
+  /** `received` is the batch where it arrived, and `batch` may be a copy of it. */
+  #allowedFor(batch: Buffer, received: Buffer | null): AllowedBatches {
     const scanned = this.#scans?.get(batch.byteOffset);
+    const verified = received === null ? undefined : this.#context.verifiedBatches?.find(received);
+    if (verified !== undefined) {
+      const { zstd, transactional } = this.#allowed;
+      return {
+        zstd,
+        transactional,
+        scanned: scanned ?? verified.scanned,
+        isChecksumVerified: true,
+      };
+    }
     return scanned === undefined ? this.#allowed : { ...this.#allowed, scanned };
   }
 
@@ -350,7 +364,7 @@ class Appends {
     checked?: CheckedBatch | RefusedAppend,
   ): PartitionAnswer | LargeAppend {
     const { acks, timeoutMs, topicData } = this.#request;
-    const { index } = topicData[topicIndex]!.partitionData[partitionIndex]!;
+    const { index, records: received } = topicData[topicIndex]!.partitionData[partitionIndex]!;
     if (!isAcks(acks)) return refuse(index, ErrorCode.INVALID_REQUIRED_ACKS);
     const partition = this.#findPartition(topicIndex, index);
     if (!(partition instanceof Partition)) return partition;
@@ -369,7 +383,8 @@ class Appends {
     const outside = this.#checkTransaction(partition, records);
     if (outside !== undefined) return outside;
     const nowMs = this.#broker.clock.nowMs();
-    const valid = checked ?? partition.checkBatch(records, nowMs, acks, this.#allowedFor(records));
+    const valid =
+      checked ?? partition.checkBatch(records, nowMs, acks, this.#allowedFor(records, received));
     if (valid instanceof LargeBatch) return { partition, large: valid };
     if (valid.errorCode !== ErrorCode.NONE) return refuseBatch(partition, valid, apiVersion);
     const appended = partition.appendAsLeader(records, {

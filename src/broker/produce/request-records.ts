@@ -1,3 +1,4 @@
+import { copyBytes } from "../../core/bytes.ts";
 import type { ProduceRequest } from "../../protocol/messages/produce.ts";
 import { scanCostMs } from "./scan-threads.ts";
 
@@ -35,8 +36,8 @@ export class RequestRecords {
   keep(memory?: Buffer): void {
     if (this.#copy !== undefined) return;
     const received = this.#received();
-    // `set` and `copy` are slow with shared memory: they move single bytes unless both sides are aligned alike.
-    this.#copy = memory?.fill(received, 0, received.length) ?? Buffer.from(received);
+    this.#copy = memory ?? Buffer.allocUnsafe(received.length);
+    copyBytes(received, this.#copy, 0);
     this.#start = received.byteOffset;
   }
 

@@ -1,3 +1,4 @@
+import type { VerifiedBatches } from "../produce/verified-batches.ts";
 import { AclOperation } from "../../protocol/constants.ts";
 import { type Access, OPTIONAL } from "../../security/authorizer/access.ts";
 
@@ -37,6 +38,8 @@ export interface RequestContext {
   readonly connection: ClientLink;
   /** The client's rights; `undefined` without an authorizer. */
   access?: Access | undefined;
+  /** What a network thread has found in the batches of a produce request. */
+  readonly verifiedBatches?: VerifiedBatches | undefined;
   /** Set by a handler whose response refers to memory that it has to release after sending. */
   onSent: (() => void) | undefined;
   /**

@@ -79,7 +79,9 @@ export const networkSettings = settings(
   setting("num.network.threads", int32({ default: 3, min: 1 }), {
     changes: "cluster-wide",
     importance: "high",
-    about: "Number of threads that serve sockets; Moldau runs them on one event loop.",
+    implemented: true,
+    about:
+      "Number of threads that serve connections, including the main thread, so 1 turns network threads off. If it is not set, a node with fewer than four cores uses only the main thread.",
   }),
   setting("queued.max.request.bytes", int64({ default: -1 }), {
     importance: "medium",

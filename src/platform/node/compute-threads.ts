@@ -1,12 +1,13 @@
 import process from "node:process";
 import type { ComputeThreads } from "../compute-threads.ts";
+import { usableCores } from "./usable-cores.ts";
 
 /** Jobs leave little garbage, so a small heap for new objects saves memory and costs no time. */
 const YOUNG_GENERATION_MB = 4;
 
 /** Node's worker threads. Their modules are loaded late, because most processes start no thread. */
 export const nodeComputeThreads: ComputeThreads = {
-  spareCores: () => process.getBuiltinModule("node:os").availableParallelism() - 1,
+  spareCores: () => usableCores() - 1,
   startCostMs: 50,
   jobCostMs: 0.1,
   start(program, listener) {

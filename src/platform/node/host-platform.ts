@@ -3,6 +3,7 @@ import { nodeObjectStores } from "./buckets/object-stores.ts";
 import { nodeComputeThreads } from "./compute-threads.ts";
 import { nodeHttpServer } from "./http-server.ts";
 import { nodeHttp } from "./http.ts";
+import { nodeNetworkThreads } from "./network-threads/thread-pool.ts";
 import { nodePlatform } from "./platform.ts";
 import { nodeProcessMeter } from "./process-meter.ts";
 import { nodeThreads } from "./threads.ts";
@@ -13,6 +14,7 @@ export const nodeHostPlatform: HostPlatform = {
   computeThreads: nodeComputeThreads,
   http: nodeHttp,
   httpServer: nodeHttpServer,
+  network: { ...nodePlatform.network, threads: nodeNetworkThreads },
   objectStores: nodeObjectStores,
   processMeter: nodeProcessMeter,
   threads: nodeThreads,

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { copyBytes } from "../../core/bytes.ts";
 import type { Receiver } from "../network.ts";
 
 /**
@@ -12,7 +13,7 @@ export function handOn(receiver: Receiver, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length;) {
     const place = receiver.receiveBuffer();
     const length = Math.min(place.length, bytes.length - at);
-    place.set(bytes.subarray(at, at + length));
+    copyBytes(bytes.subarray(at, at + length), place, 0);
     receiver.received(length);
     at += length;
   }

@@ -9,7 +9,7 @@ const WAITING_PIECE_BYTES = 4096;
 /** Bytes that are copied at a time if `sendfile` has sent nothing, or if the pages have left the cache. */
 const COPIED_PIECE_BYTES = 256 * 1024;
 /** The pages of a region are cached when it is written. After this time they may have been evicted. */
-const CACHED_MS = 100;
+export const CACHED_MS = 100;
 
 const NO_BYTES = new Uint8Array(0);
 

@@ -1,12 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import { nativeModule } from "../../core/native-module.ts";
 import type { FileRegion } from "../file-region.ts";
-
-/** The packages with the binaries of Koffi, for glibc and musl. Unlike `koffi` itself they have no install script. */
-const PACKAGES: Readonly<Record<string, string>> = {
-  x64: "@koromix/koffi-linux-x64",
-  arm64: "@koromix/koffi-linux-arm64",
-};
+import { KOFFI_PACKAGES, type Koffi, type NativeFunction, type NativeLibrary } from "./libc.ts";
 
 // These numbers are the same on x64 and arm64.
 const PROT_READ = 1;
@@ -14,23 +9,6 @@ const MAP_SHARED = 1;
 const MAP_FAILED = -1;
 const MSG_NOSIGNAL = 0x4000;
 const MSG_MORE = 0x8000;
-
-type Argument = number | bigint | ArrayBufferView;
-
-interface NativeFunction {
-  (...values: Argument[]): number;
-  /** Runs on Node's thread pool. */
-  async(...values: [...Argument[], (error: Error | null, result: number) => void]): void;
-}
-
-interface NativeLibrary {
-  func(declaration: string): NativeFunction;
-}
-
-interface Koffi {
-  /** `null` is the process itself, with its C library. */
-  load(path: null): NativeLibrary;
-}
 
 /** The system calls of Linux that send files, which Node does not offer. Each thread has its own instance. */
 export class Sendfile {
@@ -125,7 +103,7 @@ export function loadSendfile(
   if (setting !== "" && setting !== "on") {
     return `MOLDAU_SENDFILE is "${setting}", which is neither "on" nor "off"`;
   }
-  const name = platform === "linux" ? PACKAGES[arch] : undefined;
+  const name = platform === "linux" ? KOFFI_PACKAGES[arch] : undefined;
   if (name === undefined) return "sendfile is used only on Linux for x64 and arm64";
   // Bun and Deno do not show the descriptors of their sockets.
   if ("bun" in versions || "deno" in versions) return "sendfile is used only with Node";

@@ -4,6 +4,7 @@ import type { ConnectionLimits } from "./connection-limits.ts";
 import type { ConnectionGate } from "./connection-gate.ts";
 import { ClientConnection, type ConnectionHost, type FrameHandler } from "./connection.ts";
 import type { ReceiveBuffers } from "./receive-buffers.ts";
+import type { ThreadPlacement } from "../network-threads/thread-placement.ts";
 import type { RepeatedLines } from "../repeated-lines.ts";
 import type { ListenerTls } from "../security/listener-tls.ts";
 import { LOGIN_MS_MAX, PendingLogins } from "../security/pending-logins.ts";
@@ -18,7 +19,9 @@ export const UNREAD_ANSWERS_MS_MAX = 10_000;
 const IDLE_CHECKS = 10;
 
 export interface AcceptorOptions {
-  readonly network: Network;
+  readonly network: Pick<Network, "listen">;
+  /** Without it the connections stay on the main thread. */
+  readonly placement?: ThreadPlacement | undefined;
   readonly clock: Clock;
   readonly lines: RepeatedLines;
   readonly limits: ConnectionLimits;
@@ -65,6 +68,7 @@ export class Acceptor {
       clock,
       frameBytesMax,
       loginFrameBytesMax,
+      placement: options.placement,
       onFrame: (frame, exchange) => this.#onFrame?.(frame, exchange),
       onBadFrame: (connection, start) => this.#warnOfBadFrame(connection, start),
       onMemoryShort: (connection, reason) =>

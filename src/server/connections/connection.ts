@@ -1,8 +1,12 @@
+import { VerifiedBatches } from "../../broker/produce/verified-batches.ts";
 import { ANONYMOUS, type Principal } from "../../broker/request/request-context.ts";
+import { assert } from "../../core/assert.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { hasNoRegion, type Chunk } from "../../platform/file-region.ts";
-import type { Connection, Receiver } from "../../platform/network.ts";
+import type { FrameReceiver } from "../../platform/network-threads.ts";
+import type { Connection } from "../../platform/network.ts";
 import { REQUEST_HEAP_FACTOR_MAX } from "../../protocol/reader.ts";
+import type { ConnectionLoad, ThreadPlacement } from "../network-threads/thread-placement.ts";
 import { IncomingFrames } from "./incoming-frames.ts";
 import type { MemoryHolder, ReceiveBuffers } from "./receive-buffers.ts";
 import type { UnreadAnswers } from "./unread-answers.ts";
@@ -46,6 +50,8 @@ export interface ConnectionHost {
   readonly frameBytesMax: number;
   /** `sasl.server.max.receive.size`, on listeners where clients log in. */
   readonly loginFrameBytesMax?: number | undefined;
+  /** Without it the connections stay on the main thread. */
+  readonly placement?: ThreadPlacement | undefined;
   readonly onFrame: FrameHandler;
   /** The length of a frame is negative or too large; `start` holds the first bytes received. */
   readonly onBadFrame: (connection: ClientConnection, start: Buffer) => void;
@@ -58,6 +64,8 @@ export interface ConnectionHost {
 /** A received request. Responses are sent in the order of the requests. */
 export class Exchange {
   readonly connection: ClientConnection;
+  /** Set for a produce request that a network thread has received. */
+  readonly verifiedBatches: VerifiedBatches | undefined;
   /** The next request of the connection. */
   next: Exchange | undefined;
   /** Called if the connection ends before the response. */
@@ -67,8 +75,9 @@ export class Exchange {
   #keptBytes = 0;
   #holdsNext = false;
 
-  constructor(connection: ClientConnection, frameBytes: number) {
+  constructor(connection: ClientConnection, frameBytes: number, verifiedBatches?: VerifiedBatches) {
     this.connection = connection;
+    this.verifiedBatches = verifiedBatches;
     this.#frameBytes = frameBytes;
   }
 
@@ -127,7 +136,7 @@ export class Exchange {
 }
 
 /** The connection of one client. Requests are handled as they arrive, responses are sent in their order. */
-export class ClientConnection implements Receiver, MemoryHolder {
+export class ClientConnection implements FrameReceiver, MemoryHolder {
   /** When bytes were last received or sent, by the monotonic clock. */
   lastActiveMs: number;
   frameBeganMs: number;
@@ -136,7 +145,11 @@ export class ClientConnection implements Receiver, MemoryHolder {
   /** Who the client is. A login changes it. */
   principal: Principal;
 
-  readonly #connection: Connection;
+  /** It is replaced when the connection moves to a network thread. */
+  #connection: Connection;
+  /** It is `undefined` until the client has logged in, and on a node without network threads. */
+  #load: ConnectionLoad | undefined;
+  #threadState: "main" | "moving" | "moved" = "main";
   readonly #host: ConnectionHost;
   readonly #frames: IncomingFrames;
   /** The first and the last request whose responses are not in `#out`, and their number. */
@@ -180,6 +193,7 @@ export class ClientConnection implements Receiver, MemoryHolder {
     this.#connection = connection;
     this.#host = host;
     this.#frames = new IncomingFrames(host.buffers, host.loginFrameBytesMax ?? host.frameBytesMax);
+    if (host.loginFrameBytesMax === undefined) this.#load = host.placement?.newLoad();
     this.remoteAddress = connection.remoteAddress;
     this.remotePort = connection.remotePort;
     this.principal = ANONYMOUS;
@@ -196,6 +210,7 @@ export class ClientConnection implements Receiver, MemoryHolder {
     this.principal = principal;
     this.#host.onLoggedIn?.(this);
     this.#frames.frameBytesMax = this.#host.frameBytesMax;
+    this.#load ??= this.#host.placement?.newLoad();
   }
 
   /** Whether a response may contain regions of files. */
@@ -272,6 +287,23 @@ export class ClientConnection implements Receiver, MemoryHolder {
     this.lastActiveMs = this.#host.clock.monotonicMs();
     this.#frames.arrived(length);
     this.#handleFrames(this.lastActiveMs);
+    this.#moveIfBusy();
+  }
+
+  receivedFrame(frame: Buffer, findings: Float64Array): boolean {
+    if (this.#closed || this.#finishing) return true;
+    assert(this.#frames.isEmpty, "a frame of a network thread must not overtake earlier bytes");
+    if (this.#mustWait()) {
+      this.#pause();
+      return false;
+    }
+    const { clock } = this.#host;
+    this.lastActiveMs = clock.monotonicMs();
+    this.#handling = true;
+    this.#handle(frame, new VerifiedBatches(frame, findings));
+    this.#handling = false;
+    this.#flush(clock.monotonicMs());
+    return true;
   }
 
   whenClosed(key: string, run: () => void): void {
@@ -344,13 +376,7 @@ export class ClientConnection implements Receiver, MemoryHolder {
         this.#refuse();
         break;
       }
-      const exchange = new Exchange(this, frame.length);
-      if (this.#newest === undefined) this.#oldest = exchange;
-      else this.#newest.next = exchange;
-      this.#newest = exchange;
-      this.#inFlight++;
-      this.#host.onFrame(frame, exchange);
-      if (exchange.outcome === undefined) exchange.park();
+      this.#handle(frame);
       nowMs = clock.monotonicMs();
       this.frameBeganMs = nowMs;
       if (nowMs - startMs >= HANDLING_SLICE_MS) {
@@ -363,6 +389,34 @@ export class ClientConnection implements Receiver, MemoryHolder {
     this.#flush(nowMs);
     this.#settle();
     return isThrough;
+  }
+
+  #handle(frame: Buffer, verifiedBatches?: VerifiedBatches): void {
+    const exchange = new Exchange(this, frame.length, verifiedBatches);
+    if (this.#newest === undefined) this.#oldest = exchange;
+    else this.#newest.next = exchange;
+    this.#newest = exchange;
+    this.#inFlight++;
+    this.#load?.requested(frame.length, this.lastActiveMs);
+    this.#host.onFrame(frame, exchange);
+    if (exchange.outcome === undefined) exchange.park();
+  }
+
+  /** Offers a busy connection to the network threads, in a turn in which its socket is not being read. */
+  #moveIfBusy(): void {
+    if (this.#threadState !== "main" || this.#load?.isBusy !== true) return;
+    this.#threadState = "moving";
+    this.#host.clock.defer(() => {
+      const { missingBytes } = this.#frames;
+      const { frameBytesMax, placement } = this.#host;
+      const canMove = !this.#closed && !this.#paused && this.#unsentWrites === 0;
+      const moved =
+        canMove && missingBytes !== undefined
+          ? placement?.take(this.#connection, { receiver: this, missingBytes, frameBytesMax })
+          : undefined;
+      this.#connection = moved ?? this.#connection;
+      this.#threadState = moved === undefined ? "main" : "moved";
+    });
   }
 
   /** Gives other connections a turn, then goes on. */
@@ -508,6 +562,7 @@ export class ClientConnection implements Receiver, MemoryHolder {
     const isSmall = out.length > 1 && this.#outBytes <= JOINED_BYTES_MAX;
     const chunks = isSmall && hasNoRegion(out) ? [Buffer.concat(out, this.#outBytes)] : out;
     const sent = this.#outSent;
+    this.#load?.responded(this.#outBytes, nowMs);
     this.#out = undefined;
     this.#outBytes = 0;
     this.#outSent = undefined;
@@ -527,6 +582,7 @@ export class ClientConnection implements Receiver, MemoryHolder {
       }
       callAll(sent);
       this.#resumeIfPossible();
+      this.#moveIfBusy();
     });
   }
 

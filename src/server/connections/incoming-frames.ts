@@ -57,6 +57,13 @@ export class IncomingFrames {
     return size === undefined || size === "bad" ? 0 : LENGTH_BYTES + size;
   }
 
+  /** The number of bytes until the next frame begins; `undefined` while a length is incomplete or a whole frame waits. */
+  get missingBytes(): number | undefined {
+    if (this.isEmpty) return 0;
+    const missing = this.frameBytes - this.heldBytes;
+    return missing > 0 ? missing : undefined;
+  }
+
   /** Unhandled bytes in the connection's own buffer. */
   get heldBytes(): number {
     return this.#own === undefined ? 0 : this.#end - this.#start;

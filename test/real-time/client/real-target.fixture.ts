@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
+import type { Platform } from "../../../src/platform/platform.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
@@ -23,7 +25,7 @@ export interface RealNode {
 /** Starts a node in a temporary folder. `settingsIn` returns its settings, and may write files into the folder. */
 export async function startRealNode(
   settingsIn: (folder: string) => readonly string[],
-  platform = nodePlatform,
+  platform: Platform = nodeHostPlatform,
 ): Promise<RealNode> {
   const folder = mkdtempSync(join(tmpdir(), "moldau-test-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true });

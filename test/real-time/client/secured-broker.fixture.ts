@@ -1,5 +1,6 @@
 import { connect } from "../../../src/client/connect.ts";
 import type { Clock } from "../../../src/platform/clock.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
@@ -62,7 +63,7 @@ async function startMoldau(): Promise<SecuredBroker> {
     setTimer: (delayMs, fire) => machine.setTimer(delayMs, fire),
     defer: (fire) => machine.defer(fire),
   };
-  const platform = { ...nodePlatform, clock };
+  const platform = { ...nodeHostPlatform, clock };
   let prepared!: PreparedBroker;
   const { node, close } = await startRealNode((folder) => {
     prepared = prepareSecured(folder, { product: "moldau", ports: {}, sessionMs: LONG_SESSION_MS });

@@ -6,7 +6,7 @@ import { test, type TestContext } from "node:test";
 import { unpackSamples } from "../../../src/storage/sample-archive.fixture.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import type { Clock } from "../../../src/platform/clock.ts";
-import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { errorName } from "../../../src/protocol/error-code.ts";
 import {
   describeConfigsRequest,
@@ -80,7 +80,7 @@ const facts = JSON.parse(readFileSync(join(fixture, "data-directory.json"), "utf
 
 /** A clock with the time at which Kafka stopped. */
 function clockFrom(startMs: number): Clock {
-  const { clock } = nodePlatform;
+  const { clock } = nodeHostPlatform;
   const shiftMs = startMs - clock.nowMs();
   return { ...clock, nowMs: () => clock.nowMs() + shiftMs };
 }
@@ -106,12 +106,12 @@ async function open(t: TestContext, name: "clean" | "killed"): Promise<Opened> {
     },
   });
   const node = await startNode({
-    platform: { ...nodePlatform, clock: clockFrom(facts.trees[name].lastWriteMs) },
+    platform: { ...nodeHostPlatform, clock: clockFrom(facts.trees[name].lastWriteMs) },
     config,
     logger: silentLogger,
   });
   const address = { host: "127.0.0.1", port: node.port };
-  const client = await RawClient.connect(nodePlatform.network, address);
+  const client = await RawClient.connect(nodeHostPlatform.network, address);
   t.after(async () => {
     client.close();
     await node.close();

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { ErrorCode, errorName } from "../../../src/protocol/error-code.ts";
 import { encodeRequest } from "../../../src/protocol/framing.ts";
 import { apiVersionsRequest } from "../../../src/protocol/messages/api-versions.ts";
@@ -43,13 +43,13 @@ async function start(t: TestContext, folder: string): Promise<RunningNode> {
       set: ["offsets.topic.num.partitions=2", "group.initial.rebalance.delay.ms=60000"],
     },
   });
-  const node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
+  const node = await startNode({ platform: nodeHostPlatform, config, logger: silentLogger });
   t.after(() => node.close());
   return node;
 }
 
 function connectTo({ port }: RunningNode): Promise<RawClient> {
-  return RawClient.connect(nodePlatform.network, { host: "127.0.0.1", port });
+  return RawClient.connect(nodeHostPlatform.network, { host: "127.0.0.1", port });
 }
 
 async function createTopic(client: RawClient, config: Readonly<Record<string, string>>) {
@@ -150,7 +150,7 @@ test("a stop answers all received requests, also waiting ones, and reads no more
 
 test("a client that reads no responses does not delay the stop", async (t) => {
   const node = await start(t, mkdtempSync(join(scratch, "node-")));
-  const { network } = nodePlatform;
+  const { network } = nodeHostPlatform;
   const deaf = await network.connect({ host: "127.0.0.1", port: node.port, timeoutMs: 5000 });
   const client = await connectTo(node);
   const topicId = await createTopic(client, {});

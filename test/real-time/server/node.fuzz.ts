@@ -13,7 +13,7 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
-import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { ApiKey } from "../../../src/protocol/apis.ts";
 import { ErrorCode } from "../../../src/protocol/error-code.ts";
 import { encodeRequest } from "../../../src/protocol/framing.ts";
@@ -97,7 +97,7 @@ export async function fuzzNode(options: NodeFuzzOptions): Promise<NodeFuzzReport
     },
   });
   const node = await startNode({
-    platform: nodePlatform,
+    platform: nodeHostPlatform,
     config,
     logger: {
       ...silentLogger,
@@ -244,7 +244,7 @@ class FuzzRun {
 
   async #prepare(): Promise<void> {
     const address = { host: "127.0.0.1", port: this.#node.port };
-    this.#client = await RawClient.connect(nodePlatform.network, address);
+    this.#client = await RawClient.connect(nodeHostPlatform.network, address);
     await this.#client.send(createTopicsRequest, createTopicsResponse, 7, {
       topics: [{ name: KEPT_TOPIC, numPartitions: 1, replicationFactor: 1 }],
     });
@@ -288,7 +288,7 @@ class FuzzRun {
   #learnMember(): void {
     const joining = async (): Promise<void> => {
       const address = { host: "127.0.0.1", port: this.#node.port };
-      const client = await RawClient.connect(nodePlatform.network, address);
+      const client = await RawClient.connect(nodeHostPlatform.network, address);
       const { memberId } = await client.send(joinGroupRequest, joinGroupResponse, 3, {
         groupId: this.#random.pick(this.#vocabulary.groups),
         sessionTimeoutMs: 6000,

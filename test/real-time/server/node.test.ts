@@ -6,7 +6,7 @@ import { after, before, test } from "node:test";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import { routes } from "../../../src/broker/handlers.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { ApiKey, apiName } from "../../../src/protocol/apis.ts";
 import { ErrorCode, errorName } from "../../../src/protocol/error-code.ts";
 import {
@@ -37,7 +37,10 @@ let client: RawClient;
 before(async () => {
   folder = mkdtempSync(join(tmpdir(), "moldau-node-"));
   node = await start();
-  client = await RawClient.connect(nodePlatform.network, { host: "127.0.0.1", port: node.port });
+  client = await RawClient.connect(nodeHostPlatform.network, {
+    host: "127.0.0.1",
+    port: node.port,
+  });
 });
 
 after(async () => {
@@ -51,13 +54,13 @@ function start(): Promise<RunningNode> {
     dataDirectory: folder,
     flags: { port: 0, set: ["offsets.topic.num.partitions=2"] },
   });
-  return startNode({ platform: nodePlatform, config, logger: silentLogger });
+  return startNode({ platform: nodeHostPlatform, config, logger: silentLogger });
 }
 
 test("every version of every API that is served answers in its own format", async () => {
   for (const route of routes) {
     for (let version = route.lowestVersion; version <= route.maxVersion; version++) {
-      const own = await RawClient.connect(nodePlatform.network, {
+      const own = await RawClient.connect(nodeHostPlatform.network, {
         host: "127.0.0.1",
         port: node.port,
       });
@@ -160,7 +163,7 @@ test("produced records are fetched from the offset in the response", async () =>
 });
 
 test("a fetch at the log end waits for the next append", async () => {
-  const other = await RawClient.connect(nodePlatform.network, {
+  const other = await RawClient.connect(nodeHostPlatform.network, {
     host: "127.0.0.1",
     port: node.port,
   });
@@ -185,7 +188,7 @@ test("a fetch at the log end waits for the next append", async () => {
 });
 
 test("a waiting fetch ends when its client disconnects", async () => {
-  const other = await RawClient.connect(nodePlatform.network, {
+  const other = await RawClient.connect(nodeHostPlatform.network, {
     host: "127.0.0.1",
     port: node.port,
   });
@@ -210,7 +213,10 @@ test("a node has all topics and records after a restart", async () => {
   client.close();
   await node.close();
   node = await start();
-  client = await RawClient.connect(nodePlatform.network, { host: "127.0.0.1", port: node.port });
+  client = await RawClient.connect(nodeHostPlatform.network, {
+    host: "127.0.0.1",
+    port: node.port,
+  });
   const { topics } = await client.send(metadataRequest, metadataResponse, 12, { topics: null });
   assert.deepEqual(topics.map(({ name }) => name).sort(), [
     "__consumer_offsets",

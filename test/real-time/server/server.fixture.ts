@@ -8,13 +8,15 @@ import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import type { Clock } from "../../../src/platform/clock.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeNetwork } from "../../../src/platform/node/network.ts";
-import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import type { WaitClock } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { SimClock } from "../../../src/platform/simulated/clock.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
 import { Acceptor, UNREAD_ANSWERS_MS_MAX } from "../../../src/server/connections/acceptor.ts";
 import { ConnectionLimits } from "../../../src/server/connections/connection-limits.ts";
 import type { FrameHandler } from "../../../src/server/connections/connection.ts";
+import { nodeNetworkThreads } from "../../../src/platform/node/network-threads/thread-pool.ts";
+import { ThreadPlacement } from "../../../src/server/network-threads/thread-placement.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { frameOf, RawClient } from "../../../src/server/raw-client.fixture.ts";
 import { ReceiveBuffers } from "../../../src/server/connections/receive-buffers.ts";
@@ -57,8 +59,15 @@ export async function listen(t: TestContext, setting: Setting): Promise<Listenin
     maxBytes: setting.answerBytesMax,
     onShort: () => acceptor.closeUnread(UNREAD_ANSWERS_MS_MAX),
   });
+  const { config } = loadNodeConfig({ dataDirectory: tmpdir(), flags: {} });
+  const placement = new ThreadPlacement({
+    threads: nodeNetworkThreads,
+    config,
+    logger: silentLogger,
+  });
   const acceptor: Acceptor = new Acceptor({
-    network: nodeNetwork,
+    network: placement,
+    placement,
     clock,
     lines,
     limits: new ConnectionLimits({
@@ -77,6 +86,7 @@ export async function listen(t: TestContext, setting: Setting): Promise<Listenin
     for (const socket of sockets.splice(0)) socket.destroy();
     acceptor.closeConnections();
     await acceptor.stopListening();
+    await placement.close();
     lines.close();
     buffers.close();
     answers.close();
@@ -125,7 +135,7 @@ export async function startTestNode(settings: readonly string[] = []): Promise<T
   const warnings: string[] = [];
   const warn = (message: string): void => void warnings.push(message);
   const logger = { ...silentLogger, warn, child: () => logger };
-  const node = await startNode({ platform: nodePlatform, config, logger });
+  const node = await startNode({ platform: nodeHostPlatform, config, logger });
   const client = await connectTo(node.port);
   return {
     node,

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT, type CryptoKey } from "jose";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
-import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { errorName } from "../../../src/protocol/error-code.ts";
 import {
   listGroupsRequest,
@@ -242,7 +242,7 @@ test("a broker logs in at its controller with a token from a file, or from an en
     });
     const clusterId = "kqRcYTpmTYqc3Vb-Q2Zt0A";
     const started = await startNode({
-      platform: nodePlatform,
+      platform: nodeHostPlatform,
       config,
       logger: silentLogger,
       clusterId,

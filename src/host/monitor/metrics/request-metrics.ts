@@ -13,6 +13,11 @@ export const requestFamilies = {
   connections: gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.", [
     "listener",
   ]),
+  threads: gauge("moldau_network_threads", "Running network threads, beside the main thread."),
+  threadConnections: gauge(
+    "moldau_network_thread_connections",
+    "Open connections that network threads serve.",
+  ),
   errors: counter(
     "kafka_network_requestmetrics_errors_total",
     "Errors in responses, one for each partition or other entry. NONE counts the responses without an error.",
@@ -29,6 +34,12 @@ export function* addRequests(out: Exposition, node: WatchedNode): Steps<void> {
   for (const [listener, count] of node.connectionCounts()) {
     out.add(requestFamilies.connections, count, [listener]);
   }
+  const threadCounts = node.threadConnectionCounts();
+  out.add(requestFamilies.threads, threadCounts.length);
+  out.add(
+    requestFamilies.threadConnections,
+    threadCounts.reduce((sum, count) => sum + count, 0),
+  );
   for (const [apiKey, counts] of node.errors.counts) {
     for (const [code, count] of counts) {
       out.add(requestFamilies.errors, count, [apiName(apiKey), errorName(code)]);

@@ -1,0 +1,141 @@
+import type { Chunk } from "../../file-region.ts";
+import type { FrameInspector } from "../../network-threads.ts";
+import type { Connection, Receiver } from "../../network.ts";
+import { FrameCollector, type CollectorMemory } from "./frame-collector.ts";
+import type { FromThread, Piece } from "./messages.ts";
+import { RegionReader } from "./region-reader.ts";
+import { bytesOfSpan, type Span } from "./shared-pages.ts";
+
+/** Reading pauses while this much weight waits for the main thread. The weight of ordinary bytes is their number. */
+const WINDOW_WEIGHT = 128 * 1024;
+/** A message takes memory of its own, however few bytes it has. */
+const MESSAGE_WEIGHT_MIN = 1024;
+/** A byte of a frame weighs less, because the shared memory has a bound of its own. */
+const FRAME_BYTES_PER_WEIGHT = 8;
+
+/** The parts of a thread that all its connections share. */
+export interface ServingThread extends CollectorMemory {
+  readonly sentMemory: SharedArrayBuffer;
+  readonly inspect: FrameInspector;
+  post(message: FromThread): void;
+  forget(id: number): void;
+}
+
+export interface ServedConnectionOptions {
+  readonly id: number;
+  /** The number of bytes that the main thread still lacks of the frame that is arriving. */
+  readonly missingBytes: number;
+  readonly isTls: boolean;
+}
+
+/** A connection on its network thread. `ThreadConnection` stands for it on the main thread. */
+export class ServedConnection implements Receiver {
+  readonly #id: number;
+  readonly #connection: Connection;
+  readonly #writer: Pick<Connection, "write" | "end">;
+  readonly #thread: ServingThread;
+  readonly #collector: FrameCollector;
+  #waitingWeight = 0;
+  #isPaused = false;
+  #openWrites = 0;
+  /** Set when the socket has closed. */
+  #closure: { readonly reason: string | undefined } | undefined;
+
+  constructor(
+    thread: ServingThread,
+    connection: Connection,
+    { id, missingBytes, isTls }: ServedConnectionOptions,
+  ) {
+    this.#id = id;
+    this.#connection = connection;
+    this.#writer = isTls ? new RegionReader(connection) : connection;
+    this.#thread = thread;
+    this.#collector = new FrameCollector(
+      thread,
+      { bytes: (bytes) => this.#postBytes(bytes), frame: (frame) => this.#postFrame(frame) },
+      missingBytes,
+    );
+  }
+
+  collect(frameBytesMax: number): void {
+    this.#collector.frameBytesMax = frameBytesMax;
+  }
+
+  receiveBuffer(): Uint8Array {
+    return this.#collector.receiveBuffer();
+  }
+
+  received(length: number): void {
+    this.#collector.received(length);
+  }
+
+  taken(weight: number): void {
+    this.#waitingWeight -= weight;
+    if (!this.#isPaused || this.#waitingWeight >= WINDOW_WEIGHT) return;
+    this.#isPaused = false;
+    this.#connection.resume();
+  }
+
+  write({ bytes, parts }: Piece): void {
+    if (this.#closure !== undefined) return;
+    const all = bytes instanceof Uint8Array ? bytes : bytesOfSpan(this.#thread.sentMemory, bytes);
+    let at = 0;
+    const chunks = parts.map((part): Chunk => {
+      if (typeof part !== "number") return part;
+      at += part;
+      return all.subarray(at - part, at);
+    });
+    this.#openWrites++;
+    this.#writer.write(chunks, this.#written);
+  }
+
+  end(): void {
+    this.#writer.end();
+  }
+
+  destroy(): void {
+    this.#connection.destroy();
+  }
+
+  closed(error?: Error): void {
+    this.#closure = { reason: error?.message };
+    this.#collector.close();
+    this.#reportClosed();
+  }
+
+  readonly #written = (): void => {
+    this.#openWrites--;
+    this.#thread.post({ kind: "sent", id: this.#id });
+    this.#reportClosed();
+  };
+
+  /** The main thread closes the files of regions after this message, so it waits until no write can use them. */
+  #reportClosed(): void {
+    if (this.#closure === undefined || this.#openWrites > 0) return;
+    this.#thread.forget(this.#id);
+    this.#thread.post({ kind: "closed", id: this.#id, reason: this.#closure.reason });
+  }
+
+  #postBytes(bytes: Uint8Array): void {
+    const weight = this.#addWeight(bytes.length);
+    // A message carries the whole memory behind a view, so the bytes need an array of their own.
+    this.#thread.post({ kind: "bytes", id: this.#id, weight, bytes: new Uint8Array(bytes) });
+  }
+
+  #postFrame(frame: Span): void {
+    const { inspect, pages } = this.#thread;
+    const findings = inspect(bytesOfSpan(pages.memory, frame));
+    const weight = this.#addWeight(Math.ceil(frame.length / FRAME_BYTES_PER_WEIGHT));
+    this.#thread.post({ kind: "frame", id: this.#id, weight, frame, findings });
+  }
+
+  #addWeight(bytes: number): number {
+    const weight = Math.max(bytes, MESSAGE_WEIGHT_MIN);
+    this.#waitingWeight += weight;
+    if (!this.#isPaused && this.#waitingWeight >= WINDOW_WEIGHT) {
+      this.#isPaused = true;
+      this.#connection.pause();
+    }
+    return weight;
+  }
+}

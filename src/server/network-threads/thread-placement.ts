@@ -1,0 +1,144 @@
+import type { BrokerConfig } from "../../config/broker-config.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type {
+  Handover,
+  NetworkThreadPool,
+  NetworkThreads,
+} from "../../platform/network-threads.ts";
+import type { Connection, Network } from "../../platform/network.ts";
+
+const SETTING = "num.network.threads";
+/** With fewer cores the threads would take the processor from the main thread and from the disk's threads. */
+const CORES_MIN = 4;
+/** A node is loaded while it moves this many bytes within a second. Below that, no thread is worth its memory. */
+const LOADED_BYTES = 16 * 1024 * 1024;
+const LOAD_WINDOW_MS = 1000;
+/** A request that moves fewer bytes with its response costs the main thread more on a network thread than on its own. */
+const REQUEST_BYTES_MIN = 32 * 1024;
+/** A connection is busy when its recent requests have moved this many bytes beyond that minimum. */
+const BUSY_BYTES = 1024 * 1024;
+
+export interface ThreadPlacementOptions {
+  readonly threads: NetworkThreads;
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+}
+
+/** Decides how many network threads a node has, and which of its connections they serve. */
+export class ThreadPlacement {
+  readonly listen: Network["listen"];
+  readonly #options: ThreadPlacementOptions;
+  readonly #pool: NetworkThreadPool;
+  readonly #stopFollowing: () => void;
+  #threadsMax: number;
+  #windowStartMs = -Infinity;
+  #windowBytes = 0;
+
+  constructor(options: ThreadPlacementOptions) {
+    const { config, threads } = options;
+    const logger = options.logger.child({ module: "server" });
+    this.#options = options;
+    this.#threadsMax = threadsMaxOf(options);
+    this.#pool = threads.createPool({
+      entry: programUrl,
+      threadsMax: this.#threadsMax,
+      onStarted: () =>
+        logger.info("a network thread has started", { threadsMax: this.#threadsMax }),
+      onFailed: (error, connections) =>
+        logger.error(
+          "a network thread has failed; its connections are closed, and their clients connect again",
+          { error, connections },
+        ),
+      onUnavailable: (reason) =>
+        logger.warn(
+          `the main thread serves all connections, because network threads are unavailable: ${reason}`,
+        ),
+    });
+    this.listen = this.#pool.listen;
+    this.#stopFollowing = config.onChange(() => this.#follow());
+  }
+
+  /** The number of connections of each running thread. */
+  get connectionCounts(): readonly number[] {
+    return this.#pool.connectionCounts;
+  }
+
+  /** Whether a connection with this many bytes beyond the minimum should move now. */
+  wants(surplusBytes: number): boolean {
+    if (this.#threadsMax === 0) return false;
+    if (this.#options.threads.takesEveryConnection) return true;
+    return surplusBytes >= BUSY_BYTES && this.#windowBytes >= LOADED_BYTES;
+  }
+
+  /** Counts the bytes of a request or a response of any connection. */
+  count(bytes: number, nowMs: number): void {
+    if (nowMs - this.#windowStartMs >= LOAD_WINDOW_MS) {
+      this.#windowStartMs = nowMs;
+      this.#windowBytes = 0;
+    }
+    this.#windowBytes += bytes;
+  }
+
+  newLoad(): ConnectionLoad {
+    return new ConnectionLoad(this);
+  }
+
+  take(connection: Connection, handover: Handover): Connection | undefined {
+    return this.#pool.take(connection, handover);
+  }
+
+  close(): Promise<void> {
+    this.#stopFollowing();
+    this.#threadsMax = 0;
+    return this.#pool.close();
+  }
+
+  #follow(): void {
+    this.#threadsMax = threadsMaxOf(this.#options);
+    this.#pool.resize(this.#threadsMax);
+  }
+}
+
+/** Measures whether one connection is busy with large requests or responses. */
+export class ConnectionLoad {
+  readonly #placement: ThreadPlacement;
+  #surplusBytes = 0;
+
+  constructor(placement: ThreadPlacement) {
+    this.#placement = placement;
+  }
+
+  get isBusy(): boolean {
+    return this.#placement.wants(this.#surplusBytes);
+  }
+
+  requested(bytes: number, nowMs: number): void {
+    this.#add(bytes - REQUEST_BYTES_MIN);
+    this.#placement.count(bytes, nowMs);
+  }
+
+  responded(bytes: number, nowMs: number): void {
+    this.#add(bytes);
+    this.#placement.count(bytes, nowMs);
+  }
+
+  /** The upper bound lets a connection stop being busy soon after its requests have become small. */
+  #add(bytes: number): void {
+    this.#surplusBytes = Math.min(Math.max(0, this.#surplusBytes + bytes), 2 * BUSY_BYTES);
+  }
+}
+
+function threadsMaxOf({ config, threads }: ThreadPlacementOptions): number {
+  const isOn =
+    config.isExplicit(SETTING) ||
+    threads.takesEveryConnection ||
+    threads.usableCores() >= CORES_MIN;
+  // The setting counts the main thread, which serves the connections that are not busy.
+  return isOn ? config.get("num.network.threads") - 1 : 0;
+}
+
+/** The bundle has the thread's program as a file beside this one. */
+function programUrl(): URL {
+  const name = import.meta.url.endsWith(".ts") ? "network-thread.ts" : "network-thread.js";
+  return new URL(name, import.meta.url);
+}

@@ -1,0 +1,309 @@
+/** The pool of network threads, on real threads, sockets and files. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import * as net from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { connect as connectTls } from "node:tls";
+import type { Chunk } from "../../../src/platform/file-region.ts";
+import type { FrameReceiver } from "../../../src/platform/network-threads.ts";
+import type { Connection } from "../../../src/platform/network.ts";
+import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { nodeNetworkThreads } from "../../../src/platform/node/network-threads/thread-pool.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { frameOf } from "../../../src/server/raw-client.fixture.ts";
+
+const HOST = "127.0.0.1";
+const FRAME_BYTES_MAX = 1024 * 1024;
+const authority = makeAuthority("An authority");
+const certificate = authority.issue({ commonName: "node", names: [HOST] });
+const content = Buffer.from(Uint32Array.from({ length: 6_000_000 }, (_, index) => index).buffer);
+const PROGRAM = new URL("marking-thread.fixture.ts", import.meta.url);
+
+/** A frame whose first byte is an order for the thread: "+" to collect it, "-" to pass it on, "!" to crash. */
+const frameWith = (order: "+" | "-" | "!", length: number): Buffer =>
+  frameOf(Buffer.concat([Buffer.from(order), content.subarray(length, 2 * length - 1)]));
+
+const until = (what: string, isTrue: () => boolean) =>
+  eventually(nodeClock, what, isTrue, { everyMs: 1 });
+
+/** The server's side of a connection, which keeps what it receives. */
+class Recorder implements FrameReceiver {
+  connection: Connection;
+  readonly parts: Buffer[] = [];
+  /** The thread that has collected each frame. */
+  readonly threadIds: number[] = [];
+  receivedBytes = 0;
+  closeCount = 0;
+  refusesFrames = false;
+  refusalCount = 0;
+  readonly #buffer = Buffer.alloc(64 * 1024);
+
+  constructor(connection: Connection) {
+    this.connection = connection;
+    connection.start(this);
+  }
+
+  receiveBuffer(): Uint8Array {
+    return this.#buffer;
+  }
+
+  received(length: number): void {
+    this.#keep(Buffer.from(this.#buffer.subarray(0, length)));
+  }
+
+  receivedFrame(frame: Buffer, findings: Float64Array): boolean {
+    if (this.refusesFrames) {
+      this.refusalCount++;
+      this.connection.pause();
+      return false;
+    }
+    this.threadIds.push(findings[0]!);
+    this.#keep(frameOf(frame));
+    return true;
+  }
+
+  closed(): void {
+    this.closeCount++;
+  }
+
+  #keep(bytes: Buffer): void {
+    assert.equal(this.closeCount, 0);
+    this.parts.push(bytes);
+    this.receivedBytes += bytes.length;
+  }
+}
+
+async function listen(t: TestContext, isTls: boolean, entry = PROGRAM) {
+  const failures: string[] = [];
+  const refusals: string[] = [];
+  const accepted: Recorder[] = [];
+  const pool = nodeNetworkThreads.createPool({
+    entry: () => entry,
+    threadsMax: 2,
+    onStarted: () => undefined,
+    onFailed: (error, connectionCount) => failures.push(`${error.message} (${connectionCount})`),
+    onUnavailable: (reason) => assert.fail(reason),
+  });
+  const options = { clientAuth: "requested", ca: authority.cert, ...certificate } as const;
+  const listener = await pool.listen(
+    { host: HOST, port: 0 },
+    (connection) => accepted.push(new Recorder(connection)),
+    isTls ? { options, onFailed: ({ message }) => refusals.push(message) } : undefined,
+  );
+  t.after(async () => {
+    await listener.close();
+    await pool.close();
+  });
+  const connect = async (tls: object = { ca: authority.cert }) => {
+    const address = { host: HOST, port: listener.port };
+    const client = isTls ? connectTls({ ...address, ...tls }) : net.connect(address);
+    t.after(() => client.destroy());
+    const count = accepted.length;
+    await once(client, isTls ? "secureConnect" : "connect");
+    client.on("error", () => undefined);
+    await until("the connection is accepted", () => accepted.length > count);
+    return { client, server: accepted[count]! };
+  };
+  const move = (server: Recorder, missingBytes = 0) =>
+    until("a thread takes the connection", () => {
+      const handover = { receiver: server, missingBytes, frameBytesMax: FRAME_BYTES_MAX };
+      const moved = pool.take(server.connection, handover);
+      server.connection = moved ?? server.connection;
+      return moved !== undefined;
+    });
+  /** Returns a connection whose thread is known to collect frames, because it has sent a byte after that order. */
+  const connectBusy = async () => {
+    const { client, server } = await connect();
+    await move(server);
+    await new Promise<void>((resolve) => server.connection.write([Buffer.from("?")], resolve));
+    await once(client, "readable");
+    client.read();
+    return { client, server };
+  };
+  return { pool, listener, failures, refusals, connect, connectBusy, move };
+}
+
+function openFile(t: TestContext): number {
+  const folder = mkdtempSync(join(tmpdir(), "moldau-threads-"));
+  writeFileSync(join(folder, "file"), content);
+  const descriptor = openSync(join(folder, "file"), "r");
+  t.after(() => {
+    closeSync(descriptor);
+    rmSync(folder, { recursive: true });
+  });
+  return descriptor;
+}
+
+for (const isTls of [false, true]) {
+  const kind = isTls ? "TLS" : "plain";
+
+  test(`${kind}: all bytes arrive in order and before the end, also if a thread takes over within a frame`, async (t) => {
+    const { connect, move, pool } = await listen(t, isTls);
+    const { client, server } = await connect();
+    const first = frameWith("+", 50_000);
+    client.write(first.subarray(0, 1000));
+    await until("the first bytes arrive", () => server.receivedBytes === 1000);
+    await move(server, first.length - 1000);
+    const lengths = [20_000, 3, 900_000, 1_500_000, 70_000, 100];
+    const rest = Array.from({ length: 40 }, (_, i) =>
+      frameWith(i % 5 === 0 ? "-" : "+", lengths[i % 6]!),
+    );
+    const sent = Buffer.concat([first, ...rest]);
+    client.end(sent.subarray(1000)).resume();
+    await until("the connection is closed", () => server.closeCount > 0);
+    assert.ok(Buffer.concat(server.parts).equals(sent));
+    assert.ok(server.threadIds.length > 0);
+    assert.deepEqual([server.closeCount, pool.connectionCounts], [1, [0]]);
+  });
+
+  test(`${kind}: a paused connection stops reading, and holds up no other connection`, async (t) => {
+    const { connectBusy, pool } = await listen(t, isTls);
+    pool.resize(1);
+    const [paused, other] = [await connectBusy(), await connectBusy()];
+    paused.server.refusesFrames = true;
+    // This is more than the shared memory and the buffers of the sockets together.
+    const frames = Array.from({ length: 100 }, (_, i) => frameWith("+", 1_000_000 + i));
+    for (const frame of frames) paused.client.write(frame);
+    await until("a frame is refused", () => paused.server.refusalCount > 0);
+    for (const [index, frame] of frames.entries()) {
+      other.client.write(frame);
+      await until(
+        "the other connection's frame is collected",
+        () => other.server.threadIds.length > index,
+      );
+    }
+    assert.ok(paused.client.writableLength > 0, "the client waits");
+    paused.server.refusesFrames = false;
+    paused.server.connection.resume();
+    const sent = Buffer.concat(frames);
+    await until("all frames arrive", () => paused.server.receivedBytes === sent.length);
+    assert.ok(Buffer.concat(paused.server.parts).equals(sent));
+  });
+
+  test(`${kind}: bytes and regions reach a late reader in order, and the end follows them`, async (t) => {
+    const { connectBusy } = await listen(t, isTls);
+    const { client, server } = await connectBusy();
+    const descriptor = openFile(t);
+    const spans = [10, 3_000_000, 70_000, 1, 5_000_000, 600_000, 9].map((length, i) => ({
+      position: 1001 * i,
+      length,
+    }));
+    const bytesOf = ({ position, length }: (typeof spans)[number]) =>
+      content.subarray(position, position + length);
+    const done: number[] = [];
+    for (const write of [0, 1, 2]) {
+      const chunks = spans.map((span, i): Chunk =>
+        (i + write) % 3 === 0 ? bytesOf(span) : { descriptor, ...span },
+      );
+      server.connection.write(chunks, () => done.push(write));
+    }
+    server.connection.end();
+    const one = Buffer.concat(spans.map(bytesOf));
+    assert.equal(server.connection.pendingWriteBytes, 3 * one.length);
+    assert.ok(Buffer.concat(await client.toArray()).equals(Buffer.concat([one, one, one])));
+    await until("the connection is closed", () => server.closeCount > 0);
+    assert.deepEqual([done, server.connection.pendingWriteBytes], [[0, 1, 2], 0]);
+  });
+
+  test(`${kind}: a region beyond the end of its file closes the connection before later bytes`, async (t) => {
+    const { connectBusy } = await listen(t, isTls);
+    const { client, server } = await connectBusy();
+    server.connection.write([{ descriptor: openFile(t), position: content.length, length: 100 }]);
+    server.connection.write([Buffer.from("later")]);
+    assert.deepEqual(await client.toArray(), []);
+  });
+
+  for (const ending of ["destroy", "the client's reset", "closing the pool"]) {
+    test(`${kind}: ${ending} ends the writes that a client has not read, each once`, async (t) => {
+      const { connectBusy, pool } = await listen(t, isTls);
+      const { client, server } = await connectBusy();
+      const region = { descriptor: openFile(t), position: 0, length: content.length };
+      const done: number[] = [];
+      for (const write of [0, 1, 2])
+        server.connection.write([region, content], () => done.push(write));
+      await once(client, "readable");
+      if (ending === "destroy") server.connection.destroy();
+      else if (ending === "closing the pool") await pool.close();
+      else client.destroy();
+      await until("the connection is closed", () => server.closeCount > 0);
+      assert.deepEqual([done, server.closeCount], [[0, 1, 2], 1]);
+    });
+  }
+
+  test(`${kind}: a thread that crashes costs its connections and nothing else`, async (t) => {
+    const { connectBusy, failures } = await listen(t, isTls);
+    const [lost, kept] = [await connectBusy(), await connectBusy()];
+    let isDone = false;
+    lost.server.connection.write([content, content], () => (isDone = true));
+    lost.client.write(frameWith("!", 20_000));
+    await until("the connection is closed", () => lost.server.closeCount > 0);
+    assert.deepEqual([failures, isDone], [["the test crashes this thread (1)"], true]);
+    await until("its client notices that", () => lost.client.resume().closed);
+    for (const { client, server } of [kept, await connectBusy()]) {
+      client.write(frameWith("+", 20_000));
+      await until("the frame arrives", () => server.threadIds.length > 0);
+    }
+  });
+
+  test(`${kind}: busy connections spread over the threads, and a smaller pool closes those of its last thread`, async (t) => {
+    const { connectBusy, pool, failures } = await listen(t, isTls);
+    const all = [
+      await connectBusy(),
+      await connectBusy(),
+      await connectBusy(),
+      await connectBusy(),
+    ];
+    assert.deepEqual(pool.connectionCounts, [2, 2]);
+    pool.resize(1);
+    const closedCount = (): number => all.filter(({ server }) => server.closeCount > 0).length;
+    await until("two connections are closed", () => closedCount() === 2);
+    assert.deepEqual([pool.connectionCounts, failures], [[2], []]);
+  });
+}
+
+test("all threads use renewed certificates and trust for new connections", async (t) => {
+  const { connect, listener, pool } = await listen(t, true);
+  const old = [await connect(), await connect()];
+  const next = makeAuthority("The next authority");
+  assert.throws(() =>
+    listener.setTls!({ clientAuth: "requested", cert: "nothing", key: "nothing" }),
+  );
+  listener.setTls!({
+    clientAuth: "requested",
+    ca: next.cert,
+    ...next.issue({ commonName: "node", names: [HOST] }),
+  });
+  const ada = { ca: next.cert, ...next.issue({ commonName: "ada" }) };
+  for (const _ of old) assert.equal((await connect(ada)).server.connection.peerName, "CN=ada");
+  assert.deepEqual(pool.connectionCounts, [2, 2]);
+  for (const _ of old) await assert.rejects(connect({ ca: authority.cert }));
+});
+
+test("a thread refuses an untrusted certificate and a client without TLS, and the main thread learns why", async (t) => {
+  const { listener, refusals, pool } = await listen(t, true);
+  const address = { host: HOST, port: listener.port };
+  const stranger = makeAuthority("Another authority").issue({ commonName: "ada" });
+  await connectTls({ ...address, ca: authority.cert, ...stranger })
+    .toArray()
+    .catch(() => []);
+  await until("the refusal is reported", () => refusals.length === 1);
+  const plain = net.connect(address);
+  plain.write(frameWith("+", 10));
+  assert.equal(Buffer.concat(await plain.toArray()).readUInt16BE(0), 0x1503);
+  await until("the refusal is reported", () => refusals.length === 2);
+  assert.match(refusals.join("\n"), /truststore.*\nthe client does not speak TLS/);
+  assert.deepEqual(pool.connectionCounts, [0, 0]);
+});
+
+test("the main thread serves TLS if no thread can start", async (t) => {
+  const { connect, failures, pool } = await listen(t, true, new URL("missing.js", PROGRAM));
+  for (const { client, server } of [await connect(), await connect()]) {
+    client.write("hello");
+    await until("the bytes arrive", () => server.receivedBytes === 5);
+  }
+  assert.deepEqual([failures.length, pool.connectionCounts], [1, []]);
+});
