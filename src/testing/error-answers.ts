@@ -1,4 +1,6 @@
 import type { Route } from "../broker/handlers/route.ts";
+import { undescribedShareGroup } from "../coordinator/group/share/share-group-describe.ts";
+import { undescribedStreamsGroup } from "../coordinator/group/streams/streams-group-describe.ts";
 import { assert } from "../core/assert.ts";
 import { ApiKey } from "../protocol/apis.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
@@ -269,15 +271,7 @@ const byApi: ReadonlyMap<number, ErrorAnswer> = new Map([
       shareGroupDescribeRequest,
       shareGroupDescribeResponse,
       ({ groupIds }, errorCode) => ({
-        groups: groupIds.map((groupId) => ({
-          errorCode,
-          groupId,
-          groupState: "",
-          groupEpoch: 0,
-          assignmentEpoch: 0,
-          assignorName: "",
-          members: [],
-        })),
+        groups: groupIds.map((groupId) => undescribedShareGroup(groupId, errorCode)),
       }),
     ),
   ],
@@ -308,15 +302,7 @@ const byApi: ReadonlyMap<number, ErrorAnswer> = new Map([
       streamsGroupDescribeRequest,
       streamsGroupDescribeResponse,
       ({ groupIds }, errorCode) => ({
-        groups: groupIds.map((groupId) => ({
-          errorCode,
-          groupId,
-          groupState: "",
-          groupEpoch: 0,
-          assignmentEpoch: 0,
-          topology: null,
-          members: [],
-        })),
+        groups: groupIds.map((groupId) => undescribedStreamsGroup(groupId, errorCode)),
       }),
     ),
   ],

@@ -1,4 +1,4 @@
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { readObject, unlessLost } from "../format/framing.ts";
@@ -61,7 +61,7 @@ export class LeaderCopies {
   }
 
   of(partition: PartitionId): PartitionCopies {
-    const key = partitionKey(partition);
+    const key = partitionIdKey(partition);
     const known = this.#partitions.get(key) ?? { copies: new LogCopies() };
     this.#partitions.set(key, known);
     return known;
@@ -75,7 +75,7 @@ export class LeaderCopies {
       contentsKey === null
         ? { parts: [] }
         : await readObject(store, contentsSchema, contentsKey, { signal, clock });
-    const ledKeys = new Set(led.map(partitionKey));
+    const ledKeys = new Set(led.map(partitionIdKey));
     for (const key of this.#partitions.keys()) if (!ledKeys.has(key)) this.#partitions.delete(key);
     // If the bucket has lost all points, it may have lost the tiered segments too.
     if (contentsKey === null) {
@@ -84,7 +84,7 @@ export class LeaderCopies {
     const partKeys: string[] = [];
     for await (const { key, partitions } of inSlices(clock, parts)) {
       const unread = partitions.filter(
-        (partition) => ledKeys.has(partitionKey(partition)) && this.of(partition).readKey !== key,
+        (partition) => ledKeys.has(partitionIdKey(partition)) && this.of(partition).readKey !== key,
       );
       if (unread.length === 0 || (await this.#readPart(key, unread, signal))) partKeys.push(key);
     }
@@ -138,10 +138,10 @@ export class LeaderCopies {
     const part = await unlessLost(readObject(store, partSchema, key, { signal, clock }));
     checkRunning(signal);
     if (part === undefined) return false;
-    const wanted = new Set(partitions.map(partitionKey));
+    const wanted = new Set(partitions.map(partitionIdKey));
     for (const pack of part.packs) this.#packs.set(pack.key, pack.sizeBytes);
     for (const backup of part.partitions.filter((partition) =>
-      wanted.has(partitionKey(partition)),
+      wanted.has(partitionIdKey(partition)),
     )) {
       const known = this.of(backup);
       if (known.writtenKey !== key) known.copies = new LogCopies(backup.copies);

@@ -1,7 +1,7 @@
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import { listObjects } from "../../platform/object-store.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
 import { unlessLost } from "../format/framing.ts";
 import { readPartitions } from "../format/points.ts";
@@ -61,7 +61,7 @@ export class SegmentErasure {
   async noteLogStarts(point: RecoveryPoint): Promise<void> {
     for await (const { topicId, partition, logStartOffset, tiered } of this.#partitions(point)) {
       const start = { topicId, partition, logStartOffset, first: tiered[0] };
-      this.#logStarts.set(partitionKey(start), start);
+      this.#logStarts.set(partitionIdKey(start), start);
     }
   }
 
@@ -99,8 +99,8 @@ export class SegmentErasure {
           mayDeleteSegment({
             endOffset: this.#endOffsets.get(segment.id) ?? Infinity,
             isNamed: usage.segmentIds.has(segment.id),
-            hasTopic: hasTopic(topicId) || logStarts.has(partitionKey(segment)),
-            logStartOffset: logStarts.get(partitionKey(segment))?.logStartOffset,
+            hasTopic: hasTopic(topicId) || logStarts.has(partitionIdKey(segment)),
+            logStartOffset: logStarts.get(partitionIdKey(segment))?.logStartOffset,
           });
         if (!isUnneeded) continue;
         await policy?.checkWritable();

@@ -5,7 +5,7 @@ import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { decodeClusterRecord } from "../../metadata/record-codec.ts";
 import { listObjects, type CallOptions, type ObjectStore } from "../../platform/object-store.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { damagedBackup, readObject, type ReadOptions } from "./framing.ts";
 import { parseNumberedKey, POINTS_PREFIX } from "./keys.ts";
 import {
@@ -90,9 +90,9 @@ export async function* readPartitions(
   call: CallOptions = {},
 ): AsyncGenerator<PartitionBackup> {
   for (const entry of await readParts(store, point, call)) {
-    const wanted = new Set(entry.partitions.map(partitionKey));
+    const wanted = new Set(entry.partitions.map(partitionIdKey));
     const { partitions } = await readObject(store, partSchema, entry.key, call);
-    yield* partitions.filter((partition) => wanted.delete(partitionKey(partition)));
+    yield* partitions.filter((partition) => wanted.delete(partitionIdKey(partition)));
     if (wanted.size > 0) throw damagedBackup(store, entry.key, "it lacks a partition");
   }
 }

@@ -1,4 +1,4 @@
-import { partitionKey, type SegmentName } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey, type SegmentName } from "../../tiering/catalogue/remote-segment.ts";
 import { readObject, unlessLost } from "../format/framing.ts";
 import { partSchema, type PartEntry, type PartitionBackup } from "../format/schemas.ts";
 import { inSlices } from "../slices.ts";
@@ -65,7 +65,7 @@ export class NamedSegments {
 
   /** The key of a kept point that may need the segment. A lost part may need any segment of its partitions. */
   async findPoint(newest: StoredPoint, segment: SegmentName): Promise<string | undefined> {
-    const partition = fingerprint(partitionKey(segment));
+    const partition = fingerprint(partitionIdKey(segment));
     let unreadable: string | undefined;
     // Search the oldest points first. They are rarely thinned out, and they have most of the segments that
     // expire.
@@ -123,7 +123,7 @@ export class NamedSegments {
 }
 
 function fingerprintAll(partitions: PartEntry["partitions"]): Float64Array {
-  return Float64Array.from(partitions, (partition) => fingerprint(partitionKey(partition)));
+  return Float64Array.from(partitions, (partition) => fingerprint(partitionIdKey(partition)));
 }
 
 function isInSpan(spans: Spans, partition: number, offset: number): boolean {

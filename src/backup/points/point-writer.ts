@@ -2,7 +2,7 @@ import { recordsOfImage } from "../../metadata/image-writer.ts";
 import type { Protection } from "../../metadata/protection.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { encodeClusterRecord } from "../../metadata/record-codec.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { encodeObject } from "../format/framing.ts";
 import type { PointNumber } from "../format/keys.ts";
@@ -92,7 +92,7 @@ export function partsWith(parts: readonly PartEntry[], keys: ReadonlySet<string>
   return parts
     .map((part) => ({
       ...part,
-      partitions: part.partitions.filter((partition) => keys.has(partitionKey(partition))),
+      partitions: part.partitions.filter((partition) => keys.has(partitionIdKey(partition))),
     }))
     .filter(({ partitions }) => partitions.length > 0);
 }
@@ -105,19 +105,20 @@ function carryOver(
   // One missing part would make the whole point unreadable.
   const missing = new Set(missingKeys);
   const parts = previous?.parts.filter(({ key }) => !missing.has(key)) ?? [];
-  const staleParts = partsWith(parts, new Set(cut.stale.map(partitionKey)));
+  const staleParts = partsWith(parts, new Set(cut.stale.map(partitionIdKey)));
   const times = new Map(
     staleParts.flatMap(({ partitions }) =>
-      partitions.map((partition) => [partitionKey(partition), previous?.point.timeMs] as const),
+      partitions.map((partition) => [partitionIdKey(partition), previous?.point.timeMs] as const),
     ),
   );
   for (const partition of previous?.point.stale ?? [])
-    if (times.has(partitionKey(partition))) times.set(partitionKey(partition), partition.timeMs);
+    if (times.has(partitionIdKey(partition)))
+      times.set(partitionIdKey(partition), partition.timeMs);
   return {
     staleParts,
     stale: cut.stale.map((partition) => ({
       ...partition,
-      timeMs: times.get(partitionKey(partition)) ?? -1,
+      timeMs: times.get(partitionIdKey(partition)) ?? -1,
     })),
   };
 }

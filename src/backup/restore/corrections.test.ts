@@ -4,14 +4,14 @@ import { decodeGroupRecord, encodeGroupRecord } from "../../coordinator/group/gr
 import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
 import { buildBatch, buildControlBatch } from "../../records/build.ts";
 import { batchesIn } from "../../records/record-batch.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { createCorrection } from "./corrections.ts";
 import { imageOf, ORDERS_RECORD } from "./saved-image.fixture.ts";
 
 const SAVED = {
   image: imageOf([ORDERS_RECORD]),
-  partitions: new Map([[partitionKey(ORDERS), { endOffset: 10 }]]),
+  partitions: new Map([[partitionIdKey(ORDERS), { endOffset: 10 }]]),
   point: { timeMs: 0 },
 };
 const IN_TRANSACTION = { producerId: 7, producerEpoch: 0, isTransactional: true };

@@ -7,7 +7,7 @@ import type { SharePartitionKey } from "../../coordinator/share/share-state-reco
 import { batchesWithin } from "../../coordinator/share/state-batches.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { RecordBatchView } from "../../records/record-batch.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 
 const SKIPPED_SCHEMA_IDS = 100_000;
 const COMMIT_MARKER = 1;
@@ -71,7 +71,7 @@ function limitOffsets({ image, partitions }: SavedEnds): Correction {
     if (record?.kind !== "offset-commit" || record.value === null) return undefined;
     const topicId = image.topic(record.topic)?.id ?? "";
     const offset =
-      partitions.get(partitionKey({ topicId, partition: record.partition }))?.endOffset ?? 0;
+      partitions.get(partitionIdKey({ topicId, partition: record.partition }))?.endOffset ?? 0;
     if (record.value.offset <= offset) return undefined;
     return encodeGroupRecord({ ...record, value: { ...record.value, offset, leaderEpoch: -1 } });
   };
@@ -109,7 +109,7 @@ function limitShareOffsets({ partitions, point }: SavedEnds): Correction {
   const lower = (key: SharePartitionKey): StoredRecord | undefined => {
     const state = machine.state(key);
     if (state === undefined) return undefined;
-    const end = partitions.get(partitionKey(key))?.endOffset ?? 0;
+    const end = partitions.get(partitionIdKey(key))?.endOffset ?? 0;
     if (state.startOffset <= end && state.batches.every(({ lastOffset }) => lastOffset < end))
       return undefined;
     const value = {

@@ -4,7 +4,7 @@ import { MetadataDelta } from "../../metadata/delta.ts";
 import { MetadataImage } from "../../metadata/image.ts";
 import { listObjects, type ObjectStore } from "../../platform/object-store.ts";
 import {
-  partitionKey,
+  partitionIdKey,
   type RemoteSegment,
   type SegmentName,
 } from "../../tiering/catalogue/remote-segment.ts";
@@ -27,7 +27,7 @@ export interface RestorePlan extends PointChoice {
   readonly image: MetadataImage;
   /** The names of the topics that `backup forget` has erased from the point. */
   readonly forgottenTopics: readonly string[];
-  /** The saved partitions by `partitionKey`. */
+  /** The saved partitions by `partitionIdKey`. */
   readonly partitions: ReadonlyMap<string, PartitionBackup>;
   readonly segments: readonly RemoteSegment[];
   /** Segments that are not part of the point. */
@@ -79,7 +79,7 @@ async function readPlan(store: ObjectStore, choice: PointChoice): Promise<Restor
     const topic = image.topicById(topicId)?.name;
     if (topic === undefined)
       throw damagedBackup(store, point.contentsKey, "a partition has no topic");
-    partitions.set(partitionKey(saved), saved);
+    partitions.set(partitionIdKey(saved), saved);
     for (const segment of saved.tiered) segments.push({ ...segment, topic, topicId, partition });
   }
   const packs = new Set(
@@ -141,7 +141,7 @@ async function compareObjects(
       const segment = parseObjectKey(key)?.segment;
       if (segment === undefined || ids.has(segment.id)) continue;
       surplus.set(segment.id, segment);
-      const saved = partitions.get(partitionKey(segment));
+      const saved = partitions.get(partitionIdKey(segment));
       const isLater =
         saved === undefined
           ? modifiedMs > point.timeMs

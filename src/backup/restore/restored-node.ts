@@ -11,7 +11,7 @@ import { MetadataDirectory } from "../../raft/log/metadata-directory.ts";
 import { LOCK_FILE, makeDurableDirectory } from "../../storage/directories/log-directory.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import { storageSettingsOf } from "../../storage/storage-settings.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { READ_ONLY_FILE, UNFINISHED_FILE } from "./directory-marks.ts";
 import { restoreRefused } from "./refusal.ts";
 import type { RestorePlan } from "./restore-plan.ts";
@@ -65,7 +65,7 @@ export function downloadBytes(
   for (const { id: topicId, partitions } of restoredTopics(plan.image, cluster)) {
     for (const [partition, { replicas }] of partitions.entries()) {
       const { length } = nodes.filter(({ config }) => replicas.includes(config.nodeId));
-      const saved = plan.partitions.get(partitionKey({ topicId, partition }));
+      const saved = plan.partitions.get(partitionIdKey({ topicId, partition }));
       for (const { sizeBytes } of saved?.copies ?? []) bytes += length * sizeBytes;
     }
   }
@@ -210,7 +210,7 @@ function* startDownloads(
     const usual = logConfigOf(node, plan.image.configsOf(ConfigResourceType.TOPIC, topic));
     for (const [partition, { replicas, leaderEpoch }] of partitions.entries()) {
       if (!replicas.includes(node.nodeId)) continue;
-      const saved = plan.partitions.get(partitionKey({ topicId, partition }));
+      const saved = plan.partitions.get(partitionIdKey({ topicId, partition }));
       const config = {
         ...usual,
         tiered: usual.tiered || (saved?.tiered.length ?? 0) > 0,

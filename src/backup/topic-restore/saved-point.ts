@@ -3,7 +3,7 @@ import { MetadataDelta } from "../../metadata/delta.ts";
 import { MetadataImage, type TopicImage } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { totalBytes } from "../../tiering/tasks/untiered-segments.ts";
 import { readMetadata, readPartitions } from "../format/points.ts";
 import type { PartitionBackup, PartitionId, RecoveryPoint } from "../format/schemas.ts";
@@ -29,18 +29,18 @@ export class SavedPoint {
     const saved = new SavedPoint(point, await readImage(reader, point));
     const call = { clock: reader.clock, signal: undefined };
     for await (const partition of readPartitions(reader.store, point, call))
-      saved.#partitions.set(partitionKey(partition), partition);
+      saved.#partitions.set(partitionIdKey(partition), partition);
     return saved;
   }
 
   has(partition: PartitionId): boolean {
-    return this.#partitions.has(partitionKey(partition));
+    return this.#partitions.has(partitionIdKey(partition));
   }
 
   /** A partition that is in no part of the point is empty. */
   partition({ topicId, partition }: PartitionId): PartitionBackup {
     return (
-      this.#partitions.get(partitionKey({ topicId, partition })) ??
+      this.#partitions.get(partitionIdKey({ topicId, partition })) ??
       emptyPartition(topicId, partition)
     );
   }

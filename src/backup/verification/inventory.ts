@@ -2,7 +2,7 @@
 import type { Uuid } from "../../core/uuid.ts";
 import { decodeClusterRecord } from "../../metadata/record-codec.ts";
 import type { AnyMessage, ValueOf } from "../../protocol/schema.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { readObject, unlessLost } from "../format/framing.ts";
 import { listPointKeys, readPoint } from "../format/points.ts";
 import {
@@ -132,9 +132,9 @@ export class Inventory {
   async #addPart(key: string, { bits, partitions }: PartUse): Promise<void> {
     const part = await this.#read(key, partSchema, bits);
     for await (const saved of inSlices(this.#bucket.clock, part?.partitions ?? [])) {
-      const points = partitions.get(partitionKey(saved));
+      const points = partitions.get(partitionIdKey(saved));
       if (points === undefined) continue;
-      partitions.delete(partitionKey(saved));
+      partitions.delete(partitionIdKey(saved));
       this.#addPacks(saved, points);
       if (this.#scope.wantsSegments?.(saved) !== false) await this.#addSegments(saved, points);
     }
@@ -220,7 +220,7 @@ function addUse(
 ): PartUse {
   const use: PartUse = known ?? { bits: [], partitions: new Map() };
   use.bits.push(bit);
-  for (const key of partitions.map(partitionKey))
+  for (const key of partitions.map(partitionIdKey))
     use.partitions.set(key, (use.partitions.get(key) ?? 0n) | bit);
   return use;
 }

@@ -8,7 +8,7 @@ import type { MetadataImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { withoutRestoringTopics } from "../../metadata/restore-order.ts";
 import type { Clock } from "../../platform/clock.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import { backedUpPartitions, type LedPartition } from "./backup-context.ts";
 import { StepStatus, type PartitionReport, type StepResult } from "./step-messages.ts";
@@ -33,7 +33,7 @@ export async function judgeCut(
   >();
   for await (const [id, { reports }] of inSlices(clock, results)) {
     brokers.set(id, {
-      reports: new Map(reports.map((report) => [partitionKey(report), report])),
+      reports: new Map(reports.map((report) => [partitionIdKey(report), report])),
       accepted: new Set(),
     });
   }
@@ -43,10 +43,10 @@ export async function judgeCut(
   const changes: TopicChange[] = [];
   for await (const led of inSlices(clock, backedUpPartitions(image))) {
     const { topic, topicId, partition, leader } = led;
-    const report = brokers.get(leader)?.reports.get(partitionKey(led));
+    const report = brokers.get(leader)?.reports.get(partitionIdKey(led));
     const reason = findPartitionProblem(led, results.get(leader), report);
     if (reason === null) {
-      brokers.get(leader)?.accepted.add(partitionKey(led));
+      brokers.get(leader)?.accepted.add(partitionIdKey(led));
       for (const change of report?.changes ?? []) changes.push({ reason: change, topic });
       if (report?.hasLoss !== true) continue;
       losses.push(topicPartitionName(topic, partition));

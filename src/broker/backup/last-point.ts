@@ -4,7 +4,7 @@ import { BackupInterruptedError } from "../../backup/interruption.ts";
 import { findNewestPoint } from "../../backup/points/kept-points.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import {
@@ -75,7 +75,7 @@ export class LastPoint {
     const { newest } = await findNewestPoint(this.#context, this.#maker.newest, signal);
     const ends = new Map<string, number>();
     for await (const saved of newest ? readPartitions(store, newest.point, { signal }) : [])
-      ends.set(partitionKey(saved), saved.endOffset);
+      ends.set(partitionIdKey(saved), saved.endOffset);
     this.#savedEnds = ends;
   }
 
@@ -104,13 +104,13 @@ export class LastPoint {
 
   #unsaved(): string[] {
     const { metadata, replicas, brokerId } = this.#context;
-    const pending = new Set(this.#pending.map(partitionKey));
+    const pending = new Set(this.#pending.map(partitionIdKey));
     return [...backedUpPartitions(metadata.image)].flatMap((led) => {
       const { topic, partition, leader } = led;
-      const isOwn = leader === brokerId || leader === NO_LEADER || pending.has(partitionKey(led));
+      const isOwn = leader === brokerId || leader === NO_LEADER || pending.has(partitionIdKey(led));
       const log = replicas.partitionOf(topic, partition)?.log;
       if (!isOwn || log === undefined || topic === TRANSACTION_STATE_TOPIC) return [];
-      const from = Math.max(log.logStartOffset, this.#savedEnds?.get(partitionKey(led)) ?? 0);
+      const from = Math.max(log.logStartOffset, this.#savedEnds?.get(partitionIdKey(led)) ?? 0);
       if (log.highWatermark <= from) return [];
       const name = topicPartitionName(topic, partition);
       return this.#savedEnds === undefined ? name : `${name} from offset ${from}`;

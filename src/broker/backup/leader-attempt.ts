@@ -14,7 +14,7 @@ import { inSlices } from "../../backup/slices.ts";
 import type { CommitHold } from "../../coordinator/transaction/commit-gate.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Log } from "../../storage/log.ts";
-import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { readManifest } from "../../tiering/objects/segment-objects.ts";
 import { checkRunning, sleepInTask } from "../../tiering/tasks/sleep.ts";
 import { totalBytes } from "../../tiering/tasks/untiered-segments.ts";
@@ -116,7 +116,7 @@ export class LeaderAttempt {
     await policy.checkWritable();
     const partitions = this.#ledPartitions();
     await this.#copies.load(this.#next, partitions, this.#signal);
-    this.#prepared = new Set(partitions.map(partitionKey));
+    this.#prepared = new Set(partitions.map(partitionIdKey));
     const target = this.#copies.target(this.#next, this.#signal);
     for await (const led of inSlices(clock, partitions)) {
       await this.#recordingProblem({ led }, target, async () => {
@@ -162,10 +162,10 @@ export class LeaderAttempt {
 
   async #open(led: LedPartition): Promise<Sample> {
     const sample: Sample = { led };
-    this.#samples.set(partitionKey(led), sample);
+    this.#samples.set(partitionIdKey(led), sample);
     await this.#recordingProblem(sample, undefined, async () => {
       // Without the previous state, a deletion or a loss under the former leader would go unnoticed.
-      if (led.leaderEpoch > 0 && !this.#prepared.has(partitionKey(led)))
+      if (led.leaderEpoch > 0 && !this.#prepared.has(partitionIdKey(led)))
         throw new BackupInterruptedError("its leader has changed");
       sample.cut = await this.#openCut(led);
       if (this.#signal.aborted) sample.cut.release();
@@ -195,7 +195,7 @@ export class LeaderAttempt {
     );
     for await (const led of inSlices(this.#context.clock, due)) {
       const sample =
-        this.#samples.get(partitionKey(led)) ??
+        this.#samples.get(partitionIdKey(led)) ??
         (led.leaderEpoch === 0 ? await this.#open(led) : undefined);
       if (sample?.cut === undefined) continue;
       await this.#recordingProblem(sample, undefined, () => {
@@ -214,7 +214,7 @@ export class LeaderAttempt {
       if (led.topic !== TRANSACTION_STATE_TOPIC) continue;
       const isQuiet = quietEpochs?.get(led.partition) === led.leaderEpoch;
       this.#samples.set(
-        partitionKey(led),
+        partitionIdKey(led),
         isQuiet
           ? { led }
           : { led, problem: "its coordinator was loading, or a commit was under way" },

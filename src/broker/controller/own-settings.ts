@@ -15,7 +15,7 @@ interface Parts {
 }
 
 /** The changes of one resource. Without an operation a value is set. */
-interface Changes {
+export interface Changes {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly configs: readonly (Omit<ConfigChange, "operation"> & {

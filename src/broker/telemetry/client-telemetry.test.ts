@@ -71,7 +71,19 @@ test("pushes that do not fit the subscription are refused", async () => {
     assert.equal(await push({ subscriptionId: 1 }), "UNKNOWN_SUBSCRIPTION_ID");
     assert.equal(await push({ compressionType: 9 }), "UNSUPPORTED_COMPRESSION_TYPE");
     assert.equal(await push({ metrics: Buffer.alloc(1_048_577) }), "TELEMETRY_TOO_LARGE");
-    assert.equal(await push({ metrics: Buffer.from("0aff", "hex") }), "INVALID_RECORD");
+    // Fields that are cut off, an integer that is too long, a group, and a wire type that does not exist.
+    for (const hex of [
+      "0aff",
+      "0a0501",
+      "0901",
+      "0d01",
+      `08${"ff".repeat(10)}01`,
+      "0b0c",
+      "0c",
+      "0e",
+    ]) {
+      assert.equal(await push({ metrics: Buffer.from(hex, "hex") }), "INVALID_RECORD", hex);
+    }
     assert.equal(await push(), "NONE");
     assert.deepEqual(values(), [7]);
     assert.equal(await push(), "THROTTLING_QUOTA_EXCEEDED");

@@ -5,7 +5,7 @@ import type { MetadataDelta } from "../../metadata/delta.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import type { ObjectStore, ObjectStores } from "../../platform/object-store.ts";
 import type { BucketReport } from "../../protocol/bucket-report.ts";
-import { partitionKey, type TopicIdPartition } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey, type TopicIdPartition } from "../../tiering/catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
 import { readOnlyStore } from "../../tiering/objects/read-only-store.ts";
 import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
@@ -91,7 +91,7 @@ export class BrokerTiering implements TieredSegments {
         options.listenerName,
       tasks: this.#tasks.metadata,
       onChange: (catalogue) => {
-        this.#replicas.get(partitionKey(catalogue))?.catalogueChanged();
+        this.#replicas.get(partitionIdKey(catalogue))?.catalogueChanged();
         for (const listener of this.catalogueListeners) listener(catalogue);
       },
       onReset: () => {
@@ -156,7 +156,7 @@ export class BrokerTiering implements TieredSegments {
     partition: TopicIdPartition,
     deletion: RecordDeletion,
   ): Promise<unknown> | undefined {
-    return this.#replicas.get(partitionKey(partition))?.confirmDeletion(deletion);
+    return this.#replicas.get(partitionIdKey(partition))?.confirmDeletion(deletion);
   }
 
   figures(): TieringFigures {
@@ -213,7 +213,7 @@ export class BrokerTiering implements TieredSegments {
 
   /** Called when a replica was opened or moved, or its state or settings have changed. */
   update(partition: Partition): void {
-    const key = partitionKey(partition);
+    const key = partitionIdKey(partition);
     const { tiered, remoteLogDeleteOnDisable } = partition.log.config;
     let replica = this.#replicas.get(key);
     if (this.#isClosed || (replica === undefined && !tiered && !remoteLogDeleteOnDisable)) return;
@@ -245,7 +245,7 @@ export class BrokerTiering implements TieredSegments {
   }
 
   remove({ topic, topicId, partition }: Partition): void {
-    const key = partitionKey({ topicId, partition });
+    const key = partitionIdKey({ topicId, partition });
     const replica = this.#replicas.get(key);
     replica?.stop();
     this.#replicas.delete(key);

@@ -1,6 +1,6 @@
 import type { Partition } from "../../broker/partition/partition.ts";
 import { messageOf } from "../../core/errors.ts";
-import { partitionKey, SegmentState } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey, SegmentState } from "../../tiering/catalogue/remote-segment.ts";
 import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
 import { BUCKET } from "../knobs/tiering-plan.ts";
 import type { BucketCall } from "../../platform/simulated/object-store.ts";
@@ -93,7 +93,7 @@ export class BucketObserver {
     const { cluster } = this.#scene;
     const byPartition = new Map<string, KnownSegment[]>();
     for (const segment of this.journal.read().values()) {
-      const key = partitionKey(segment);
+      const key = partitionIdKey(segment);
       const segments = byPartition.get(key) ?? [];
       byPartition.set(key, segments);
       segments.push(segment);
@@ -105,7 +105,7 @@ export class BucketObserver {
       const { log, topic } = replica;
       const lost = firstLostOffset(
         log,
-        byPartition.get(partitionKey(replica)) ?? [],
+        byPartition.get(partitionIdKey(replica)) ?? [],
         this.#deletions.deletableTo(topic),
       );
       if (lost === undefined) continue;

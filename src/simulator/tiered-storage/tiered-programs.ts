@@ -1,7 +1,7 @@
 import { isComplete } from "../../backup/format/schemas.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
-import { partitionKey, SegmentState } from "../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey, SegmentState } from "../../tiering/catalogue/remote-segment.ts";
 import type { Outages } from "../faults/outages.ts";
 import type { ClusterPlan } from "../knobs/cluster-plan.ts";
 import { tieredTopicConfigs, type TieringPlan } from "../knobs/tiering-plan.ts";
@@ -199,12 +199,12 @@ export class TieredPrograms implements Workload {
     const points = await this.#observer.points.read();
     const segments = [...this.#observer.journal.read().values()];
     const copying = new Set(
-      segments.filter(({ state }) => state === SegmentState.COPY_STARTED).map(partitionKey),
+      segments.filter(({ state }) => state === SegmentState.COPY_STARTED).map(partitionIdKey),
     );
     const logStarts = new Map<string, number>();
     for (const { host, replica } of tieredReplicas(cluster).filter((one) => one.replica.isLeader)) {
       const { log } = replica;
-      logStarts.set(partitionKey(replica), log.logStartOffset);
+      logStarts.set(partitionIdKey(replica), log.logStartOffset);
       // The operator repeats a deletion that a crash has left unconfirmed.
       const offset = Math.min(log.logStartOffset, this.#deletableTo(replica.topic));
       for (const { node, isUp } of cluster.brokers)
@@ -217,7 +217,7 @@ export class TieredPrograms implements Workload {
       const first = segments.filter(
         (one) =>
           one.state === SegmentState.COPY_FINISHED &&
-          partitionKey(one) === partitionKey(replica) &&
+          partitionIdKey(one) === partitionIdKey(replica) &&
           one.startOffset <= log.logStartOffset,
       );
       if (
@@ -227,7 +227,7 @@ export class TieredPrograms implements Workload {
       )
         return `${log.name} keeps offset ${log.logStartOffset} beyond retention.ms`;
       // An abandoned copy stays until other segments have its records, and no more records come that would close one.
-      if (copying.has(partitionKey(replica))) log.tiering.roll();
+      if (copying.has(partitionIdKey(replica))) log.tiering.roll();
     }
     const [newest] = points;
     if (newest === undefined || newest.key === lastKey || !isComplete(newest.point))
@@ -237,7 +237,7 @@ export class TieredPrograms implements Workload {
       urls: [...world.objectStore.objects.keys()],
       segments,
       urlsOfPoints: points.flatMap(({ urls }) => [...urls]),
-      logStartOf: (partition) => logStarts.get(partitionKey(partition)) ?? Infinity,
+      logStartOf: (partition) => logStarts.get(partitionIdKey(partition)) ?? Infinity,
     });
   }
 }

@@ -1,4 +1,4 @@
-import type { TopicPartition } from "../../core/topic-partition.ts";
+import { partitionKey, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { LeaderEpochEntry } from "../../storage/leader-epoch-cache.ts";
 
@@ -43,6 +43,6 @@ export const SegmentState = {
 export type SegmentState = (typeof SegmentState)[keyof typeof SegmentState];
 
 /** A map key for a partition. It contains the topic id, so a re-created topic gets a different key. */
-export function partitionKey({ topicId, partition }: Omit<TopicIdPartition, "topic">): string {
-  return `${topicId}:${partition}`;
+export function partitionIdKey({ topicId, partition }: Omit<TopicIdPartition, "topic">): string {
+  return partitionKey(topicId, partition);
 }

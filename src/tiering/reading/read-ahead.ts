@@ -1,4 +1,4 @@
-import { partitionKey } from "../catalogue/remote-segment.ts";
+import { partitionIdKey } from "../catalogue/remote-segment.ts";
 import type { TieredRange } from "../catalogue/segment-catalogue.ts";
 import type { ChunkCache } from "./chunk-cache.ts";
 import { LruCache } from "./lru-cache.ts";
@@ -30,7 +30,7 @@ export class ReadAhead {
     fromOffset: number,
     { nextOffset, sizeBytes }: { readonly nextOffset: number; readonly sizeBytes: number },
   ): void {
-    const name = partitionKey(partition);
+    const name = partitionIdKey(partition);
     const beforeBytes = this.#sequences.get(`${name} ${fromOffset}`) ?? 0;
     const windowBytes = Math.min(beforeBytes + sizeBytes, this.#windowBytesMax);
     this.#sequences.delete(`${name} ${fromOffset}`);

@@ -7,7 +7,7 @@ import type { ObjectStore } from "../../platform/object-store.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { lastOffsetAt } from "../../records/record-batch.ts";
 import { emptyRead, type ReadOptions, type ReadResult } from "../../storage/reading/log-reader.ts";
-import { partitionKey } from "../catalogue/remote-segment.ts";
+import { partitionIdKey } from "../catalogue/remote-segment.ts";
 import type { TieredRange } from "../catalogue/segment-catalogue.ts";
 import { ByteQuota } from "../tasks/byte-quota.ts";
 import { AbortedTransactions } from "./aborted-transactions.ts";
@@ -201,7 +201,7 @@ export class TieredReader {
   #rangeAt(partition: TieredPartition, offset: number): TieredRange | PendingRead {
     return (
       this.#options.findRange(partition, offset) ??
-      this.#jobs.start(`${partitionKey(partition)} ${offset}`, () =>
+      this.#jobs.start(`${partitionIdKey(partition)} ${offset}`, () =>
         Promise.reject(unknownSegment(partition, offset)),
       )
     );

@@ -1,7 +1,10 @@
 import type { Item, SegmentItem } from "../../../backup/verification/item.ts";
 import { smallest } from "../../../core/lists.ts";
 import type { Log } from "../../../storage/log.ts";
-import { partitionKey, type TopicIdPartition } from "../../../tiering/catalogue/remote-segment.ts";
+import {
+  partitionIdKey,
+  type TopicIdPartition,
+} from "../../../tiering/catalogue/remote-segment.ts";
 
 interface LocalReplica extends TopicIdPartition {
   readonly log: Pick<Log, "logStartOffset" | "localStartOffset"> & {
@@ -18,7 +21,7 @@ export class LostSegments {
     if (damaged !== "unknown")
       this.#byPartition = Map.groupBy(
         damaged.filter((item) => item.kind === "segment"),
-        partitionKey,
+        partitionIdKey,
       );
   }
 
@@ -28,7 +31,7 @@ export class LostSegments {
     // Keep everything until the first verification, or a restart would delete what the previous process has
     // retained.
     if (this.#byPartition === undefined) return directory.isFull ? Infinity : 0;
-    const lost = this.#byPartition.get(partitionKey(replica)) ?? [];
+    const lost = this.#byPartition.get(partitionIdKey(replica)) ?? [];
     const local = lost.filter(
       ({ endOffset }) => endOffset >= Math.max(logStartOffset, localStartOffset),
     );

@@ -5,7 +5,10 @@ import type { Logger } from "../../../logging/logger.ts";
 import type { Clock } from "../../../platform/clock.ts";
 import { ErrorCode, errorName } from "../../../protocol/error-code.ts";
 import { batchesIn, measureBatches, NO_LEADER_EPOCH } from "../../../records/record-batch.ts";
-import { partitionKey, type TopicIdPartition } from "../../../tiering/catalogue/remote-segment.ts";
+import {
+  partitionIdKey,
+  type TopicIdPartition,
+} from "../../../tiering/catalogue/remote-segment.ts";
 import { SegmentCatalogue } from "../../../tiering/catalogue/segment-catalogue.ts";
 import { decodeSegmentEvent, type SegmentEvent } from "../../../tiering/catalogue/segment-event.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../../metadata/internal-topics.ts";
@@ -65,7 +68,7 @@ export class MetadataPartition {
   }
 
   catalogueOf(partition: TopicIdPartition): SegmentCatalogue {
-    const key = partitionKey(partition);
+    const key = partitionIdKey(partition);
     const catalogue = this.#catalogues.get(key) ?? new SegmentCatalogue(partition);
     this.#catalogues.set(key, catalogue);
     return catalogue;

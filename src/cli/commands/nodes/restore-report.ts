@@ -4,7 +4,7 @@ import type { RestorePlan } from "../../../backup/restore/restore-plan.ts";
 import type { Restored, RestoreOptions } from "../../../backup/restore/restore.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
 import type { TopicImage } from "../../../metadata/image.ts";
-import { partitionKey } from "../../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../../tiering/catalogue/remote-segment.ts";
 import { printListing, type OutputFormat } from "../../output/listing.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { restore } from "../../specs/node.ts";
@@ -173,7 +173,7 @@ function pointText(point: NamedPoint): string {
 
 function rowOf({ point, partitions }: RestorePlan, topic: TopicImage): TopicRow {
   const saved = topic.partitions.map((_, partition) =>
-    partitions.get(partitionKey({ topicId: topic.id, partition })),
+    partitions.get(partitionIdKey({ topicId: topic.id, partition })),
   );
   const timeMs = point.stale.reduce(
     (least, one) => (one.topicId === topic.id ? Math.min(least, one.timeMs) : least),

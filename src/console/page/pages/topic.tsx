@@ -7,6 +7,7 @@ import type {
   TopicDetail,
   TopicRow,
 } from "../../shared/topic-api.ts";
+import { ConfirmName } from "../parts/common/confirm-name.tsx";
 import { ConfigComparison } from "../parts/topics/config-comparison.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { DeleteRecordsDialog } from "../parts/topics/delete-records-dialog.tsx";
@@ -522,15 +523,7 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
       <form class="page" onSubmit={(event) => void submit(event)}>
         <p>{warning}</p>
         <LossNotice losses={[lossOf(name, programOfTopic(name))]} />
-        <label class="field">
-          <span>Type the name of the topic to confirm</span>
-          <input
-            class="input"
-            autofocus
-            value={typed}
-            onInput={(event) => setTyped(event.currentTarget.value)}
-          />
-        </label>
+        <ConfirmName noun="topic" typed={typed} onInput={setTyped} autofocus />
         <div class="row">
           <button type="submit" class="button danger" disabled={typed !== name}>
             Delete

@@ -1,5 +1,5 @@
 import { messageOf } from "../../../core/errors.ts";
-import { partitionKey } from "../../../tiering/catalogue/remote-segment.ts";
+import { partitionIdKey } from "../../../tiering/catalogue/remote-segment.ts";
 import { BUCKET } from "../../knobs/tiering-plan.ts";
 import type { BucketCall } from "../../../platform/simulated/object-store.ts";
 import type { Scene } from "../../workloads/scene.ts";
@@ -91,11 +91,11 @@ export class BackupWatch {
 
   #compare(stored: PointWithObjects): void {
     this.#compared.add(stored);
-    const stale = new Set(stored.point.stale.map(partitionKey));
+    const stale = new Set(stored.point.stale.map(partitionIdKey));
     for (const log of stored.logs) {
       const ledger = this.#ledgers.find((candidate) => candidate.hasName(log.topic))!;
       const isCurrent =
-        !this.#isRestored && log.topicId === ledger.topicId && !stale.has(partitionKey(log));
+        !this.#isRestored && log.topicId === ledger.topicId && !stale.has(partitionIdKey(log));
       const wrong =
         ledger.findDifference(log) ??
         (isCurrent ? ledger.findUnsaved(log, this.#begunMs(stored)) : undefined);

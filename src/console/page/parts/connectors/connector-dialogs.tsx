@@ -2,6 +2,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { apiPath, call } from "../../state/api.ts";
 import { go } from "../../state/router.ts";
+import { ConfirmName } from "../common/confirm-name.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
 
@@ -30,15 +31,7 @@ export function DeleteConnectorDialog({
         <p>
           This stops <strong>{name}</strong> and deletes its configuration. Its topics stay.
         </p>
-        <label class="field">
-          <span>Type the name of the connector to confirm</span>
-          <input
-            class="input"
-            autofocus
-            value={typed}
-            onInput={(event) => setTyped(event.currentTarget.value)}
-          />
-        </label>
+        <ConfirmName noun="connector" typed={typed} onInput={setTyped} autofocus />
         <div class="row">
           <button type="submit" class="button danger" disabled={typed !== name}>
             Delete

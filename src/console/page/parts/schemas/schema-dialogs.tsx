@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import type { CompatibilityChange, SchemaDeletion } from "../../../shared/schema-api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import { AsCode } from "../code/code.tsx";
+import { ConfirmName } from "../common/confirm-name.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { compatibilitySnippets, deleteSchemaSnippets } from "../code/schema-snippets.ts";
 import { showProblem, showToast } from "../common/toast.tsx";
@@ -151,17 +152,7 @@ export function DeleteSchemaDialog({
             Delete permanently
           </label>
         )}
-        <label class="field">
-          <span>Type the name of the subject to confirm</span>
-          <input
-            class="input"
-            autofocus
-            autocapitalize="none"
-            autocomplete="off"
-            value={typed}
-            onInput={(event) => setTyped(event.currentTarget.value)}
-          />
-        </label>
+        <ConfirmName noun="subject" typed={typed} onInput={setTyped} autofocus />
         <div class="row">
           <button type="submit" class="button danger" disabled={typed !== subject}>
             Delete

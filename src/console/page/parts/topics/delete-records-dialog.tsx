@@ -5,6 +5,7 @@ import { apiPath, call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { deleteRecordsSnippets } from "../code/change-snippets.ts";
 import { AsCode } from "../code/code.tsx";
+import { ConfirmName } from "../common/confirm-name.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
 import { lossOf } from "../../../shared/internal-topics.ts";
@@ -77,16 +78,7 @@ export function DeleteRecordsDialog({
             />
           </label>
         )}
-        {needsName ? (
-          <label class="field">
-            <span>Type the name of the topic to confirm</span>
-            <input
-              class="input"
-              value={typed}
-              onInput={(event) => setTyped(event.currentTarget.value)}
-            />
-          </label>
-        ) : null}
+        {needsName ? <ConfirmName noun="topic" typed={typed} onInput={setTyped} /> : null}
         <div class="row">
           <button type="submit" class="button danger" disabled={needsName && typed !== topic}>
             Delete records
