@@ -34,8 +34,8 @@ const batch = fc
     records: fc.array(
       fc.record({
         timestamp: fc.integer({ min: NOW_MS - 2000, max: NOW_MS + 2000 }),
-        key: fc.option(fc.string()),
-        value: fc.string(),
+        key: fc.option(fc.uint8Array()),
+        value: fc.uint8Array(),
       }),
       { minLength: 1, maxLength: 5 },
     ),
@@ -87,7 +87,7 @@ test("a batch gets the same verdict with the findings of a network thread as wit
 });
 
 test("findings belong to the sound batches of their own frame, and compressed records are not scanned", () => {
-  const records = [{ timestamp: NOW_MS, key: null, value: "value" }];
+  const records = [{ timestamp: NOW_MS, key: null, value: Buffer.from("value") }];
   const damaged = Buffer.from(buildBatch(records));
   damaged[damaged.length - 2]! ^= 1;
   const batches = [buildBatch(records), damaged, buildBatch(records, { compression: "gzip" })];
@@ -106,7 +106,9 @@ test("findings belong to the sound batches of their own frame, and compressed re
 
 test("other requests and malformed ones are left to the main thread", () => {
   const other = Buffer.concat(encodeRequest(metadataRequest, VERSION, HEAD, {})).subarray(4);
-  const { frame } = requestWith([buildBatch([{ timestamp: NOW_MS, key: null, value: "value" }])]);
+  const { frame } = requestWith([
+    buildBatch([{ timestamp: NOW_MS, key: null, value: Buffer.from("value") }]),
+  ]);
   for (const bytes of [other, frame.subarray(0, 40), Buffer.alloc(100, 0xff)]) {
     assert.equal(verifyBatches(bytes), undefined);
   }

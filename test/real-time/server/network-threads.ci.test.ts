@@ -23,7 +23,11 @@ const content = Buffer.from(Uint32Array.from({ length: 200_000 }, (_, index) => 
 
 const batchOf = (index: number, sizeBytes = LARGE_BYTES): Buffer =>
   buildBatch([
-    { timestamp: 1, key: `${index}`, value: content.subarray(index, index + sizeBytes) },
+    {
+      timestamp: 1,
+      key: Buffer.from(`${index}`),
+      value: content.subarray(index, index + sizeBytes),
+    },
   ]);
 
 const bodyOf = (records: Buffer, acks = 1) => ({
