@@ -64,6 +64,13 @@ const outsideLocalLog: ReadonlySet<number> = new Set([
   ErrorCode.OFFSET_OUT_OF_RANGE,
 ]);
 
+function hasOffsetOutside({ responses }: FetchResponse): boolean {
+  for (const { partitions } of responses) {
+    for (const { errorCode } of partitions) if (outsideLocalLog.has(errorCode)) return true;
+  }
+  return false;
+}
+
 export interface FetcherOptions {
   /** This broker. */
   readonly nodeId: number;
@@ -168,8 +175,10 @@ export class LeaderFetcher {
 
   async #run(): Promise<void> {
     while (!this.#isClosed && this.#followed.size > 0) {
-      await this.#flushAppended();
-      await this.#pauseFull();
+      if (this.#hasUnflushedOrFull()) {
+        await this.#flushAppended();
+        await this.#pauseFull();
+      }
       // A new connection begins a new session, whose first fetch names the idle partitions too.
       if (this.#connection?.isOpen === false) this.#disconnect();
       const due = this.#due();
@@ -197,6 +206,15 @@ export class LeaderFetcher {
       if (!(thrown instanceof WireError)) throw thrown;
       this.#disconnect();
     }
+  }
+
+  /** Usually no replica has to wait for its disk, and the steps for those that do would slow each fetch. */
+  #hasUnflushedOrFull(): boolean {
+    for (const { partition } of this.#followed.active().values()) {
+      if (partition.isOffline) continue;
+      if (partition.log.space.isFull || mustFlush(partition)) return true;
+    }
+    return false;
   }
 
   #due({ areFull } = { areFull: false }): Map<string, Followed> {
@@ -328,7 +346,7 @@ export class LeaderFetcher {
       this.#session.answered(response.sessionId);
       if (response.sessionId === NO_SESSION) this.#resetSession();
       await inTurns(this.#options.clock, this.#take(response));
-      await this.#resetOffsets(connection, response);
+      if (hasOffsetOutside(response)) await this.#resetOffsets(connection, response);
     } catch (thrown) {
       if (!(thrown instanceof WireError)) throw thrown;
       this.#asked = undefined;

@@ -105,10 +105,16 @@ export class ProducerEntry {
     this.#takeEpoch(epoch);
     const batches = this.#batches;
     if (batches.length === NUMBERS_MAX) {
-      batches.copyWithin(0, BATCH_NUMBERS);
-      batches.length -= BATCH_NUMBERS;
+      // On a plain array, `copyWithin` and a change of the length leave compiled code, which is over 20 times as slow.
+      const newest = NUMBERS_MAX - BATCH_NUMBERS;
+      for (let i = 0; i < newest; i++) batches[i] = batches[i + BATCH_NUMBERS]!;
+      batches[newest] = lastSequence;
+      batches[newest + LAST_OFFSET] = lastOffset;
+      batches[newest + OFFSET_DELTA] = offsetDelta;
+      batches[newest + TIMESTAMP] = timestamp;
+    } else {
+      batches.push(lastSequence, lastOffset, offsetDelta, timestamp);
     }
-    batches.push(lastSequence, lastOffset, offsetDelta, timestamp);
     assert(batches.length <= NUMBERS_MAX, "a producer entry must not exceed its limit of batches");
     this.#lastTimestamp = timestamp;
   }
