@@ -8,6 +8,7 @@ import type { NodeFacts } from "./banner.ts";
 import type { NodeConfiguration } from "./node-configuration.ts";
 import { monitorAddress, startMonitor } from "./start-monitor.ts";
 import { startProblem } from "./start-problem.ts";
+import { compileEarlierWhenBusy } from "./v8-options.ts";
 
 export interface OwnNodeOptions {
   readonly configuration: NodeConfiguration;
@@ -45,6 +46,7 @@ export async function startOwnNode(
     if (hosted === undefined) await port?.close();
   }
   if (hosted === undefined) return undefined;
+  hosted.closeLast(compileEarlierWhenBusy(platform.clock));
   if (port === undefined) return { hosted, facts: {} };
   port.monitor.started();
   hosted.closeLast(port);
