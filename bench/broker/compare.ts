@@ -16,9 +16,15 @@ import type { Suite } from "./suites.ts";
 import { untilCompiled, type WarmUpRound } from "./warm-up.ts";
 
 const QUICK_FACTOR = 0.25;
-/** The limits for each node of Apache Kafka: of the suite's warm-up, and of the warm-up of each load. */
-const FIRST_WARM_UP_MS_MAX = 60_000;
-const WARM_UP_MS_MAX = 15_000;
+
+/** Nodes that share the cores compile more slowly, so each further node adds Kafka's time, and one round for Moldau. */
+interface WarmUp {
+  readonly kafkaMsMax: number;
+  readonly moldauRounds: number;
+}
+
+const SUITE_WARM_UP: WarmUp = { kafkaMsMax: 50_000, moldauRounds: 2 };
+const LOAD_WARM_UP: WarmUp = { kafkaMsMax: 10_000, moldauRounds: 1 };
 
 interface Run {
   readonly options: Options;
@@ -56,11 +62,12 @@ async function runRound({
   return { values, compilerShare, tookMs: performance.now() - startMs };
 }
 
-/** Resolves with `false` if Apache Kafka is still compiling at the limit. V8 needs only one round. */
-async function warmUp(turn: Turn, limitMs: number): Promise<boolean> {
-  if (turn.nodes.contestant.product === "kafka")
-    return untilCompiled(() => runRound(turn), limitMs * turn.nodes.brokers.length);
-  await runRound(turn);
+/** Resolves with `false` if Apache Kafka is still compiling at the limit. */
+async function warmUp(turn: Turn, { kafkaMsMax, moldauRounds }: WarmUp): Promise<boolean> {
+  const { contestant, brokers } = turn.nodes;
+  if (contestant.product === "kafka")
+    return untilCompiled(() => runRound(turn), kafkaMsMax * brokers.length);
+  for (let round = 0; round < moldauRounds + brokers.length - 1; round++) await runRound(turn);
   return true;
 }
 
@@ -71,7 +78,7 @@ async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<voi
     const turn = { load, nodes, prepared: await load.prepare(nodes, context) };
     turns.push(turn);
     if (options.quick || load.isCold === true) continue;
-    if (!(await warmUp(turn, WARM_UP_MS_MAX))) samples.markCompiling(load.metrics[0]!);
+    if (!(await warmUp(turn, LOAD_WARM_UP))) samples.markCompiling(load.metrics[0]!);
   }
   for (let round = 0; round < options.rounds; round++) {
     for (const turn of turns) {
@@ -99,7 +106,7 @@ async function measureTogether(
     if (firstLoad !== undefined && load.isCold !== true) {
       for (const nodes of all) {
         const prepared = await firstLoad.prepare(nodes, context);
-        await warmUp({ load: firstLoad, nodes, prepared }, FIRST_WARM_UP_MS_MAX);
+        await warmUp({ load: firstLoad, nodes, prepared }, SUITE_WARM_UP);
       }
       firstLoad = undefined;
     }
