@@ -1,6 +1,7 @@
 import type { LogConfig } from "../config/log-config.ts";
 import type { Timer } from "../platform/clock.ts";
 import { DiskError } from "../platform/disk.ts";
+import { yieldToEventLoop } from "../platform/waiting.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import type { AllowedBatches } from "../records/batch-rules.ts";
 import {
@@ -101,7 +102,7 @@ export class LogAppender {
   ): Promise<CheckedBatch | RefusedAppend> {
     const { clock } = this.#environment;
     const pause = async (): Promise<void> => {
-      await new Promise<void>((resolve) => clock.defer(resolve));
+      await yieldToEventLoop(clock);
       if (this.#log.isOffline) throw new Error("the log went offline while a batch was checked");
     };
     return this.#validator.checkLarge(batches, nowMs, large, pause).catch((error: unknown) => {

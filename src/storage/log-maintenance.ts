@@ -1,3 +1,4 @@
+import { yieldToEventLoop } from "../platform/waiting.ts";
 import type { LogCleaner } from "./cleaner/log-cleaner.ts";
 import type { CheckpointKind } from "./directories/checkpoint-kinds.ts";
 import type { LogCheckpoints } from "./directories/log-checkpoints.ts";
@@ -117,7 +118,7 @@ export class LogMaintenance {
       const hasMore = saving !== undefined && (await saving);
       if (deleted === 0 && !hasMore) break;
       count += deleted;
-      await new Promise<void>((go) => clock.defer(go));
+      await yieldToEventLoop(clock);
     }
     if (count > 0) {
       const { name, logStartOffset, localStartOffset } = log;
@@ -149,7 +150,7 @@ export class LogMaintenance {
     for (const log of this.#parts.logs.values()) {
       if (this.#isClosing) return;
       await run(log);
-      if (++count % LOGS_PER_TURN === 0) await new Promise<void>((go) => clock.defer(go));
+      if (++count % LOGS_PER_TURN === 0) await yieldToEventLoop(clock);
     }
   }
 }

@@ -9,6 +9,7 @@ import { diskProblemOf, isDiskFull } from "../platform/disk-problem.ts";
 import { fileBudget } from "../platform/file-budget.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { Logger } from "../logging/logger.ts";
+import { yieldToEventLoop } from "../platform/waiting.ts";
 import { BackgroundFlush } from "./flushing/background-flush.ts";
 import { LogCleaner } from "./cleaner/log-cleaner.ts";
 import { DiskShortage } from "./disk-space/disk-shortage.ts";
@@ -615,7 +616,7 @@ export class LogManager {
     const closeNext = async (): Promise<void> => {
       for (const log of waiting) {
         await log.close();
-        await new Promise<void>((go) => clock.defer(go));
+        await yieldToEventLoop(clock);
       }
     };
     await Promise.all(Array.from({ length: CLOSING_MAX }, closeNext));

@@ -1,4 +1,5 @@
 import type { Clock } from "../../platform/clock.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 
 /**
  * Shares syncs between callers. One sync is under way at a time, and all calls made meanwhile share
@@ -19,7 +20,7 @@ export class GroupCommit {
   /** Resolves when a sync is done that began after this call. The caller may ignore a failure. */
   request(): Promise<void> {
     if (this.#next === undefined) {
-      const before = this.#running ?? new Promise<void>((go) => this.#clock.defer(go));
+      const before = this.#running ?? yieldToEventLoop(this.#clock);
       this.#next = before.then(
         () => this.#begin(),
         () => this.#begin(),
