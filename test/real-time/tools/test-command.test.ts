@@ -22,7 +22,7 @@ function projectWith(t: TestContext, files: Readonly<Record<string, string>>): s
   fs.symlinkSync(join(root, "node_modules"), join(scratch.path, "node_modules"), "junction");
   const own = {
     "package.json": '{ "type": "module" }',
-    "scripts/run.mjs": "process.argv.splice(2, 1);\nawait import('./test-runner/test.ts');\n",
+    "scripts/run.mjs": "process.argv.splice(2, 1);\nawait import(`./test-runner/test.ts`);\n",
   };
   for (const [path, text] of Object.entries({ ...own, ...files })) {
     fs.mkdirSync(dirname(join(scratch.path, path)), { recursive: true });
