@@ -45,7 +45,11 @@ function rowOf(option: string, kind: AnyKind, doc: string): string {
       : kind.presence === "required"
         ? "must be given"
         : "";
-  const sentence = doc.replace(`Default ${fallback}.`, "").replaceAll(/\s+/g, " ").trim();
+  const sentence = doc
+    .replace("@deprecated", "**Deprecated.**")
+    .replace(`Default ${fallback}.`, "")
+    .replaceAll(/\s+/g, " ")
+    .trim();
   const cells = [`\`${option}\``, kind.words, fallback, sentence];
   return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
 }
