@@ -102,6 +102,8 @@ export interface Connection {
   readonly peerName?: string | undefined;
   /** Whether `write` accepts regions of files. Reading it may load native code, so read it only for a large write. */
   readonly sendsRegions?: boolean;
+  /** Whether a network thread reads the regions to encrypt them, instead of using `sendfile`. */
+  readonly encryptsRegions?: boolean;
   /** Why `sendsRegions` is false, as a clause for the log. */
   readonly whyNoRegions?: string | undefined;
   /** Begins receiving; called once. */

@@ -91,15 +91,17 @@ test("the log says once for each listener which path serves, and why", () => {
     PLAIN: { sendsRegions: true },
     OFF: { sendsRegions: false, whyNoRegions: "MOLDAU_SENDFILE is off" },
     SSL: {},
+    THREADS: { sendsRegions: true, encryptsRegions: true },
   };
   for (const [listenerName, link] of [...Object.entries(listeners), ...Object.entries(listeners)]) {
     const connection = { ...link, whenClosed: () => undefined };
     const areAccepted = regions.areAccepted({ connection, listenerName, clientAddress: "host" });
-    assert.equal(areAccepted, listenerName === "PLAIN");
+    assert.equal(areAccepted, ["PLAIN", "THREADS"].includes(listenerName));
   }
   assert.deepEqual(lines, [
     "large fetches on the listener PLAIN use sendfile",
     "large fetches on the listener OFF copy their records: MOLDAU_SENDFILE is off",
     "large fetches on the listener SSL copy their records: sendfile works only on listeners without TLS",
+    "large fetches on the listener THREADS are read and encrypted by network threads",
   ]);
 });

@@ -16,8 +16,9 @@ interface UnsentResponse {
 export class FetchRegions {
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** The listeners whose path is in the log. */
-  readonly #reported = new Set<string>();
+  /** The listeners for which the log has named each path. A listener with TLS uses both if only some connections are on threads. */
+  readonly #reportedRegions = new Set<string>();
+  readonly #reportedCopies = new Set<string>();
   /** The oldest comes first. */
   readonly #unsent = new Set<UnsentResponse>();
   #timer: Timer | undefined;
@@ -29,7 +30,7 @@ export class FetchRegions {
     this.#logger = logger;
   }
 
-  /** Bytes of records that responses have had as regions since the start. */
+  /** Bytes of records that responses have had for `sendfile` since the start. */
   get sentBytes(): number {
     return this.#sentBytes;
   }
@@ -37,17 +38,17 @@ export class FetchRegions {
   /** Call it only for a large read, because the first call loads native code. */
   areAccepted({ connection, listenerName }: Client): boolean {
     const areAccepted = connection.sendsRegions === true;
-    if (this.#reported.has(listenerName)) return areAccepted;
-    this.#reported.add(listenerName);
-    const path = areAccepted ? "use sendfile" : `copy their records: ${reasonOf(connection)}`;
-    this.#logger.info(`large fetches on the listener ${listenerName} ${path}`);
+    const reported = areAccepted ? this.#reportedRegions : this.#reportedCopies;
+    if (reported.has(listenerName)) return areAccepted;
+    reported.add(listenerName);
+    this.#logger.info(`large fetches on the listener ${listenerName} ${describePath(connection)}`);
     return areAccepted;
   }
 
   /** A response has regions of this size. Call the result when it is sent or dropped. */
   hold(client: Client, bytes: number): () => void {
     const response = { client, untilMs: this.#clock.monotonicMs() + REGIONS_UNSENT_MS_MAX };
-    this.#sentBytes += bytes;
+    if (client.connection.encryptsRegions !== true) this.#sentBytes += bytes;
     this.#unsent.add(response);
     if (!this.#isClosed) this.#timer ??= this.#checkAfter(REGIONS_UNSENT_MS_MAX);
     return () => void this.#unsent.delete(response);
@@ -84,6 +85,9 @@ export class FetchRegions {
   }
 }
 
-function reasonOf({ whyNoRegions }: ClientLink): string {
-  return whyNoRegions ?? "sendfile works only on listeners without TLS";
+function describePath({ sendsRegions, encryptsRegions, whyNoRegions }: ClientLink): string {
+  if (sendsRegions !== true) {
+    return `copy their records: ${whyNoRegions ?? "sendfile works only on listeners without TLS"}`;
+  }
+  return encryptsRegions === true ? "are read and encrypted by network threads" : "use sendfile";
 }

@@ -19,6 +19,8 @@ export interface ClientLink {
   /** Whether a response may contain regions of files, and why not. Reading them may load native code. */
   readonly sendsRegions?: boolean;
   readonly whyNoRegions?: string | undefined;
+  /** Whether a network thread reads the regions to encrypt them, instead of using `sendfile`. */
+  readonly encryptsRegions?: boolean;
   readonly isClosed?: boolean;
   /** Closes the connection at once. */
   destroy?(): void;

@@ -218,6 +218,10 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
     return this.#connection.sendsRegions === true;
   }
 
+  get encryptsRegions(): boolean {
+    return this.#connection.encryptsRegions === true;
+  }
+
   get whyNoRegions(): string | undefined {
     return this.#connection.whyNoRegions;
   }

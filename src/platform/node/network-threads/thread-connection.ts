@@ -54,7 +54,11 @@ export class ThreadConnection implements Connection {
     return this.#frameReceiver !== undefined;
   }
 
-  /** This holds with TLS too, where the thread reads the regions itself. */
+  /** Only TLS connections have negative numbers. */
+  get encryptsRegions(): boolean {
+    return this.#id < 0;
+  }
+
   get sendsRegions(): boolean {
     return this.whyNoRegions === undefined;
   }
