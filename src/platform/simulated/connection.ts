@@ -2,8 +2,49 @@ import { assert } from "../../core/assert.ts";
 import type { Timer } from "../clock.ts";
 import { hasNoRegion, isRegion, type Chunk } from "../file-region.ts";
 import { NetworkError, type Connection, type Receiver } from "../network.ts";
+import type { WorldClock } from "./clock.ts";
 import { SimRegion, type SentPiece } from "./file-regions.ts";
-import type { SimNetwork, SimProcessNetwork } from "./network.ts";
+import type { SimProcessLife } from "./process-life.ts";
+import type { SimRandom } from "./random.ts";
+import type { SimTrace } from "./trace.ts";
+
+/** The conditions of the whole network; times in milliseconds. */
+export interface NetworkConditions {
+  /** Least and greatest delay, also within a host. */
+  readonly delayMs: readonly [min: number, max: number];
+  /** Largest piece that arrives at once. */
+  readonly chunkBytesMax: number;
+  /** Probability that a piece arrives in two parts. */
+  readonly splitProbability: number;
+  /** Bytes under way in one direction before the sender has to wait for the receiver. */
+  readonly windowBytes: number;
+  /** Probability that a piece is lost and the connection reset. */
+  readonly resetProbability: number;
+}
+
+/** Sees what the end that opened a connection writes, before it is sent. */
+export type RequestWatcher = (connection: SimConnection, chunks: readonly Uint8Array[]) => void;
+
+/** What a connection needs from `SimNetwork`. */
+interface ConnectionNetwork {
+  readonly clock: WorldClock;
+  readonly random: SimRandom;
+  readonly trace: SimTrace | undefined;
+  readonly conditions: NetworkConditions;
+  readonly requestWatchers: ReadonlySet<RequestWatcher>;
+  isBlocked(from: string, to: string): boolean;
+  delayMs(from: string, to: string): number;
+  arrivalMs(from: string, to: string, sizeBytes: number): number;
+  pieceBytesMax(from: string, to: string): number;
+  reset(connection: SimConnection): void;
+  forget(connection: SimConnection): void;
+}
+
+/** The process that has opened or accepted a connection. */
+interface ConnectionProcess {
+  readonly life: SimProcessLife;
+  readonly connections: Set<SimConnection>;
+}
 
 export function resetError(): NetworkError {
   return new NetworkError("connection reset", { code: "ECONNRESET", retriable: true });
@@ -35,8 +76,8 @@ export class SimConnection implements Connection {
   isClient = false;
   /** The disks decide whether there are regions. */
   readonly sendsRegions = true;
-  readonly #network: SimNetwork;
-  readonly #process: SimProcessNetwork;
+  readonly #network: ConnectionNetwork;
+  readonly #process: ConnectionProcess;
   #peer: SimConnection | undefined;
   #receiver: Receiver | undefined;
   #writes: PendingWrite[] = [];
@@ -57,7 +98,12 @@ export class SimConnection implements Connection {
   #isClosed = false;
   #error: Error | undefined;
 
-  constructor(network: SimNetwork, process: SimProcessNetwork, id: number, localPort: number) {
+  constructor(
+    network: ConnectionNetwork,
+    process: ConnectionProcess,
+    id: number,
+    localPort: number,
+  ) {
     this.#network = network;
     this.#process = process;
     this.id = id;

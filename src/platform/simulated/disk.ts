@@ -20,8 +20,6 @@ import {
 import { Machine, type DiskDelays, type SimDiskOptions } from "./disk-machine.ts";
 import { SimDiskFile } from "./open-file.ts";
 
-export { CACHED_MS, CAPACITY_BYTES, type DiskDelays, type SimDiskOptions } from "./disk-machine.ts";
-
 /**
  * A disk in memory under a seed. It separates written from synced data, for the content of files and for names
  * in directories. Asynchronous calls complete through the clock.

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Connection, NetworkError, Receiver } from "../network.ts";
-import { ANY_HOST, type NetworkConditions } from "./network.ts";
+import type { NetworkConditions } from "./connection.ts";
+import { ANY_HOST } from "./network.ts";
 import { SimWorld } from "./platform.ts";
 import { SimTrace } from "./trace.ts";
 

@@ -9,21 +9,12 @@ import type { WorldClock } from "./clock.ts";
 import { SimProcessLife } from "./process-life.ts";
 import type { SimRandom } from "./random.ts";
 import type { SimTrace } from "./trace.ts";
-import { resetError, SimConnection } from "./connection.ts";
-
-/** The conditions of the whole network; times in milliseconds. */
-export interface NetworkConditions {
-  /** Least and greatest delay, also within a host. */
-  readonly delayMs: readonly [min: number, max: number];
-  /** Largest piece that arrives at once. */
-  readonly chunkBytesMax: number;
-  /** Probability that a piece arrives in two parts. */
-  readonly splitProbability: number;
-  /** Bytes under way in one direction before the sender has to wait for the receiver. */
-  readonly windowBytes: number;
-  /** Probability that a piece is lost and the connection reset. */
-  readonly resetProbability: number;
-}
+import {
+  resetError,
+  SimConnection,
+  type NetworkConditions,
+  type RequestWatcher,
+} from "./connection.ts";
 
 /** The conditions of the link from one host to another, where they differ from {@link NetworkConditions}. */
 export interface LinkConditions {
@@ -62,9 +53,6 @@ export interface MachineName {
   /** Whether other machines can resolve the name. Several machines may have the same one if they cannot. */
   readonly isPublic: boolean;
 }
-
-/** Sees what the end that opened a connection writes, before it is sent. */
-export type RequestWatcher = (connection: SimConnection, chunks: readonly Uint8Array[]) => void;
 
 export interface SimNetworkOptions {
   readonly clock: WorldClock;

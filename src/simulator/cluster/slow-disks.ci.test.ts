@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Partition } from "../../broker/partition/partition.ts";
+import { CACHED_MS, type DiskDelays } from "../../platform/simulated/disk-machine.ts";
 import {
   deleteTopicsRequest,
   deleteTopicsResponse,
@@ -13,7 +14,6 @@ import type { RunningNode } from "../../server/node.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import { eventually } from "../../platform/simulated/eventually.fixture.ts";
-import { CACHED_MS, type DiskDelays } from "../../platform/simulated/disk.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { SimProcessLife } from "../../platform/simulated/process-life.ts";
 import { SimulatedCluster } from "../simulated-cluster.fixture.ts";

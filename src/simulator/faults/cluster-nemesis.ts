@@ -1,8 +1,8 @@
+import { CAPACITY_BYTES } from "../../platform/simulated/disk-machine.ts";
 import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/disk-space/space-reserve.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { ClusterFaultKind, ClusterPlan } from "../knobs/cluster-plan.ts";
 import type { Incident } from "../knobs/incident-plan.ts";
-import { CAPACITY_BYTES } from "../../platform/simulated/disk.ts";
 import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { losePowerBesideAbsentNode } from "./absent-node.ts";

@@ -1,6 +1,6 @@
+import { CAPACITY_BYTES } from "../../platform/simulated/disk-machine.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { RestartKind } from "../history/history.ts";
-import { CAPACITY_BYTES } from "../../platform/simulated/disk.ts";
 import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Auditor } from "../workloads/auditor.ts";
 import type { Scene } from "../workloads/scene.ts";
