@@ -42,6 +42,7 @@ interface ConnectionNetwork {
 
 /** The process that has opened or accepted a connection. */
 interface ConnectionProcess {
+  readonly host: string;
   readonly life: SimProcessLife;
   readonly connections: Set<SimConnection>;
 }
