@@ -61,3 +61,9 @@ export interface NetworkThreads {
   readonly takesEveryConnection: boolean;
   createPool(options: NetworkThreadPoolOptions): NetworkThreadPool;
 }
+
+/** The network of a node. */
+export interface ServerNetwork extends Network {
+  /** Without them the main thread serves all connections, as in the simulator. */
+  readonly threads?: NetworkThreads;
+}

@@ -1,6 +1,5 @@
 import { MoldauError, type MoldauErrorOptions } from "../core/errors.ts";
 import type { Chunk } from "./file-region.ts";
-import type { NetworkThreads } from "./network-threads.ts";
 
 /** Listening or connecting failed. `code` is the system's name, such as `EADDRINUSE`. */
 export class NetworkError extends MoldauError {
@@ -150,8 +149,6 @@ export interface Network {
   hostName?(): Promise<string>;
   /** The addresses of a host. Rejects with the error of the name service. Without this method there is none. */
   addressesOf?(host: string): Promise<readonly string[]>;
-  /** Without them the main thread serves all connections, as in the simulator. */
-  readonly threads?: NetworkThreads;
 }
 
 /** Address, timeout and encryption of a connection. */

@@ -2,7 +2,7 @@ import type { Clock } from "./clock.ts";
 import type { ComputeThreads } from "./compute-threads.ts";
 import type { Disk } from "./disk.ts";
 import type { Http } from "./http.ts";
-import type { Network } from "./network.ts";
+import type { ServerNetwork } from "./network-threads.ts";
 import type { ObjectStores } from "./object-store.ts";
 import type { Random } from "./random.ts";
 
@@ -10,7 +10,7 @@ import type { Random } from "./random.ts";
 export interface Platform {
   readonly clock: Clock;
   readonly disk: Disk;
-  readonly network: Network;
+  readonly network: ServerNetwork;
   readonly random: Random;
   /** For identity providers. Without it there are none. */
   readonly http?: Http;
