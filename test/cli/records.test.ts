@@ -464,6 +464,18 @@ test("a record that is too large is reported with its line, and the others are w
   );
 });
 
+test("the remedy for a record that is too large names the limit that it exceeds", async () => {
+  const topic = await moldau.topic();
+  const produce = ["produce", topic, "-l", file("limits.txt", `one\n${"x".repeat(1_100_000)}\n`)];
+  assert.match(await moldau.fails(produce, 5), /fix: .*-X max\.request\.size=BYTES/);
+  const raised = [...produce, "-X", "max.request.size=2000000"];
+  const refused = await moldau.fails(raised, 5);
+  assert.match(refused, /fix: .*moldau topic alter TOPIC -c max\.message\.bytes=BYTES/);
+  assert.doesNotMatch(refused, /max\.request\.size/);
+  await moldau.ok(["topic", "alter", topic, "-c", "max.message.bytes=2000000"]);
+  await moldau.ok(raised);
+});
+
 test("produce refuses options without effect, and accepts JSON as an argument", async () => {
   const topic = await moldau.topic();
   const path = file("idle.txt", "a\n");

@@ -195,6 +195,19 @@ test("topic alter changes partitions and settings, and has a dry run", async () 
   );
 });
 
+test("topic alter tells people that more partitions move keys, and asks no question", async () => {
+  const name = await moldau.topic();
+  const stderrOf = async (...args: string[]): Promise<string> => {
+    const { code, stderr } = await moldau.run(["topic", "alter", name, ...args]);
+    assert.equal(code, 0, stderr);
+    return stderr;
+  };
+  assert.match(await stderrOf("-p", "2", "--dry-run", "-o", "table"), /keys move/);
+  assert.match(await stderrOf("-p", "2", "-o", "table"), /keys move/);
+  assert.equal(await stderrOf("-p", "2", "-c", "retention.ms=60000", "-o", "table"), "");
+  assert.equal(await stderrOf("-p", "3", "-o", "json"), "");
+});
+
 test("topic empty deletes records and keeps offsets", async () => {
   const name = await moldau.topic(2, ["a", "b", "c"]);
   const [plan] = await moldau.lines(["topic", "empty", name, "--dry-run"]);

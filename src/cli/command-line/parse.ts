@@ -345,7 +345,11 @@ class Reading {
 
   #unknown(flag: string): Problem {
     const known = [...this.#byFlag.keys()].filter((one) => one.startsWith("--"));
-    const near = flag.startsWith("--") ? nearest(flag, known) : undefined;
+    // Flags such as --console take a port or an address, although their names do not say so.
+    const stem = flag.replace(/-(?:port|host|address)$/, "");
+    const near = flag.startsWith("--")
+      ? (known.find((one) => one === stem) ?? nearest(flag, known))
+      : undefined;
     return usageProblem(
       `"moldau ${this.#spec.name}" has no ${flag}`,
       near === undefined ? this.#help() : `did you mean: ${near}`,

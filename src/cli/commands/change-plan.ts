@@ -17,6 +17,8 @@ export interface Change {
   readonly differences: readonly Difference[];
   /** Says what the change destroys beyond its own name. Such a change always needs a confirmation. */
   readonly loss?: string | undefined;
+  /** A side effect that needs no confirmation. It is left out of the formats that programs read. */
+  readonly note?: string | undefined;
   /** A result that is known in advance: nothing to change, or an error. */
   readonly settled?: { readonly result: "unchanged" | "failed"; readonly error?: unknown };
 }
@@ -70,6 +72,8 @@ export async function carryOut<C extends Change>(
   const losses = new Set(open.flatMap(({ loss }) => loss ?? []));
   const { yellow } = paintFor(terminal, terminal.stderr);
   for (const loss of losses) await write(terminal.stderr, `${yellow("warning:")} ${loss}\n`);
+  const notes = new Set(forPeople ? open.flatMap(({ note }) => note ?? []) : []);
+  for (const note of notes) await write(terminal.stderr, `${yellow("note:")} ${note}\n`);
   const question = plan.question ?? (losses.size > 0 ? "Change it anyway?" : undefined);
   if (options["dry-run"]) {
     const items = plan.changes.map((change) => itemOf(change, "planned", {}));

@@ -45,7 +45,7 @@ const nodeOptions = {
   "ready-file": text({ takes: "path", about: "write a JSON file once the broker is ready" }),
   "log-level": text({
     takes: "level",
-    about: "silent, error, warn, info (default), debug or trace",
+    about: "silent, error, warn, info, debug or trace (default: warn on a terminal, else info)",
   }),
   "log-format": choice({
     takes: "format",

@@ -195,13 +195,20 @@ const known: Readonly<Record<string, Known>> = {
   },
   MESSAGE_TOO_LARGE: {
     code: "MESSAGE_TOO_LARGE",
-    remedy: "raise -X max.request.size of the producer, and max.message.bytes of the topic",
+    remedy:
+      "raise the producer's limit with -X max.request.size=BYTES; the topic's max.message.bytes must allow the record too",
   },
   TOO_FEW_BROKERS: { code: "MLD2001", exitCode: ExitCode.usage },
   CLUSTER_ID_UNREADABLE: { code: "MLD2001", exitCode: ExitCode.usage },
   TEXT_UNREADABLE: { code: "MLD2001", exitCode: ExitCode.usage },
   INVALID_ARGUMENT: { code: "MLD2002", exitCode: ExitCode.usage },
   INVALID_ADDRESS: { code: "MLD2002", exitCode: ExitCode.usage },
+};
+
+/** A broker has refused the record, so the producer's limit is large enough. */
+const TOO_LARGE_FOR_TOPIC: Known = {
+  code: "MESSAGE_TOO_LARGE",
+  remedy: "raise the topic's limit: moldau topic alter TOPIC -c max.message.bytes=BYTES",
 };
 
 /** The remedy for an error with this code, in terms of the command line. */
@@ -218,6 +225,7 @@ function knownOf(error: MoldauError): Known {
   if (status === 401 || status === 403)
     return { code: error.code, exitCode: ExitCode.notAuthorised };
   const isFromBroker = "errorCode" in error && error.errorCode !== undefined;
+  if (isFromBroker && error.code === "MESSAGE_TOO_LARGE") return TOO_LARGE_FOR_TOPIC;
   const found = isFromBroker && error.code === "INVALID_CONFIG" ? undefined : known[error.code];
   return found ?? { code: error.code };
 }

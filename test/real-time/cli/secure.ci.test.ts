@@ -63,6 +63,19 @@ async function checkOtherClients({ ready }: BrokerProcess): Promise<void> {
   );
 }
 
+/** Follows the advice that `moldau secure USER` gives for a running node. */
+async function addUserWithoutRestart(user: string): Promise<void> {
+  const { stdout } = await moldauOnMachine(["secure", user, "--data", data]);
+  assert.match(stdout, new RegExp(`A running node accepts ${user} only after a restart`));
+  assert.match((await topicsOf(user)).stderr, /MLD3020/);
+  const properties = readFileSync(join(secure, `${user}.properties`), "utf8");
+  const input = /password="([^"]+)"/.exec(properties)?.[1] ?? "";
+  const command = /moldau (user set .*)/.exec(stdout)?.[1]?.split(" ") ?? [];
+  const set = await moldauOnMachine([...command, "--new-password-file", "-"], { input });
+  assert.equal(set.code, 0, set.stderr);
+  assert.equal((await topicsOf(user)).code, 0);
+}
+
 test("moldau secure makes TLS and logins for a node and for a cluster, and keeps users", async () => {
   const port = await reservePort(3);
   const made = await moldauOnMachine(["secure", "--data", data, "--port", String(port)]);
@@ -88,6 +101,8 @@ test("moldau secure makes TLS and logins for a node and for a cluster, and keeps
   const refused = await moldauOnMachine(["topic", "list", "-b", node.ready.bootstrap]);
   assert.notEqual(refused.code, 0, "without TLS and login");
   await checkOtherClients(node);
+  assert.doesNotMatch(made.stdout, /restart/);
+  await addUserWithoutRestart("late");
   await node.stop();
 
   const password = readFileSync(join(secure, "admin.properties"), "utf8");
@@ -102,5 +117,5 @@ test("moldau secure makes TLS and logins for a node and for a cluster, and keeps
   const cluster = await startBroker(args, { folder: scratch.path });
   running.push(cluster);
   assert.equal(cluster.ready.bootstrap.split(",").length, 3);
-  for (const user of ["admin", "ada"]) assert.equal((await topicsOf(user)).code, 0, user);
+  for (const user of ["admin", "ada", "late"]) assert.equal((await topicsOf(user)).code, 0, user);
 });

@@ -112,6 +112,14 @@ function summary(
     ...(hosts.length === 0 && isNew
       ? [dim("The node listens on this machine only; --host NAME is for clients on others.")]
       : []),
+    ...(isNew || others.length === 0
+      ? []
+      : [
+          "",
+          `A running node accepts ${others.join(", ")} only after a restart.`,
+          "To avoid the restart, enter the password from the user's client files here:",
+          ...others.map((user) => `  ${cyan(`${command} user set ${user} ${asAdmin}`)}`),
+        ]),
     "",
     "Next:",
     `  ${cyan(`${command} ${start}`)}`,

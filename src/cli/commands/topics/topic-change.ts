@@ -28,6 +28,8 @@ import { tellUndo } from "./undo-note.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
 const UNKNOWN = "unknown";
+const KEYS_MOVE =
+  "With more partitions, keys move to other partitions, so a key's new records can be read before its old ones. Partitions cannot be removed.";
 
 /** `moldau topic create`. The broker checks the request, also with `--dry-run`. */
 export async function runCreate(
@@ -239,6 +241,7 @@ async function alterationOf(
     differences,
     partitions: grows ? partitions : undefined,
     configs: changed,
+    note: grows && partitions > topic.partitions.length ? KEYS_MOVE : undefined,
     loss: grows
       ? lossOf(topic.name, program)
       : lossBySettings(
