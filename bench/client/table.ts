@@ -31,7 +31,7 @@ export class ComparisonTable {
   /** Prints the table; `save` writes it into `docs/reference/client-performance.md` too, without the goals. */
   print(rows: readonly Row[], save: boolean): void {
     const names = this.#clients.map((client) => client.name);
-    const titles = ["figure", "unit", ...names, "of the best JS", "of librdkafka"];
+    const titles = ["figure", "unit", ...names, "vs. best JS", "vs. librdkafka"];
     const measured = rows.flatMap((row) => row.measures).map((measure) => this.#line(measure));
     printTable([[...titles, "goal", ""], ...measured]);
     const saved = [titles, ...measured.map((row) => row.slice(0, titles.length))];

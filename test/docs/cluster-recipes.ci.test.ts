@@ -1,7 +1,7 @@
 /** Runs the commands of docs/operate/clusters.md and docs/operate/recovery.md. Those that need a shell are in test/real-time/docs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { STATIC } from "../cli/machines.fixture.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 import { Operator } from "./operator.fixture.ts";
 import { DATA } from "./recipes.fixture.ts";
 
@@ -38,7 +38,7 @@ test("a cluster of three starts, restarts node by node, and gains and loses a br
     assert.deepEqual((await firstPartition(operator)).isr, [1, 2, 3]);
   }
 
-  const fourth = await operator.start(4, "process.roles=broker", "broker.rack=four", STATIC);
+  const fourth = await operator.start(4, ...markedBlock("broker-settings").split("\n"));
   await operator.follow("move-replicas");
   assert.deepEqual((await firstPartition(operator)).isr, [2, 3, 4]);
   await operator.follow("remove-broker");

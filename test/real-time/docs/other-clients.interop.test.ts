@@ -15,6 +15,11 @@ test("the block for Python runs", async () => {
   assert.match(output, /received \d+ x /);
 });
 
+test("the program in Python runs", async () => {
+  const file = blocks.write("hello.py", blocks.text("python-hello"));
+  assert.match(await blocks.run(await python(), [file]), /mushroom pizza/);
+});
+
 test("the block for Java runs", async () => {
   const file = blocks.write("Hello.java", blocks.text("java"));
   const output = await blocks.run("java", [...QUICK_JVM, "-cp", await javaClassPath(), file]);
