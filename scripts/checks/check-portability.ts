@@ -1,14 +1,17 @@
 /** Finds things that only Linux has, in the product, in the scripts and in the tests that `npm test` runs. */
 import type { SourceFile } from "./check-layers.ts";
 
-/** These files read `/proc` if it is there, and work without it. */
+/** These files read `/proc` or `/sys` if they are there, and work without them. */
 const PROC_READERS = [
   "src/cli/console/process/console-main.ts",
   "src/cli/records/pipe-reader.ts",
   "src/cli/start/owner-process.ts",
+  "src/platform/node/disk.ts",
   "src/platform/node/open-files.ts",
   "src/platform/node/process-meter.ts",
   "src/platform/node/processor-wait.ts",
+  "src/platform/node/usable-cores.ts",
+  "src/platform/node/usable-cores.test.ts",
 ];
 
 /** Benchmarks and the larger suites may need Linux. */

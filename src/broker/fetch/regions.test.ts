@@ -4,14 +4,15 @@ import { silentLogger } from "../../logging/logger.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { fetchRequest, fetchResponse } from "../../protocol/messages/fetch.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
-import type { RawClient } from "../../server/raw-client.fixture.ts";
 import { batchOf, marker } from "../../storage/storage.fixture.ts";
 import { FetchRegions, REGIONS_UNSENT_MS_MAX } from "./regions.ts";
 
 const WITH_REGIONS = { regionBytesMin: 1 };
 const READ_COMMITTED = 1;
 
-async function fetch(client: RawClient, version: number, isolationLevel = 0) {
+type Client = Awaited<ReturnType<SimulatedNode["connect"]>>;
+
+async function fetch(client: Client, version: number, isolationLevel = 0) {
   const partitions = [0, 1].map((partition) => ({ partition, partitionMaxBytes: 1e6 }));
   const request = { maxBytes: 2e6, isolationLevel, topics: [{ topic: "orders", partitions }] };
   return (await client.send(fetchRequest, fetchResponse, version, request)).responses[0]!
