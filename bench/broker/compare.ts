@@ -23,8 +23,8 @@ interface WarmUp {
   readonly moldauRounds: number;
 }
 
-const SUITE_WARM_UP: WarmUp = { kafkaMsMax: 50_000, moldauRounds: 2 };
-const LOAD_WARM_UP: WarmUp = { kafkaMsMax: 10_000, moldauRounds: 1 };
+/** The warm-up of each load gets this share of the time of the suite's warm-up. */
+const LOAD_WARM_UP_SHARE = 0.2;
 
 interface Run {
   readonly options: Options;
@@ -78,7 +78,13 @@ async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<voi
     const turn = { load, nodes, prepared: await load.prepare(nodes, context) };
     turns.push(turn);
     if (options.quick || load.isCold === true) continue;
-    if (!(await warmUp(turn, LOAD_WARM_UP))) samples.markCompiling(load.metrics[0]!);
+    if (
+      !(await warmUp(turn, {
+        kafkaMsMax: options.warmUpMsMax * LOAD_WARM_UP_SHARE,
+        moldauRounds: 1,
+      }))
+    )
+      samples.markCompiling(load.metrics[0]!);
   }
   for (let round = 0; round < options.rounds; round++) {
     for (const turn of turns) {
@@ -106,7 +112,10 @@ async function measureTogether(
     if (firstLoad !== undefined && load.isCold !== true) {
       for (const nodes of all) {
         const prepared = await firstLoad.prepare(nodes, context);
-        await warmUp({ load: firstLoad, nodes, prepared }, SUITE_WARM_UP);
+        await warmUp(
+          { load: firstLoad, nodes, prepared },
+          { kafkaMsMax: options.warmUpMsMax, moldauRounds: 2 },
+        );
       }
       firstLoad = undefined;
     }

@@ -18,6 +18,8 @@ export interface Options {
   readonly counts: boolean;
   /** Whether the table goes into the manual. */
   readonly save: boolean;
+  /** The limit of the first warm-up, for each node of Apache Kafka. */
+  readonly warmUpMsMax: number;
   readonly sustainedBytes: number;
   readonly isChosen: (load: Load) => boolean;
   /** Apache Kafka comes first, so that its long warm-up also warms the load generator. */
@@ -29,6 +31,7 @@ const FLAGS = {
   keep: { type: "boolean", default: false },
   save: { type: "boolean", default: false },
   rounds: { type: "string" },
+  "warm-up": { type: "string", default: "120" },
   gigabytes: { type: "string" },
   target: { type: "string", default: "both" },
   baseline: { type: "string" },
@@ -61,6 +64,8 @@ bench/README.md describes them, and the other benchmarks.`);
   const { quick, keep, save, target, baseline, threads, gigabytes } = values;
   const rounds = Number(values.rounds ?? (quick ? 1 : ROUNDS));
   if (!Number.isInteger(rounds) || rounds < 1) usage(`--rounds ${values.rounds} is not a count`);
+  const warmUpMsMax = Number(values["warm-up"]) * 1000;
+  if (!(warmUpMsMax > 0)) usage(`--warm-up ${values["warm-up"]} is not a number of seconds`);
   const sustainedBytes =
     gigabytes === undefined ? totalmem() * SUSTAINED_MEMORY_FACTOR : Number(gigabytes) * 1e9;
   if (!(sustainedBytes > 0)) usage(`--gigabytes ${gigabytes} is not a size`);
@@ -94,5 +99,5 @@ bench/README.md describes them, and the other benchmarks.`);
     positionals.length === 0
       ? load.isOptional !== true
       : load.names.some((name) => positionals.includes(name));
-  return { rounds, quick, keep, counts, save, sustainedBytes, isChosen, contestants };
+  return { rounds, quick, keep, counts, save, warmUpMsMax, sustainedBytes, isChosen, contestants };
 }
