@@ -5,7 +5,7 @@ import { javaLoadGenerator } from "../../test/interop/cache.ts";
 import { cpuSeconds } from "../processes.ts";
 
 /** A job fails if it prints nothing for so long. */
-const SILENCE_MS_MAX = 300_000;
+const SILENCE_MS_MAX = 900_000;
 
 export type ClientSettings = Readonly<Record<string, string | number>>;
 
