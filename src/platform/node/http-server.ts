@@ -13,6 +13,7 @@ import type {
 } from "../http-server.ts";
 import { handshakeFailure, notePeer, peerOf } from "./handshake-failure.ts";
 import { networkError, nodeCodeOf } from "./network-error.ts";
+import { refuseShadowedPort } from "./shadowed-port.ts";
 import { setSocketOptions } from "./socket-options.ts";
 
 /** Listens with `node:net`. The modules for HTTP are loaded with the first connection, so that a broker starts fast. */
@@ -40,6 +41,7 @@ export async function acceptPaused(
     onSocket(socket);
   });
   try {
+    await refuseShadowedPort({ host, port });
     await once(listener.listen(port, host), "listening");
   } catch (thrown) {
     throw networkError(messageOf(thrown), thrown);

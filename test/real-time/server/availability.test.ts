@@ -110,13 +110,14 @@ test("a connection with many requests does not block the others", async (t) => {
   });
   const greedy = await connect(port);
   const modest = await connect(port);
-  const many = Buffer.concat(Array.from({ length: 200 }, () => frameOf(Buffer.from("m"))));
+  // They fit into one read. On macOS the other request takes some turns to arrive.
+  const many = Buffer.concat(Array.from({ length: 10_000 }, () => frameOf(Buffer.from("m"))));
   const reading = readBytes(greedy, many.length);
   greedy.write(many);
   modest.write(frameOf(Buffer.from("o")));
   await readBytes(modest, 5);
   await reading;
-  assert.ok(order.indexOf("o") < 100, `its turn came after ${order.indexOf("o")}`);
+  assert.ok(order.indexOf("o") < 5000, `its turn came after ${order.indexOf("o")}`);
   greedy.destroy();
   modest.destroy();
 });
