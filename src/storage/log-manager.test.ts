@@ -199,6 +199,41 @@ test("an index that does not match its records is rebuilt when it is used", asyn
   assert.deepEqual(fs.readFileSync(index), before);
 });
 
+for (const [name, at, bytes] of [
+  ["a length beyond the file", 8, [0x7f, 0, 0, 0]],
+  ["an impossible length", 8, [0, 0, 0, 1]],
+  ["an unknown magic byte", 16, [9]],
+] as const) {
+  test(`${name} in one batch costs no other batch, also with a wrong index entry and after a restart`, async (t) => {
+    const folder = temporaryFolder(t);
+    const indexed = logConfig({ indexIntervalBytes: 0 });
+    let manager = openManager(t, folder);
+    await manager.loadLogs(() => undefined);
+    const log = manager.createLog(place, { topicId: TOPIC_ID, config: indexed });
+    for (let i = 0; i < 20; i++) append(log, 1);
+    await manager.close();
+    const file = path.join(folder, "orders-0/00000000000000000000");
+    const records = fs.readFileSync(`${file}.log`);
+    records.set(bytes, (records.length / 20) * 7 + at);
+    fs.writeFileSync(`${file}.log`, records);
+    const index = fs.readFileSync(`${file}.index`);
+    index.writeInt32BE(index.readInt32BE(12) + 7, 12);
+    fs.writeFileSync(`${file}.index`, index);
+    for (const start of ["first", "second"]) {
+      manager = openManager(t, folder);
+      await manager.loadLogs(() => indexed);
+      const limits = { maxBytes: 1, upToOffset: 20, minOneBatch: true };
+      // Backwards, so that no read begins where the last one ended.
+      const unreadable = Array.from({ length: 20 }, (_, i) => 19 - i).filter(
+        (offset) => manager.logOf(place)!.read(offset, limits).nextOffset !== offset + 1,
+      );
+      assert.deepEqual(unreadable, [7], `after the ${start} start`);
+      await manager.close();
+    }
+    assert.deepEqual(fs.readFileSync(`${file}.log`), records);
+  });
+}
+
 test("the folder of a partition that is not assigned to the node is renamed and kept", async (t) => {
   const folder = temporaryFolder(t);
   let manager = openManager(t, folder);

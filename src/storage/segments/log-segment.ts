@@ -67,6 +67,7 @@ export class LogSegment {
   readonly #place: SegmentPlace;
   readonly #disk: Disk;
   readonly #rollJitterMs: number;
+  #damage: { readonly offset: number; readonly truncations: number } | undefined;
   #sizeBytes = 0;
   /** A flush that is under way must not sync the files any more: that would create them again, or keep them open. */
   #isDeleted = false;
@@ -308,6 +309,12 @@ export class LogSegment {
       return yield* this.#findFrom(entry, offset);
     } catch (error) {
       if (!(error instanceof DamagedFileError) || entry.position === 0) throw error;
+      const damagedOffset = this.#firstDamagedOffset();
+      if (damagedOffset !== undefined) {
+        // Only the index leads to the records behind the damage. Without it the next start would truncate them.
+        if (offset >= damagedOffset) throw error;
+        return yield* this.#findFrom({ offset: this.baseOffset, position: 0 }, offset);
+      }
       this.#place.logger.warn(
         `rebuilding the indexes of ${this.file.path}: they do not match its records`,
       );
@@ -315,6 +322,18 @@ export class LogSegment {
       this.finish();
       return yield* this.#findFrom(yield* this.offsetIndex.lookup(offset), offset);
     }
+  }
+
+  /** The first offset that a scan of the headers cannot reach. The answer is kept, because clients retry without a pause. */
+  #firstDamagedOffset(): number | undefined {
+    const { truncations } = this.file;
+    if (this.#damage?.truncations === truncations) return this.#damage.offset;
+    const scan = new BatchScan(this.file, 0, this.#sizeBytes, "headers");
+    let offset = this.baseOffset;
+    while (scan.next()) offset = scan.lastOffset + 1;
+    if (scan.scanEnd === "whole") return undefined;
+    this.#damage = { offset, truncations };
+    return offset;
   }
 
   /** Rebuilds the offset and time index from the records. */
