@@ -13,6 +13,8 @@ export interface FrameReceiver extends Receiver {
    * same frame again later, the receiver pauses the connection and returns false.
    */
   receivedFrame(frame: Buffer, findings: Float64Array): boolean;
+  /** More of a frame has arrived, which the thread keeps until it is complete. */
+  receivedPartOfFrame(): void;
 }
 
 /** The state of a connection at the moment at which a thread takes it. */
@@ -33,7 +35,7 @@ export interface NetworkThreadPool {
    * all its writes must be done. Returns the connection that replaces it, or `undefined` if no thread can take it now.
    */
   take(connection: Connection, handover: Handover): Connection | undefined;
-  /** Sets the greatest number of threads. Threads above that number exit, which closes their connections. */
+  /** Sets the greatest number of threads. Threads above that number exit after a second, which closes their connections. */
   resize(threadsMax: number): void;
   /** The number of connections of each running thread. */
   readonly connectionCounts: readonly number[];

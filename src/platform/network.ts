@@ -87,6 +87,8 @@ export interface Receiver {
   receiveBuffer(): Uint8Array;
   /** The last buffer has `length` received bytes at its start. */
   received(length: number): void;
+  /** The peer has closed its side. With this method the receiver calls `end` itself; without it the connection ends at once. */
+  peerEnded?(): void;
   /** The connection was closed, by the peer, {@link Connection.destroy} or an error. Called once. */
   closed(error?: Error): void;
 }

@@ -73,7 +73,8 @@ export class OpenListeners {
     this.#buffers = new ReceiveBuffers({ maxBytes: requestBytesMax(config), clock });
     this.#rates = new ConnectionRates({ config, clock, image });
     const { threads } = options.platform.network;
-    this.#placement = threads && new ThreadPlacement({ threads, config, logger: options.logger });
+    this.#placement =
+      threads && new ThreadPlacement({ threads, config, disk, logger: options.logger });
     this.#files = new ConnectionFiles(disk);
     this.#answers = new UnreadAnswers({
       clock,
@@ -146,7 +147,8 @@ export class OpenListeners {
         gate: new ConnectionGate(platform.clock, this.#rates, setting.name),
         isForBrokers: name === interBroker && settings.length > 1,
         ownConnectionsMax: () => config.getFor(setting.name, "max.connections"),
-        hasFiles: () => this.#files.allow(this.connectionCount),
+        hasFiles: () =>
+          this.#files.allow(this.connectionCount + (this.#placement?.reservedFiles ?? 0)),
         buffers: this.#buffers,
         answers: this.#answers,
         frameBytesMax: config.get("socket.request.max.bytes"),

@@ -19,6 +19,14 @@ export function handOn(receiver: Receiver, bytes: Uint8Array): void {
   }
 }
 
+/** Keeps a socket open after the peer's end, if the receiver wants to end it itself. Returns whether it does. */
+export function passPeerEnd(socket: Socket, receiver: Receiver): boolean {
+  if (receiver.peerEnded === undefined) return false;
+  socket.allowHalfOpen = true;
+  socket.on("end", () => receiver.peerEnded?.());
+  return true;
+}
+
 /** The private parts of a socket's handle. */
 interface ReadingHandle {
   onread?: (memory: ArrayBufferLike | undefined) => unknown;

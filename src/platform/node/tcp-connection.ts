@@ -3,7 +3,7 @@ import { assert } from "../../core/assert.ts";
 import { hasNoRegion, type Chunk } from "../file-region.ts";
 import type { Connection, Receiver } from "../network.ts";
 import { plainAddress } from "./ip-address.ts";
-import { handOn, READS_IN_PLACE } from "./receiving.ts";
+import { handOn, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
 import { RegionSender } from "./region-sender.ts";
 import { sendfile } from "./sendfile.ts";
 import { setSocketOptions } from "./socket-options.ts";
@@ -50,7 +50,7 @@ export class TcpConnection implements Connection {
     else this.#socket.on("data", (bytes: Buffer) => handOn(receiver, bytes));
     const socket = this.#socket;
     setSocketOptions(socket);
-    socket.on("end", () => this.end());
+    if (!passPeerEnd(socket, receiver)) socket.on("end", () => this.end());
     socket.on("close", () => {
       if (!this.#isReleased) receiver.closed(this.#error);
     });

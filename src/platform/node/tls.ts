@@ -11,7 +11,7 @@ import {
 } from "../network.ts";
 import { plainAddress } from "./ip-address.ts";
 import { networkError } from "./network-error.ts";
-import { handOn, READS_IN_PLACE } from "./receiving.ts";
+import { handOn, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
 import { setSocketOptions } from "./socket-options.ts";
 import { encryptInPieces } from "./tls-writes.ts";
 import { tlsErrorOf, tlsInterrupted, tlsOptionsError } from "./tls-error.ts";
@@ -103,6 +103,7 @@ export class TlsConnection implements Connection {
       return;
     }
     socket.on("close", () => receiver.closed(this.#inbox.error));
+    passPeerEnd(socket, receiver);
     this.#inbox.open(receiver);
     socket.resume();
   }

@@ -294,6 +294,10 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
     this.#moveIfBusy();
   }
 
+  receivedPartOfFrame(): void {
+    this.lastActiveMs = this.#host.clock.monotonicMs();
+  }
+
   receivedFrame(frame: Buffer, findings: Float64Array): boolean {
     if (this.#closed || this.#finishing) return true;
     assert(this.#frames.isEmpty, "a frame of a network thread must not overtake earlier bytes");

@@ -1,4 +1,6 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
+import type { Disk } from "../../platform/disk.ts";
+import { fileBudget } from "../../platform/file-budget.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type {
   Handover,
@@ -10,6 +12,10 @@ import type { Connection, Network } from "../../platform/network.ts";
 const SETTING = "num.network.threads";
 /** With fewer cores the threads would take the processor from the main thread and from the disk's threads. */
 const CORES_MIN = 4;
+/** The event loop of a thread keeps this many files open. */
+const FILES_PER_THREAD = 6;
+/** The threads take at most this part of the files that are meant for connections. */
+const FILES_PART = 4;
 /** A node is loaded while it moves this many bytes within a second. Below that, no thread is worth its memory. */
 const LOADED_BYTES = 16 * 1024 * 1024;
 const LOAD_WINDOW_MS = 1000;
@@ -21,6 +27,7 @@ const BUSY_BYTES = 1024 * 1024;
 export interface ThreadPlacementOptions {
   readonly threads: NetworkThreads;
   readonly config: BrokerConfig;
+  readonly disk: Pick<Disk, "openFilesMax">;
   readonly logger: Logger;
 }
 
@@ -55,12 +62,19 @@ export class ThreadPlacement {
         ),
     });
     this.listen = this.#pool.listen;
-    this.#stopFollowing = config.onChange(() => this.#follow());
+    this.#stopFollowing = config.onChange((changed) => {
+      if (changed.has(SETTING)) this.#follow();
+    });
   }
 
   /** The number of connections of each running thread. */
   get connectionCounts(): readonly number[] {
     return this.#pool.connectionCounts;
+  }
+
+  /** The number of open files that connections must leave to the threads, also to those that have not started yet. */
+  get reservedFiles(): number {
+    return this.#threadsMax * FILES_PER_THREAD;
   }
 
   /** Whether a connection with this many bytes beyond the minimum should move now. */
@@ -128,13 +142,22 @@ export class ConnectionLoad {
   }
 }
 
-function threadsMaxOf({ config, threads }: ThreadPlacementOptions): number {
+function threadsMaxOf({ config, disk, logger, threads }: ThreadPlacementOptions): number {
   const isOn =
     config.isExplicit(SETTING) ||
     threads.takesEveryConnection ||
     threads.usableCores() >= CORES_MIN;
   // The setting counts the main thread, which serves the connections that are not busy.
-  return isOn ? config.get("num.network.threads") - 1 : 0;
+  const wanted = isOn ? config.get("num.network.threads") - 1 : 0;
+  if (wanted === 0) return 0;
+  const files = fileBudget(disk.openFilesMax()).connections / FILES_PART;
+  const possible = Math.floor(files / FILES_PER_THREAD);
+  if (wanted > possible) {
+    logger.warn(
+      `the limit of open files (ulimit -n) allows only ${possible} of ${wanted} network threads`,
+    );
+  }
+  return Math.min(wanted, possible);
 }
 
 /** The bundle has the thread's program as a file beside this one. */

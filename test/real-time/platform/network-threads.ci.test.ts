@@ -40,7 +40,10 @@ class Recorder implements FrameReceiver {
   closeCount = 0;
   refusesFrames = false;
   refusalCount = 0;
-  readonly #buffer = Buffer.alloc(64 * 1024);
+  partCount = 0;
+  /** It runs after each delivery of ordinary bytes. */
+  onBytes: (() => void) | undefined;
+  readonly #buffer = Buffer.alloc(10_000);
 
   constructor(connection: Connection) {
     this.connection = connection;
@@ -53,6 +56,11 @@ class Recorder implements FrameReceiver {
 
   received(length: number): void {
     this.#keep(Buffer.from(this.#buffer.subarray(0, length)));
+    this.onBytes?.();
+  }
+
+  receivedPartOfFrame(): void {
+    this.partCount++;
   }
 
   receivedFrame(frame: Buffer, findings: Float64Array): boolean {
@@ -184,6 +192,48 @@ for (const isTls of [false, true]) {
     assert.ok(Buffer.concat(paused.server.parts).equals(sent));
   });
 
+  test(`${kind}: a receiver that pauses gets no further byte until it resumes`, async (t) => {
+    const { connectBusy } = await listen(t, isTls);
+    const { client, server } = await connectBusy();
+    let isPaused = false;
+    let unwantedCount = 0;
+    server.onBytes = () => {
+      if (isPaused) unwantedCount++;
+      isPaused = true;
+      server.connection.pause();
+      nodeClock.defer(() => {
+        isPaused = false;
+        server.connection.resume();
+      });
+    };
+    const sent = Buffer.concat(
+      [14_000, 14_000, 200_000, 5].map((length) => frameWith("-", length)),
+    );
+    client.write(sent);
+    await until("all bytes arrive", () => server.receivedBytes === sent.length);
+    assert.ok(Buffer.concat(server.parts).equals(sent));
+    assert.equal(unwantedCount, 0);
+  });
+
+  test(`${kind}: a client that closes its side after a request still gets the response`, async (t) => {
+    const { connectBusy } = await listen(t, isTls);
+    const { client, server } = await connectBusy();
+    server.onBytes = () => server.connection.write([Buffer.from("response")]);
+    client.end(frameWith("+", 10));
+    assert.equal(Buffer.concat(await client.toArray()).toString(), "response");
+  });
+
+  test(`${kind}: the receiver hears of a frame that is still arriving`, async (t) => {
+    const { connectBusy } = await listen(t, isTls);
+    const { client, server } = await connectBusy();
+    client.write(frameWith("+", 900_000).subarray(0, 100));
+    await until("the receiver hears of it several times", () => {
+      client.write("x");
+      return server.partCount > 2;
+    });
+    assert.equal(server.receivedBytes, 0);
+  });
+
   test(`${kind}: bytes and regions reach a late reader in order, and the end follows them`, async (t) => {
     const { connectBusy } = await listen(t, isTls);
     const { client, server } = await connectBusy();
@@ -259,6 +309,9 @@ for (const isTls of [false, true]) {
     ];
     assert.deepEqual(pool.connectionCounts, [2, 2]);
     pool.resize(1);
+    for (const { server } of all) server.connection.write([Buffer.from("the last response")]);
+    for (const { client } of all)
+      assert.equal(String(await once(client, "data")), "the last response");
     const closedCount = (): number => all.filter(({ server }) => server.closeCount > 0).length;
     await until("two connections are closed", () => closedCount() === 2);
     assert.deepEqual([pool.connectionCounts, failures], [[2], []]);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { connect } from "../../../src/client/index.ts";
+import { fileBudget } from "../../../src/platform/file-budget.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { nodeNetworkThreads } from "../../../src/platform/node/network-threads/thread-pool.ts";
@@ -53,7 +54,12 @@ async function fetchBatch(client: RawClient, fetchOffset: number, maxWaitMs = 0)
  * Starts a node on a machine with this number of cores. Its clock runs a hundred times too slowly for durations, so that the
  * loads of these tests count as high on any machine.
  */
-async function start(t: TestContext, cores: number, settings: readonly string[] = []) {
+async function start(
+  t: TestContext,
+  cores: number,
+  settings: readonly string[] = [],
+  openFilesMax = Infinity,
+) {
   const poolSizes: number[] = [];
   const threads: typeof nodeNetworkThreads = {
     usableCores: () => cores,
@@ -67,6 +73,7 @@ async function start(t: TestContext, cores: number, settings: readonly string[] 
   const platform = {
     ...nodeHostPlatform,
     clock,
+    disk: { ...nodeHostPlatform.disk, openFilesMax: () => openFilesMax },
     network: { ...nodeHostPlatform.network, threads },
   };
   const { node, close } = await startRealNode(() => settings, platform);
@@ -104,6 +111,15 @@ for (const [cores, setting, threadsMax] of [
     assert.deepEqual([poolSizes, node.state.threadConnectionCounts()], [[threadsMax], []]);
   });
 }
+
+test("with few open files a node has fewer threads, and connections leave them their files", async (t) => {
+  const { node, poolSizes, newClient } = await start(t, 2, ["num.network.threads=17"], 256);
+  assert.deepEqual(poolSizes, [3]);
+  const { connections } = fileBudget(256);
+  const clients = await Promise.all(Array.from({ length: connections }, newClient));
+  await eventually(nodeClock, "the last client is refused", () => clients.at(-1)!.isClosed);
+  assert.equal(node.connectionCount, connections - 3 * 6);
+});
 
 test("busy producers and consumers move and keep every byte, and a client with small requests stays", async (t) => {
   const { newClient, movedCount, untilMoved } = await start(t, 4);

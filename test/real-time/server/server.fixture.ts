@@ -62,6 +62,7 @@ export async function listen(t: TestContext, setting: Setting): Promise<Listenin
   const { config } = loadNodeConfig({ dataDirectory: tmpdir(), flags: {} });
   const placement = new ThreadPlacement({
     threads: nodeNetworkThreads,
+    disk: nodeHostPlatform.disk,
     config,
     logger: silentLogger,
   });

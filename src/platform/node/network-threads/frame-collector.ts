@@ -44,6 +44,10 @@ export class FrameCollector {
     this.#passedBytesLeft = missingBytes;
   }
 
+  get isWithinFrame(): boolean {
+    return this.#frame !== undefined;
+  }
+
   receiveBuffer(): Uint8Array {
     return this.#frame?.empty ?? this.#memory.readBuffer;
   }

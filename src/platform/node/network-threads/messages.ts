@@ -66,6 +66,10 @@ export type Arrival =
 export type FromThread =
   | Arrival
   | { readonly kind: "ready" }
+  /** More of a frame has arrived, which is not complete yet. */
+  | { readonly kind: "progress"; readonly id: number }
+  /** The peer has closed its side. The thread keeps the socket open for the responses to what has arrived. */
+  | { readonly kind: "peer-ended"; readonly id: number }
   | {
       readonly kind: "accepted";
       readonly listener: number;

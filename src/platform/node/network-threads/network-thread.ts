@@ -202,6 +202,10 @@ export class NetworkThread implements OwningThread {
       case "bytes":
       case "frame":
         return this.#connections.get(message.id)!.arrived(message);
+      case "progress":
+        return this.#connections.get(message.id)!.progressed();
+      case "peer-ended":
+        return this.#connections.get(message.id)!.peerEnded();
       case "sent":
         return this.#connections.get(message.id)!.sent();
       case "closed": {

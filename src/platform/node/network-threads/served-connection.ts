@@ -13,6 +13,9 @@ const MESSAGE_WEIGHT_MIN = 1024;
 /** A byte of a frame weighs less, because the shared memory has a bound of its own. */
 const FRAME_BYTES_PER_WEIGHT = 8;
 
+/** While a frame arrives, the main thread hears of it this often, so that it does not take the connection for idle. */
+const PROGRESS_MS = 100;
+
 /** The parts of a thread that all its connections share. */
 export interface ServingThread extends CollectorMemory {
   readonly sentMemory: SharedArrayBuffer;
@@ -37,6 +40,7 @@ export class ServedConnection implements Receiver {
   readonly #collector: FrameCollector;
   #waitingWeight = 0;
   #isPaused = false;
+  #progressMs = -Infinity;
   #openWrites = 0;
   /** Set when the socket has closed. */
   #closure: { readonly reason: string | undefined } | undefined;
@@ -67,6 +71,15 @@ export class ServedConnection implements Receiver {
 
   received(length: number): void {
     this.#collector.received(length);
+    if (!this.#collector.isWithinFrame) return;
+    const nowMs = performance.now();
+    if (nowMs - this.#progressMs < PROGRESS_MS) return;
+    this.#progressMs = nowMs;
+    this.#thread.post({ kind: "progress", id: this.#id });
+  }
+
+  peerEnded(): void {
+    this.#thread.post({ kind: "peer-ended", id: this.#id });
   }
 
   taken(weight: number): void {

@@ -1,8 +1,8 @@
 import process from "node:process";
+import { copyBytes } from "../../../core/bytes.ts";
 import type { Chunk } from "../../file-region.ts";
 import type { FrameReceiver } from "../../network-threads.ts";
 import type { Connection, Receiver } from "../../network.ts";
-import { handOn } from "../receiving.ts";
 import { sendfile } from "../sendfile.ts";
 import type { Arrival, Peer, ToThread } from "./messages.ts";
 import { OutgoingPieces } from "./outgoing-pieces.ts";
@@ -29,6 +29,9 @@ export class ThreadConnection implements Connection {
   readonly #outgoing: OutgoingPieces;
   /** What the receiver has not taken yet. The thread's window bounds it. */
   readonly #inbox: Arrival[] = [];
+  /** The number of bytes of the oldest arrival that the receiver has already. */
+  #deliveredBytes = 0;
+  #hasPeerEnded = false;
   #receiver: Receiver | undefined;
   #frameReceiver: FrameReceiver | undefined;
   #isPaused = false;
@@ -121,6 +124,15 @@ export class ThreadConnection implements Connection {
     this.#thread.schedule(this);
   }
 
+  progressed(): void {
+    this.#frameReceiver?.receivedPartOfFrame();
+  }
+
+  peerEnded(): void {
+    this.#hasPeerEnded = true;
+    this.#thread.schedule(this);
+  }
+
   sent(): void {
     this.#outgoing.sent();
     this.#endAfterWrites();
@@ -140,6 +152,8 @@ export class ThreadConnection implements Connection {
     const receiver = this.#receiver;
     if (receiver === undefined) return false;
     if (this.#inbox.length === 0) {
+      // A paused receiver may still have requests to answer.
+      if (this.#hasPeerEnded && !this.#isPaused) this.end();
       if (this.#closure === undefined) return false;
       this.#receiver = undefined;
       receiver.closed(this.#closure.error);
@@ -149,24 +163,38 @@ export class ThreadConnection implements Connection {
     // The receiver may destroy the connection, which must not free a frame that is being handled.
     const arrival = this.#inbox.shift()!;
     const isTaken = this.#deliver(receiver, arrival);
+    if (isTaken) this.#deliveredBytes = 0;
     if (isTaken || this.#state === "destroyed") this.#confirm(arrival);
     else this.#inbox.unshift(arrival);
     return isTaken;
   }
 
+  /** Returns whether the receiver has taken the whole arrival. */
   #deliver(receiver: Receiver, arrival: Arrival): boolean {
-    if (arrival.kind === "bytes") {
-      handOn(receiver, arrival.bytes);
-      return true;
-    }
+    if (arrival.kind === "bytes") return this.#deliverBytes(receiver, arrival.bytes, 0);
     const frame = bytesOfSpan(this.#thread.receivedMemory, arrival.frame);
     if (arrival.findings !== undefined) {
       return this.#frameReceiver!.receivedFrame(frame, arrival.findings);
     }
     const length = Buffer.alloc(4);
     length.writeInt32BE(frame.length);
-    handOn(receiver, length);
-    handOn(receiver, frame);
+    return this.#deliverBytes(receiver, length, 0) && this.#deliverBytes(receiver, frame, 4);
+  }
+
+  /**
+   * Copies bytes that begin at `start` within the oldest arrival. Like a socket it stops when the receiver pauses, because the
+   * receiver's bound on memory relies on that.
+   */
+  #deliverBytes(receiver: Receiver, bytes: Uint8Array, start: number): boolean {
+    while (this.#deliveredBytes < start + bytes.length) {
+      if (this.#isPaused || this.#state === "destroyed") return false;
+      const at = this.#deliveredBytes - start;
+      const place = receiver.receiveBuffer();
+      const part = bytes.subarray(at, at + place.length);
+      copyBytes(part, place, 0);
+      this.#deliveredBytes += part.length;
+      receiver.received(part.length);
+    }
     return true;
   }
 

@@ -11,13 +11,16 @@ import { ThreadConnection } from "./thread-connection.ts";
  * starts until the next period.
  */
 const PERIOD_MS = 15_000;
+/** A surplus thread serves its connections for this long, because one of them may wait for the response to the change. */
+const RETIREMENT_MS = 1000;
 
 /** Starts and stops the network threads of a node, and chooses the thread for each connection. */
 export class ThreadSet {
   readonly #options: NetworkThreadPoolOptions;
   /** The threads that are starting or ready. */
   #threads: NetworkThread[] = [];
-  readonly #exits = new Set<Promise<void>>();
+  /** All threads that have not exited, including those that take no more connections. */
+  readonly #running = new Set<NetworkThread>();
   #threadsMax: number;
   readonly #isAvailable: boolean;
   #hasFailed = false;
@@ -62,13 +65,18 @@ export class ThreadSet {
 
   resize(threadsMax: number): void {
     this.#threadsMax = threadsMax;
-    for (const thread of this.#threads.splice(threadsMax)) thread.stop();
+    for (const thread of this.#threads.splice(threadsMax)) {
+      const timer = setTimeout(() => thread.stop(), RETIREMENT_MS);
+      void thread.exited.then(() => clearTimeout(timer));
+    }
   }
 
   async close(): Promise<void> {
     this.resize(0);
     clearTimeout(this.#period);
-    await Promise.all(this.#exits);
+    const running = [...this.#running];
+    for (const thread of running) thread.stop();
+    await Promise.all(running.map(({ exited }) => exited));
   }
 
   /** Returns `undefined` if no further thread may start. */
@@ -85,8 +93,8 @@ export class ThreadSet {
         },
       });
       this.#threads.push(thread);
-      this.#exits.add(thread.exited);
-      void thread.exited.then(() => this.#exits.delete(thread.exited));
+      this.#running.add(thread);
+      void thread.exited.then(() => this.#running.delete(thread));
       return thread;
     } catch (error) {
       this.#failed(error instanceof Error ? error : new Error(String(error)), 0);
