@@ -197,6 +197,11 @@ export function javaBatchReader(): Promise<string> {
   return compiled("java-batch-reader", "BatchReader.java");
 }
 
+/** The class path of the consumer that prints a digest of each record, compiled. */
+export function javaDigestReader(): Promise<string> {
+  return compiled("java-digest-reader", "DigestReader.java");
+}
+
 /** The class path of the program that logs in, compiled. */
 export function javaLogins(): Promise<string> {
   return compiled("java-logins", "LoginClient.java");

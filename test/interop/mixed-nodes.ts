@@ -38,6 +38,8 @@ export interface MixedNodesOptions {
   readonly votersJoin?: boolean;
   /** The class path of an earlier release for the nodes of Apache Kafka, which formats their directories itself. */
   readonly olderKafka?: string;
+  /** Environment variables of a node, beside the variables of this process. */
+  readonly envOf?: (id: number) => Settings;
 }
 
 /** A cluster with nodes of Apache Kafka and of Moldau. */
@@ -100,7 +102,7 @@ export class MixedNodes {
       product === "kafka"
         ? await prepareKafka({ ...common, ...(await this.#java()) })
         : await prepareMoldau(common);
-    const env = { CLUSTER_ID: KAFKA_CLUSTER_ID };
+    const env = { CLUSTER_ID: KAFKA_CLUSTER_ID, ...this.#options.envOf?.(id) };
     const running = start(command.program, command.args, logPath, { env });
     this.#running.set(id, running);
     return running;

@@ -32,6 +32,7 @@ import { mixedGroupPart, ownMemberPart } from "./parts/mixed-group.ts";
 import { olderKafkaPart } from "./parts/older-kafka.ts";
 import { refusedLoginsPart } from "./parts/refused-logins.ts";
 import { schemasPart } from "./parts/schemas.ts";
+import { sendfilePart } from "./parts/sendfile.ts";
 import { springPart } from "./parts/spring.ts";
 import { streamKillsParts } from "./parts/stream-kills.ts";
 import { streamsPart } from "./parts/streams.ts";
@@ -104,6 +105,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   controllerToolsPart,
   swapPart({ name: "swap-from-kafka", first: "kafka", second: "moldau" }),
   compactionPart,
+  sendfilePart,
   streamsPart,
   ...streamKillsParts,
   springPart,
