@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodeClock } from "../../src/platform/node/clock.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
@@ -65,7 +66,18 @@ export class DigestReader {
       !this.#process.alive || this.recordsOf(topic).some((record) => record.digest === digest);
     const what = `${this.library} has read offset ${offset} of ${topic}`;
     await eventually(nodeClock, what, isThere, { withinMs: READ_MS_MAX, everyMs: 250 });
-    assert.ok(this.#process.alive, `${this.library} exited:\n${this.#process.output().slice(-2000)}`);
+    assert.ok(
+      this.#process.alive,
+      `${this.library} exited:\n${this.#process.output().slice(-2000)}`,
+    );
+  }
+
+  /** Whether all threads sleep. A reader that has printed its last record then waits for the response to its next fetch. */
+  get isIdle(): boolean {
+    const tasks = `/proc/${this.#process.pid}/task`;
+    return readdirSync(tasks).every((id) =>
+      /\) S /.test(readFileSync(`${tasks}/${id}/stat`, "utf8")),
+    );
   }
 
   /** Stops the process, so that responses stay in its socket until {@link resume}. */

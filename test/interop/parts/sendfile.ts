@@ -17,7 +17,6 @@ const BROKERS = [1, 2];
 const CONTROLLER = 3;
 const SENDFILE_BYTES = "moldau_fetch_sendfile_bytes_total";
 const CONSUMED_BYTES = "kafka_server_brokertopicmetrics_bytesout_total";
-const FETCHES = 'kafka_network_requestmetrics_requests_total{request="Fetch"';
 /** Large enough for a region, and small enough for the receive buffer of a stalled reader. */
 const LOST_VALUE_BYTES = 70_000;
 
@@ -80,7 +79,11 @@ class Cluster {
     await this.untilState(1, topic, { leader: 1, inSync: 2 });
   }
 
-  untilState(id: number, topic: string, state: { leader: number; inSync: number }): Promise<unknown> {
+  untilState(
+    id: number,
+    topic: string,
+    state: { leader: number; inSync: number },
+  ): Promise<unknown> {
     return this.withClient(id, ({ admin }) =>
       until(`${topic} has ${JSON.stringify(state)}`, async () => {
         const [outcome] = await admin.describeTopics([topic]);
@@ -122,7 +125,10 @@ class Cluster {
     const bytes = await this.metric(id, SENDFILE_BYTES);
     assert.ok(this.usesSendfile ? bytes >= bytesMin : bytes === 0, `${bytes} bytes by sendfile`);
     const line = this.usesSendfile ? "use sendfile" : "copy their records: MOLDAU_SENDFILE is off";
-    assert.ok(this.nodes.process(id).output().includes(`PLAINTEXT ${line}`), `the log lacks "${line}"`);
+    assert.ok(
+      this.nodes.process(id).output().includes(`PLAINTEXT ${line}`),
+      `the log lacks "${line}"`,
+    );
   }
 
   /** The inode of the first segment of a topic on broker 1; `undefined` if the segment is deleted. */
@@ -137,11 +143,18 @@ class Cluster {
 }
 
 /** Asserts that each record is exactly the one that was written at its offset, and that the offsets rise. */
-function assertSubset(read: readonly ReadRecord[], written: readonly ReadRecord[], what: string): void {
+function assertSubset(
+  read: readonly ReadRecord[],
+  written: readonly ReadRecord[],
+  what: string,
+): void {
   const byOffset = new Map(written.map((record) => [record.offset, record]));
   read.forEach((record, index) => {
     assert.deepEqual(record, byOffset.get(record.offset), what);
-    assert.ok(record.offset > (read[index - 1]?.offset ?? -1), `${what}: ${record.offset} is out of order`);
+    assert.ok(
+      record.offset > (read[index - 1]?.offset ?? -1),
+      `${what}: ${record.offset} is out of order`,
+    );
   });
 }
 
@@ -164,7 +177,9 @@ async function readThroughChanges(cluster: Cluster): Promise<void> {
   await write(1, 300);
   // Responses of 4 MB fill the sockets of these readers again and again.
   const readers = await cluster.read({ topics, fetchWaitMs: 500, receiveBufferBytes: 32_768 });
-  await until("the readers have begun", () => readers.every((one) => one.recordsOf("kept").length > 0));
+  await until("the readers have begun", () =>
+    readers.every((one) => one.recordsOf("kept").length > 0),
+  );
   for (const reader of readers) reader.stall();
   const compactedFile = cluster.firstSegmentOf("compacted");
   await write(1, 600);
@@ -211,15 +226,19 @@ async function readThroughTruncation(cluster: Cluster, fault: "hangs" | "killed"
   const common = await cluster.write(1, topic, 3);
   await nodes.stop(2);
   await cluster.untilState(1, topic, { leader: 1, inSync: 1 });
-  const fetches = await cluster.metric(1, FETCHES);
-  const readers = await cluster.read({ topics: [topic], fetchWaitMs: 200_000, receiveBufferBytes: 1e6 });
-  for (const reader of readers) await reader.reach(topic, common.at(-1)!);
-  await until("each reader waits in its second fetch", async () => {
-    return (await cluster.metric(1, FETCHES)) >= fetches + 2 * readers.length;
+  const readers = await cluster.read({
+    topics: [topic],
+    fetchWaitMs: 200_000,
+    receiveBufferBytes: 1e6,
   });
+  for (const reader of readers) await reader.reach(topic, common.at(-1)!);
+  for (const reader of readers) await until("the next fetch is sent", () => reader.isIdle);
   for (const reader of readers) reader.stall();
   const consumed = `${CONSUMED_BYTES}{topic="${topic}"`;
-  const [consumedBytes, sentBytes] = [await cluster.metric(1, consumed), await cluster.metric(1, SENDFILE_BYTES)];
+  const [consumedBytes, sentBytes] = [
+    await cluster.metric(1, consumed),
+    await cluster.metric(1, SENDFILE_BYTES),
+  ];
   const lost = await cluster.write(1, topic, 1, LOST_VALUE_BYTES);
   const lostBytes = readers.length * LOST_VALUE_BYTES;
   await until("the responses are sent", async () => {
@@ -249,7 +268,11 @@ async function readThroughTruncation(cluster: Cluster, fault: "hangs" | "killed"
     assert.deepEqual(read.slice(0, sent.length), sent, reader.library);
     assertSubset(read.slice(sent.length), later, reader.library);
   }
-  assert.equal(cluster.firstSegmentOf(topic) !== file, cluster.usesSendfile, "whether a copy has replaced the segment");
+  assert.equal(
+    cluster.firstSegmentOf(topic) !== file,
+    cluster.usesSendfile,
+    "whether a copy has replaced the segment",
+  );
   await nodes.start(2, "moldau");
 }
 
@@ -281,7 +304,8 @@ async function runPath({ report, scratch }: PartContext, path: Path): Promise<vo
 
 export const sendfilePart: PartWithOwnBrokers = {
   name,
-  about: "Java, librdkafka and aiokafka verify every byte that they fetch, with and without sendfile",
+  about:
+    "Java, librdkafka and aiokafka verify every byte that they fetch, with and without sendfile",
   ownBrokers: true,
   runsAlone: true,
   async run(context) {
