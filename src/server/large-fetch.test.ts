@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { STEP_BYTES_MAX } from "../broker/fetch/plan.ts";
+import { STEP_BYTES_MAX } from "../broker/fetch/response-size.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";

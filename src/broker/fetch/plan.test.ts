@@ -10,14 +10,9 @@ import { STEP_PARTITIONS } from "./plan.ts";
 import { FINAL_EPOCH, INITIAL_EPOCH } from "./session.ts";
 import { allowedWaitMs } from "./wait-limit.ts";
 
-test("a fetch reads at most fetch.max.bytes, and never more than 4 MiB", async () => {
-  for (const [limit, expected] of [
-    [2000, 2000],
-    [50_000_000, 4_194_304],
-  ]) {
-    const scene = await FetchScene.open({ settings: [`fetch.max.bytes=${limit}`] });
-    assert.equal((await scene.plan({ maxBytes: 2 ** 30 })).maxBytes, expected);
-  }
+test("a fetch reads at most fetch.max.bytes", async () => {
+  const scene = await FetchScene.open({ settings: ["fetch.max.bytes=2000"] });
+  assert.equal((await scene.plan({ maxBytes: 2 ** 30 })).maxBytes, 2000);
 });
 
 test("a fetch waits five minutes at most, or 30 seconds if its permissions could be revoked", () => {

@@ -24,11 +24,6 @@ import {
 const RACK_VERSION = 11;
 /** From here topics are named by id (KIP-516). */
 const TOPIC_ID_VERSION = 13;
-/**
- * The most that one fetch reads, whatever it asks for. Reading runs to completion, and more bytes from a
- * cold disk would hold up other requests. Several fetches of this size are no slower than a large one.
- */
-export const STEP_BYTES_MAX = 4 * 1024 * 1024;
 /** Partitions after which other requests may have their turn. */
 export const STEP_PARTITIONS = 64;
 
@@ -115,7 +110,7 @@ export function* planFetch(
     sessionRequest,
     partitions,
     usesTopicIds,
-    maxBytes: Math.min(request.maxBytes, config.get("fetch.max.bytes"), STEP_BYTES_MAX),
+    maxBytes: Math.min(request.maxBytes, config.get("fetch.max.bytes")),
     acceptsRegion: () => fetchRegions.areAccepted(context),
     isolationLevel: request.isolationLevel,
     follower,

@@ -17,6 +17,7 @@ import { preferredReadReplica } from "./preferred-replica.ts";
 import type { FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan, type Follower } from "./plan.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
+import { bytesLeft } from "./response-size.ts";
 import type { FetchSource } from "./wait.ts";
 
 export type TopicAnswer = NonNullable<FetchResponseInput["responses"]>[number];
@@ -333,7 +334,7 @@ function readRecords(
     reading.diskWaitMs >= DISK_WAIT_MS_MAX &&
     reading.bytes > 0 &&
     !log.isRecent(wanted.fetchOffset);
-  const left = isLate ? 0 : Math.min(plan.maxBytes, reading.memoryBytes) - reading.bytes;
+  const left = isLate ? 0 : bytesLeft(reading, Math.min(plan.maxBytes, reading.memoryBytes));
   const isAtEnd = wanted.fetchOffset >= upToOffset;
   const minOneBatch = reading.bytes === 0 && reading.memoryBytes > 0;
   if (!isAtEnd && reading.memoryBytes === 0) reading.lacksMemory = true;

@@ -9,6 +9,7 @@ import { bucketDeadlineMs, type FetchTimes } from "../fetch/bucket-reads.ts";
 import { planFetch, type FetchPlan } from "../fetch/plan.ts";
 import { grownBytes, readAll, releaseRecords, type Reading } from "../fetch/read.ts";
 import { respond } from "../fetch/respond.ts";
+import { STEP_BYTES_MAX } from "../fetch/response-size.ts";
 import { PendingFetch } from "../fetch/wait.ts";
 import { PendingResponse, settled, type Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -62,7 +63,7 @@ function* fetchInSteps(
   const planned = yield* planFetch(request, context, broker);
   if (typeof planned === "number") return { errorCode: planned };
   const plan = withinQuota(planned, context, broker);
-  const minBytes = Math.min(request.minBytes, plan.maxBytes);
+  const minBytes = Math.min(request.minBytes, plan.maxBytes, STEP_BYTES_MAX);
   const first = yield* readAll(plan, context.apiVersion, broker);
   const terms = { minBytes, startMs, untilMs };
   if (!mustWait(first, terms, broker)) return yield* respond(plan, first, context, broker);
