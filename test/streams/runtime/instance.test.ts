@@ -121,7 +121,7 @@ test("instances keep standbys, and each refuses to query keys of another partiti
   await assert.rejects(first.get(counts, "a"), {
     code: "NOT_RUNNING",
     message: /two is closed/,
-    remedy: /instance that runs/,
+    remedy: /a running instance/,
   });
   assert.deepEqual(await collect(second.all(counts), ({ value }) => value), [1, 1, 1, 1, 1]);
   assert.equal(parts.takeWarnings(), "");
