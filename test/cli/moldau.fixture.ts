@@ -33,8 +33,12 @@ export interface CommandOptions {
 
 /** The environment of this process without the variables that change what a command does, and with some others. */
 export function environment(extra: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
+  // The release check sets MOLDAU_NETWORK_THREADS for all nodes.
   const kept = Object.entries(process.env).filter(
-    ([name]) => !/^(KAFKA_|MOLDAU_|CLUSTER_ID$|NO_COLOR$|FORCE_COLOR$|NODE_TEST)/.test(name),
+    ([name]) =>
+      !/^(KAFKA_|MOLDAU_(?!NETWORK_THREADS$)|CLUSTER_ID$|NO_COLOR$|FORCE_COLOR$|NODE_TEST)/.test(
+        name,
+      ),
   );
   return { ...Object.fromEntries(kept), ...extra };
 }
