@@ -45,6 +45,8 @@ const CONTAINER_PROGRAMS = {
   condaForge: { podman: "podman", buildah: "buildah", runc: "runc" },
 } as const;
 
+const ALL_ON_THREADS = { MOLDAU_NETWORK_THREADS: "all" };
+
 /** The fixed seeds of the tests are far below. */
 const NEW_SEED_MIN = 100_000;
 const NEW_SEED_MAX = 1_000_000_000;
@@ -96,13 +98,18 @@ const parts: ReadonlyMap<string, Part> = new Map(
     },
     threads: {
       about:
-        "the real-time tests, the core of interop and chaos, with every connection on a network thread",
+        "the real-time tests and the core of interop, with every connection on a network thread",
       commands: () => [
         ["test", "test/real-time"],
         ["interop", "--core"],
-        ["chaos", "--nodes", "3", "--cycles", "10", "--transactions"],
       ],
-      env: { MOLDAU_NETWORK_THREADS: "all" },
+      env: ALL_ON_THREADS,
+      debian: CLIENT_PROGRAMS,
+    },
+    chaos: {
+      about: "kills of three nodes, with every connection on a network thread",
+      commands: () => [["chaos", "--nodes", "3", "--cycles", "10", "--transactions"]],
+      env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
     systems: {
