@@ -6,7 +6,6 @@ import type { CappedOutput } from "./output.ts";
 const BLOCK_BYTES_MAX = 4 * 1024 * 1024;
 /** The block lies at the start of the memory, and its output here. */
 const OUTPUT_AT = BLOCK_BYTES_MAX + 64 * 1024;
-const ALIGNMENT_BYTES = 8;
 
 /** The exports of `lz4-block.wat`. */
 interface Decoder {
@@ -52,16 +51,14 @@ export function appendLz4Block(
   const quick = loaded();
   if (quick === undefined || block.length > BLOCK_BYTES_MAX) return false;
   const bytes = new Uint8Array(quick.memory.buffer);
-  // From shared memory V8 copies single bytes, unless both sides are aligned alike.
-  const at = block.byteOffset % ALIGNMENT_BYTES;
-  copyBytes(block, bytes, at);
+  copyBytes(block, bytes, 0);
   const isInPlace = output.bytes.buffer === bytes.buffer;
   const base = OUTPUT_AT + (isInPlace ? output.length : 0);
   const toMax = Math.min(
     base + bytesMax,
     OUTPUT_AT + (isInPlace ? output.bytes.length : BLOCK_BYTES_MAX),
   );
-  const end = quick.decompress(at, at + block.length, base, toMax, Number(isStrict));
+  const end = quick.decompress(0, block.length, base, toMax, Number(isStrict));
   if (end < 0) return false;
   if (isInPlace) output.length += end - base;
   else output.append(bytes, base, end);
