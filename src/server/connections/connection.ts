@@ -145,9 +145,9 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
   /** Who the client is. A login changes it. */
   principal: Principal;
 
-  /** It is replaced when the connection moves to a network thread. */
+  /** The socket's connection, which is replaced when the socket moves to a network thread. */
   #connection: Connection;
-  /** It is `undefined` until the client has logged in, and on a node without network threads. */
+  /** How busy the connection is; `undefined` until the client has logged in, and on a node without network threads. */
   #load: ConnectionLoad | undefined;
   #threadState: "main" | "moving" | "moved" = "main";
   readonly #host: ConnectionHost;
