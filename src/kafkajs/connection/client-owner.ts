@@ -1,0 +1,184 @@
+import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
+import { KafkaError } from "../../client/errors.ts";
+import type { Kafka as Client } from "../../client/kafka.ts";
+import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
+import { translateError } from "../errors/translate.ts";
+import {
+  connectionEvents,
+  Instrumentation,
+  type ClientKind,
+  type ConnectionEvents,
+} from "../instrumentation.ts";
+import type { Logger } from "../logger.ts";
+import type { KafkaConfig } from "./kafka-config.ts";
+import { openClient } from "./open-client.ts";
+import {
+  mergeRetry,
+  pauseMs,
+  retrying,
+  totalPauseMs,
+  type Retry,
+  type RetryOptions,
+} from "./retry.ts";
+
+export type { Client };
+
+const REQUEST_TIMEOUT_MS = 30_000;
+/** Stands for "no timeout": about 12 days, so that sums of timeouts still fit a timer and the protocol's fields. */
+const TIMEOUT_MS_MAX = 2 ** 30;
+
+const namespaces = { producer: "Producer", consumer: "Consumer", admin: "Admin" } as const;
+
+export interface ClientOwnerOptions {
+  readonly kind: ClientKind;
+  /** The public `events`, if there are more than `connectionEvents(kind)`. */
+  readonly events?: object;
+  /** Merged over the `retry` of the `Kafka`. */
+  readonly retry?: RetryOptions | undefined;
+  readonly metadataMaxAge?: number | undefined;
+  readonly rackId?: string | undefined;
+}
+
+interface Shared {
+  readonly config: KafkaConfig;
+  readonly logger: Logger;
+  readonly platform: ClientPlatform;
+}
+
+/** The attempts to open a client, and their result. */
+interface Opening {
+  readonly client: Promise<Client>;
+  readonly stop: AbortController;
+}
+
+/** Owns the Moldau client of one producer, consumer or admin. Each `connect` after a `disconnect` opens a new one. */
+export class ClientOwner {
+  /** The logger with the namespace `Producer`, `Consumer` or `Admin`. */
+  readonly logger: Logger;
+  readonly instrumentation: Instrumentation;
+  readonly retry: Retry;
+  readonly requestTimeoutMs: number;
+  /** The deadline of a call: the pauses that `retry` describes, plus `requestTimeout`. */
+  readonly callTimeoutMs: number;
+  readonly #shared: Shared;
+  readonly #options: ClientOwnerOptions;
+  readonly #events: ConnectionEvents<ClientKind>;
+  #opening: Opening | undefined;
+  #current: Client | undefined;
+  #closing: Promise<unknown> = Promise.resolve();
+
+  constructor(shared: Shared, options: ClientOwnerOptions) {
+    const { config, logger, platform } = shared;
+    const { kind } = options;
+    this.#shared = shared;
+    this.#options = options;
+    this.#events = connectionEvents(kind);
+    this.logger = logger.namespace(namespaces[kind]);
+    const events = options.events ?? this.#events;
+    this.instrumentation = new Instrumentation({
+      kind,
+      events,
+      logger: this.logger,
+      clock: platform.clock,
+    });
+    this.retry = mergeRetry(config.retry, options.retry);
+    const { requestTimeout = REQUEST_TIMEOUT_MS, enforceRequestTimeout = true } = config;
+    this.requestTimeoutMs = Math.min(
+      enforceRequestTimeout ? requestTimeout : Infinity,
+      TIMEOUT_MS_MAX,
+    );
+    this.callTimeoutMs = Math.ceil(
+      Math.min(totalPauseMs(this.retry) + this.requestTimeoutMs, TIMEOUT_MS_MAX),
+    );
+  }
+
+  /** The client, if it is connected. */
+  get current(): Client | undefined {
+    return this.#current;
+  }
+
+  /** The client, which is connected first if necessary. Emits no event. Rejects with an error of kafkajs. */
+  client(): Promise<Client> {
+    if (this.#opening === undefined) {
+      const stop = new AbortController();
+      this.#opening = { client: this.#open(stop.signal), stop };
+    }
+    return this.#opening.client;
+  }
+
+  /** The public `connect`: connects if necessary, and emits `CONNECT`. */
+  async connect(): Promise<Client> {
+    const client = await this.client();
+    this.instrumentation.emit(this.#events.CONNECT);
+    return client;
+  }
+
+  /** The public `disconnect`: closes the client with all that it has created, and emits `DISCONNECT`. */
+  async disconnect(): Promise<void> {
+    const opening = this.#opening;
+    this.#opening = undefined;
+    this.#current = undefined;
+    opening?.stop.abort();
+    const closed = opening?.client.then(
+      (client) => client.close(),
+      () => undefined,
+    );
+    const earlier = this.#closing;
+    this.#closing = Promise.allSettled([earlier, closed]).then(() => undefined);
+    try {
+      await Promise.all([earlier, closed]);
+    } catch (thrown) {
+      throw this.errorOf(thrown);
+    }
+    this.instrumentation.emit(this.#events.DISCONNECT);
+  }
+
+  /** Runs a call with the client and the deadline, and translates its error with {@link errorOf}. */
+  async call<T>(
+    run: (client: Client, bounds: { readonly timeoutMs: number }) => Promise<T>,
+  ): Promise<T> {
+    const client = this.#current ?? (await this.client());
+    try {
+      return await run(client, { timeoutMs: this.callTimeoutMs });
+    } catch (thrown) {
+      throw this.errorOf(thrown);
+    }
+  }
+
+  /**
+   * Translates the error with which a call of the client has ended. A call that reached its deadline has used up its
+   * retries, and becomes `KafkaJSNumberOfRetriesExceeded` with the last error as its `cause`.
+   */
+  errorOf(thrown: unknown): Error {
+    if (!(thrown instanceof KafkaError) || thrown.code !== "TIMED_OUT")
+      return translateError(thrown);
+    let last: KafkaError = thrown;
+    while (last.code === "TIMED_OUT" && last.cause instanceof KafkaError) last = last.cause;
+    const { retries: retryCount } = this.retry;
+    const retryTime = pauseMs(this.retry, retryCount);
+    return new KafkaJSNumberOfRetriesExceeded(translateError(last), { retryCount, retryTime });
+  }
+
+  async #open(signal: AbortSignal): Promise<Client> {
+    const { config, platform } = this.#shared;
+    const { metadataMaxAge, rackId } = this.#options;
+    const options = {
+      platform,
+      metadataMaxAgeMs: metadataMaxAge,
+      rack: rackId || undefined,
+      requestTimeoutMs: this.requestTimeoutMs,
+    };
+    try {
+      // As in kafkajs, connecting follows the `retry` of the `Kafka` alone.
+      const retry = mergeRetry(config.retry);
+      const client = await retrying({ retry, platform, signal }, () =>
+        openClient(config, options, signal),
+      );
+      if (!signal.aborted) this.#current = client;
+      return client;
+    } catch (thrown) {
+      if (!signal.aborted) this.#opening = undefined;
+      throw thrown;
+    }
+  }
+}

@@ -1,0 +1,17 @@
+// The API of kafkajs 2.2.4 on Moldau's client: the package's `moldau/kafkajs`.
+
+export { Kafka } from "./kafka.ts";
+export * from "./constants.ts";
+export * from "./errors/errors.ts";
+export type * from "./connection/kafka-config.ts";
+export type { RetryOptions } from "./connection/retry.ts";
+export type { logCreator, LogEntry, Logger, LoggerEntryContent } from "./logger.ts";
+export type {
+  ConnectEvent,
+  DisconnectEvent,
+  InstrumentationEvent,
+  RemoveInstrumentationEventListener,
+  RequestEvent,
+  RequestQueueSizeEvent,
+  RequestTimeoutEvent,
+} from "./instrumentation.ts";

@@ -1,0 +1,25 @@
+import type { ClientPlatform } from "../client/cluster/cluster-options.ts";
+import { ClientContext } from "./connection/client-context.ts";
+import type { KafkaConfig } from "./connection/kafka-config.ts";
+import type { Logger } from "./logger.ts";
+
+// A private field would make TypeScript refuse a `Kafka` of kafkajs where this class is expected, and would not be
+// reachable through a proxy of the instance.
+const CONTEXT = Symbol("context");
+
+/** The entry point of kafkajs's API. The methods are on the prototype, where tracing libraries wrap them. */
+export class Kafka {
+  /** `platform` replaces the machine's clock and network in Moldau's own tests. */
+  constructor(config: KafkaConfig, platform?: ClientPlatform) {
+    Object.defineProperty(this, CONTEXT, { value: new ClientContext(config, platform) });
+  }
+
+  /** The root logger. */
+  logger(): Logger {
+    return contextOf(this).logger;
+  }
+}
+
+function contextOf(kafka: Kafka): ClientContext {
+  return Reflect.get(kafka, CONTEXT) as ClientContext;
+}
