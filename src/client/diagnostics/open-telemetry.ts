@@ -79,13 +79,20 @@ const LINKS_MAX = 128;
 
 let tracing: OpenTelemetryTracing | undefined;
 let loading: Promise<void> | undefined;
+const withoutSpans = new WeakSet<object>();
+
+/** Stops the spans of a cluster's producers and consumers, because another instrumentation traces their records. */
+export function turnSpansOff(cluster: object): void {
+  withoutSpans.add(cluster);
+}
 
 /**
- * Returns `undefined` unless a provider is registered. Cheap enough to call for every record, so a provider that is
- * registered later is found.
+ * Returns `undefined` unless a provider is registered, and after {@link turnSpansOff} for the cluster. Cheap enough to
+ * call for every record, so a provider that is registered later is found.
  */
-export function activeTracing(): Tracing | undefined {
+export function activeTracing(cluster?: object): Tracing | undefined {
   if (!isProviderRegistered()) return undefined;
+  if (cluster !== undefined && withoutSpans.has(cluster)) return undefined;
   if (tracing === undefined) void loadTracing();
   return tracing;
 }

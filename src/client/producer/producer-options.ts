@@ -85,8 +85,21 @@ export const producerOptions = declareOptions({
 /** Options of a producer. Times are in milliseconds. The names in brackets are Apache Kafka's settings. */
 export interface ProducerOptions extends TypeOf<typeof producerOptions>, Named {}
 
+/** Options that only `src/kafkajs` sets. */
+export interface InternalOptions {
+  /** Whether the producer continues without idempotence if a broker refuses it, as it does for a missing permission. */
+  readonly mayBeRefused?: boolean;
+  /** The connections to use, from `Cluster.newChannel`. Default: connections of its own. */
+  readonly channel?: string;
+  /**
+   * Without idempotence a retry may write a batch twice. Returns the pause after this many attempts of a batch, or
+   * `undefined` if the batch must fail. Default: retries until the delivery timeout.
+   */
+  readonly resendPauseMs?: (attempts: number) => number | undefined;
+}
+
 /** {@link ProducerOptions} with defaults and derived values. */
-export interface ResolvedOptions extends Omit<GivenOptions, "retryBackoffMs"> {
+export interface ResolvedOptions extends Omit<GivenOptions, "retryBackoffMs">, InternalOptions {
   readonly acks: 0 | 1 | -1;
   readonly idempotent: boolean;
   /** Whether idempotence is only the default, so that a broker without it is accepted. */

@@ -60,6 +60,12 @@ export let engineOf: (
   producer: TransactionalProducer,
 ) => Pick<ProducerEngine, "drain" | "sendTimes" | "close">;
 
+/** For `src/kafkajs`, which writes sets of records, and continues with the same identity after a reconnect. */
+export let partsOf: (producer: TransactionalProducer) => {
+  readonly engine: Pick<ProducerEngine, "addSets">;
+  readonly manager: Pick<TransactionManager, "current">;
+};
+
 /**
  * The producer of a transactional id. It fences an earlier producer of the id, and fails with `PRODUCER_FENCED` when
  * another one fences it. One transaction runs at a time; others wait.
@@ -79,6 +85,7 @@ export class TransactionalProducer implements AsyncDisposable {
 
   static {
     engineOf = (producer) => producer.#engine;
+    partsOf = (producer) => ({ engine: producer.#engine, manager: producer.#manager });
   }
 
   /** `versionMax` limits the version of the transaction protocol. */

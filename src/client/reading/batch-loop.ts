@@ -199,7 +199,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   }
 
   #startSpan(batch: readonly R[]): void {
-    const tracing = activeTracing();
+    const tracing = activeTracing(this.owner.core.cluster);
     if (tracing === undefined) return;
     const { cluster, options } = this.owner.core;
     const { clientId } = cluster;

@@ -125,7 +125,7 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
       if (record === undefined) return await this.#end();
       this.#taker.acknowledge(this);
       this.#hold(record);
-      this.#tracing = activeTracing();
+      this.#tracing = activeTracing(this.#owner.core.cluster);
       if (this.#tracing !== undefined) this.#startSpan(record);
       return { done: false, value: record };
     } catch (thrown) {

@@ -11,7 +11,7 @@ export function callInSpan<R extends ConsumerRecord>(
   work: RecordWork<R>,
   record: R,
 ): unknown {
-  const tracing = activeTracing();
+  const tracing = activeTracing(core.cluster);
   if (tracing === undefined) return work(record);
   const { topic, partition, offset, headers, keyBytes: key, valueBytes } = record;
   const span = tracing.startProcess(

@@ -53,6 +53,8 @@ export interface IdentitySource {
   gaveUp(error: Error): void;
   /** Call this when a record failed before it had a sequence. */
   refused(error: Error): void;
+  /** Gives up idempotence after a broker has refused it, if the options allow that. Returns whether they do. */
+  doWithout?(refusal: KafkaError): boolean;
 }
 
 /** The identity of a producer without idempotence. */
@@ -85,21 +87,30 @@ export class IdempotentIdentity implements IdentitySource {
   readonly #cluster: Cluster;
   readonly #clock: Clock;
   readonly #mayDoWithout: boolean;
+  readonly #mayBeRefused: boolean;
   readonly #onChange: () => void;
   readonly #backoff: BackoffBounds;
   #failures = 0;
   #isAsking = false;
   #timer: Timer | undefined;
 
-  /** With `mayDoWithout` the producer works without idempotence if the broker does not support producer ids. */
+  /**
+   * With `mayDoWithout` the producer works without idempotence if the broker does not support producer ids, and with
+   * `mayBeRefused` if the broker refuses them for any other reason.
+   */
   constructor(
     cluster: Cluster,
-    options: { readonly mayDoWithout: boolean; readonly retryBackoff: BackoffBounds },
+    options: {
+      readonly mayDoWithout: boolean;
+      readonly mayBeRefused?: boolean | undefined;
+      readonly retryBackoff: BackoffBounds;
+    },
     onChange: () => void,
   ) {
     this.#cluster = cluster;
     this.#clock = cluster.platform.clock;
     this.#mayDoWithout = options.mayDoWithout;
+    this.#mayBeRefused = options.mayBeRefused ?? false;
     this.#backoff = options.retryBackoff;
     this.#onChange = onChange;
   }
@@ -143,6 +154,16 @@ export class IdempotentIdentity implements IdentitySource {
     // The caller gets the error.
   }
 
+  doWithout(refusal: KafkaError): boolean {
+    if (!this.#mayBeRefused) return false;
+    if (this.isIdempotent) {
+      const message = "the broker refuses an idempotent producer: retries may write twice";
+      this.#cluster.logger.info(message, { code: refusal.code });
+    }
+    this.isIdempotent = false;
+    return true;
+  }
+
   close(): void {
     this.#timer?.cancel();
   }
@@ -179,11 +200,15 @@ export class IdempotentIdentity implements IdentitySource {
         "the broker does not support idempotent producers: retries may write twice",
       );
       this.isIdempotent = false;
-    } else {
+    } else if (!isRefusal(thrown) || !this.doWithout(thrown)) {
       this.fatal = errorOf(thrown);
     }
     this.#onChange();
   }
+}
+
+function isRefusal(thrown: unknown): thrown is KafkaError {
+  return thrown instanceof KafkaError && thrown.errorCode !== undefined;
 }
 
 function isNotServed(thrown: unknown): boolean {

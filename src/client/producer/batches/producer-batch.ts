@@ -6,12 +6,22 @@ import type { RecordView } from "../../../records/record-cursor.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import type { Delivery } from "../records/delivery.ts";
 import type { ProducerIdentity } from "./identity.ts";
+import type { RecordSet, SetDelivery } from "./record-set.ts";
 
 /** The format of a producer's batches. */
 export interface BatchFormat {
   readonly compression: CompressionCodec;
   readonly compressionLevel: number | undefined;
   readonly isTransactional: boolean;
+  /** How long the leader waits for its followers. Default: the request timeout. */
+  readonly replicationTimeoutMs?: number;
+}
+
+/** The place of a {@link RecordSet} in its batch. */
+interface PlacedSet {
+  readonly first: number;
+  readonly count: number;
+  readonly delivery: SetDelivery;
 }
 
 /** The parts of a split batch begin with half of its memory and this much more. */
@@ -38,6 +48,8 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
   /** The indexes of those records in the batch. */
   readonly awaited: number[] = [];
   readonly #timestamps: number[] = [];
+  /** A batch has either sets or single records. */
+  #sets: PlacedSet[] | undefined;
   /** Takes no more records, because it is full, flushed or was sent. */
   isClosed = false;
   /** The bytes that it takes of the buffer. */
@@ -64,7 +76,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
   #memory: Buffer | undefined;
   #count = 0;
   #uncompressedBytes = 0;
-  readonly #format: BatchFormat;
+  readonly format: BatchFormat;
   readonly #span: number;
 
   constructor(
@@ -77,7 +89,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     this.order = place.order;
     this.createdMs = place.createdMs;
     this.memoryBytes = memory.length;
-    this.#format = format;
+    this.format = format;
     this.#span = place.span ?? 1;
     const { compression, compressionLevel, isTransactional } = format;
     this.#builder = new BatchBuilder({
@@ -95,7 +107,12 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
 
   /** The number of posted records, for which no caller waits. */
   get postedCount(): number {
-    return this.#count - this.deliveries.length;
+    return this.#sets === undefined ? this.#count - this.deliveries.length : 0;
+  }
+
+  /** Whether the batch has several records that need not stay together. */
+  get canSplit(): boolean {
+    return (this.#sets?.length ?? this.#count) > 1;
   }
 
   /** Bytes with the header: before {@link seal} uncompressed, afterwards as sent. */
@@ -134,6 +151,15 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     this.#timestamps.push(timestamp);
   }
 
+  /** Appends records that stay together. This may increase {@link memoryBytes}. */
+  appendSet({ records, delivery }: RecordSet): void {
+    assert(this.#sets !== undefined || this.#count === 0, "a set must not follow single records");
+    (this.#sets ??= []).push({ first: this.#count, count: records.length, delivery });
+    for (const { timestamp, key, value, headers } of records) {
+      this.append(timestamp, key, value, headers, undefined);
+    }
+  }
+
   /**
    * Encodes the batch with an identity and its first sequence; -1 without. Compresses it, and returns memory that is no
    * longer needed.
@@ -150,7 +176,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
       return;
     }
     this.#bytes = this.#takeBuilder().finish({ producerId, producerEpoch, baseSequence });
-    if (this.#format.compression === "none") return;
+    if (this.format.compression === "none") return;
     this.release(pool);
     this.memoryBytes = this.#bytes.length;
   }
@@ -178,7 +204,8 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
    * afterwards.
    */
   split(): readonly [ProducerBatch<Q>, ProducerBatch<Q>] {
-    const middle = Math.ceil(this.#count / 2);
+    const sets = this.#sets;
+    const middle = sets?.[Math.ceil(sets.length / 2)]?.first ?? Math.ceil(this.#count / 2);
     const halves = this.divide((index) => index < middle);
     halves[0].#inherit(this, this.baseSequence);
     halves[1].#inherit(this, addSequence(this.baseSequence, middle));
@@ -186,8 +213,8 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
   }
 
   /**
-   * Divides the records into two batches: those with the given indexes, and the others. Neither keeps its place in the
-   * sequence. The batch itself must not be used afterwards.
+   * Divides the records into two batches: those with the given indexes, and the others. A set goes to the first batch
+   * if one of its records does. Neither keeps its place in the sequence. The batch itself must not be used afterwards.
    */
   divide(
     isMeant: (index: number) => boolean,
@@ -196,20 +223,39 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     const { createdMs, order } = this;
     const part = (at: number): ProducerBatch<Q> => {
       const memory = Buffer.allocUnsafe(Math.ceil(this.#uncompressedBytes / 2) + PART_SLACK_BYTES);
-      return new ProducerBatch<Q>(this.queue, this.#format, memory, { order: at, span, createdMs });
+      return new ProducerBatch<Q>(this.queue, this.format, memory, { order: at, span, createdMs });
     };
     const meant = part(order);
     const others = part(order + span);
+    const goesFirst = this.#divideSets(isMeant, meant, others) ?? isMeant;
     let next = 0;
     let index = 0;
     for (const { timestamp, key, value, headers } of this.records()) {
       const delivery = this.awaited[next] === index ? this.deliveries[next++] : undefined;
-      (isMeant(index) ? meant : others).append(timestamp, key, value, headers, delivery);
+      (goesFirst(index) ? meant : others).append(timestamp, key, value, headers, delivery);
       index++;
     }
     meant.isClosed = true;
     others.isClosed = true;
     return [meant, others];
+  }
+
+  /** Gives each set to one of two empty batches. Returns which records the first one must get. */
+  #divideSets(
+    isMeant: (index: number) => boolean,
+    meant: ProducerBatch<Q>,
+    others: ProducerBatch<Q>,
+  ): ((index: number) => boolean) | undefined {
+    if (this.#sets === undefined) return undefined;
+    const goesFirst = new Uint8Array(this.#count);
+    for (const { first, count, delivery } of this.#sets) {
+      const isHit = goesFirst.subarray(first, first + count).some((_, at) => isMeant(first + at));
+      if (isHit) goesFirst.fill(1, first, first + count);
+      const sets = ((isHit ? meant : others).#sets ??= []);
+      const last = sets.at(-1);
+      sets.push({ first: last === undefined ? 0 : last.first + last.count, count, delivery });
+    }
+    return (index) => goesFirst[index] === 1;
   }
 
   /** Takes over a part of another batch's sequences. */
@@ -220,7 +266,11 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
   }
 
   /** Settles all records as written. `baseOffset` is the offset of the first, -1 if it is not known. */
-  succeed(baseOffset: number, logAppendTimeMs: number): void {
+  succeed(baseOffset: number, logAppendTimeMs: number, logStartOffset = -1): void {
+    for (const { first, delivery } of this.#sets ?? []) {
+      const offset = baseOffset < 0 ? -1 : baseOffset + first;
+      delivery.written({ baseOffset: offset, logAppendTimeMs, logStartOffset });
+    }
     const topic = this.queue.topic.name;
     const { partition } = this.queue;
     const { deliveries, awaited } = this;
@@ -234,6 +284,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
   /** Settles all records as failed. */
   fail(error: Error): void {
     for (const delivery of this.deliveries) delivery.failed(error);
+    for (const { delivery } of this.#sets ?? []) delivery.failed(error);
   }
 
   #takeBuilder(): BatchBuilder {

@@ -21,6 +21,7 @@ import {
 import type { ParkedRecord } from "./parked-record.ts";
 import { ProducerTopic, type PartitionQueue, type QueuedBatch } from "./producer-topic.ts";
 import { recordBound } from "../records/record-size.ts";
+import { estimateBytes, type RecordSet } from "./record-set.ts";
 
 /** Results of {@link RecordAccumulator.append}. */
 export const Append = { done: 0, noMetadata: 1, noPartition: 2, noSpace: 3 } as const;
@@ -44,6 +45,8 @@ const STICKY = -1;
 const READY_SHARE = 1 / 4;
 /** How far the metadata of a broker may lag behind, usually at most. */
 const METADATA_LAG_MS = 1000;
+/** A set joins no older batch, because the delivery timeout counts from the first record of a batch. */
+const JOINED_AGE_MS_MAX = 1000;
 
 /**
  * The records of a producer that are not acknowledged: batches by partition, and records that wait for their topic, for
@@ -177,6 +180,32 @@ export class RecordAccumulator {
     return Append.done;
   }
 
+  /** Puts a set into one batch, even if the buffer is full: its caller holds the records in memory anyway. */
+  appendSet(queue: PartitionQueue, set: RecordSet): void {
+    const batch = this.#batchForSet(queue, set);
+    const { memoryBytes } = batch;
+    batch.appendSet(set);
+    this.#metrics.bufferedBytes += batch.memoryBytes - memoryBytes;
+  }
+
+  #batchForSet(queue: PartitionQueue, { records, settings }: RecordSet): QueuedBatch {
+    const bytes = estimateBytes(records);
+    const { open } = queue;
+    if (open !== undefined) {
+      const fits =
+        open.format.compression === settings.compression &&
+        open.format.replicationTimeoutMs === settings.replicationTimeoutMs &&
+        open.sizeBytes + bytes <= this.#options.batchBytes &&
+        this.#clock.monotonicMs() - open.createdMs <= JOINED_AGE_MS_MAX;
+      if (fits) return open;
+      open.isClosed = true;
+      this.#listener.onRecords(true);
+    }
+    const expectedBytes = Math.min(queue.expectedBytes, this.#options.batchBytes);
+    const memoryBytes = Math.max(expectedBytes, BATCH_HEADER_BYTES + bytes);
+    return this.#newBatch(queue, memoryBytes, { ...this.#format, ...settings });
+  }
+
   #checkSize(
     topic: ProducerTopic,
     key: NewField,
@@ -222,10 +251,10 @@ export class RecordAccumulator {
     return this.#newBatch(queue, memoryBytes);
   }
 
-  #newBatch(queue: PartitionQueue, memoryBytes: number): QueuedBatch {
+  #newBatch(queue: PartitionQueue, memoryBytes: number, format = this.#format): QueuedBatch {
     const memory = this.pool.take(memoryBytes);
     const place = { order: queue.nextOrder(), createdMs: this.#clock.monotonicMs() };
-    const batch = new ProducerBatch(queue, this.#format, memory, place);
+    const batch = new ProducerBatch(queue, format, memory, place);
     queue.add(batch);
     this.#metrics.bufferedBytes += batch.memoryBytes;
     this.busy.add(queue);

@@ -1,3 +1,4 @@
+import { assert } from "../../../core/assert.ts";
 import type { Clock, Timer } from "../../../platform/clock.ts";
 import { untilAborted } from "../../../platform/waiting.ts";
 import type { NewField, NewHeader } from "../../../records/build.ts";
@@ -26,6 +27,7 @@ import type { ProducerTopic, QueuedBatch } from "../batches/producer-topic.ts";
 import type { RecordMetadata, TopicLike, UntypedRecord } from "../records/producer-record.ts";
 import { checkRecordFields } from "../records/record-fields.ts";
 import { Append, RecordAccumulator } from "../batches/record-accumulator.ts";
+import type { RecordSet } from "../batches/record-set.ts";
 import {
   encodeHeaders,
   encodeKey,
@@ -249,7 +251,7 @@ export class ProducerEngine {
     if (value instanceof Promise) value = this.#late(value, topic, "value", record.value);
     const { partition, timestamp = this.#nowMs() } = record;
     if (record.timestamp !== undefined) checkTimestamp(record.timestamp);
-    const tracing = activeTracing();
+    const tracing = activeTracing(this.#cluster);
     return tracing === undefined
       ? this.#take(target, key, value, headers, partition, timestamp, delivery, mayWait)
       : this.#takeTraced(
@@ -261,6 +263,23 @@ export class ProducerEngine {
           delivery,
           mayWait,
         );
+  }
+
+  /**
+   * Takes sets of records for partitions that are in the client's cached metadata. Throws `CLOSED` and fatal errors
+   * before it takes any. An engine takes either sets or single records, and creates no spans for sets.
+   */
+  addSets(topic: string, sets: readonly RecordSet[]): void {
+    if (this.#closing !== undefined) throw closedProducer(topic);
+    const { fatal } = this.#identities;
+    if (fatal !== undefined) throw fatal;
+    const state = this.#accumulator.topicOf(topic);
+    this.#lookup.takeKnown(state);
+    for (const set of sets) {
+      const queue = state.queues[set.partition];
+      assert(queue !== undefined, "the partition of a set must be known");
+      this.#accumulator.appendSet(queue, set);
+    }
   }
 
   #late(
@@ -525,9 +544,10 @@ function knownField(field: EncodedField): Uint8Array | null {
 }
 
 function defaultIdentities(cluster: Cluster, options: ResolvedOptions): MakeIdentities {
-  const { idempotent, idempotentByDefault: mayDoWithout, retryBackoff } = options;
+  const { idempotent, idempotentByDefault: mayDoWithout, mayBeRefused, retryBackoff } = options;
   if (!idempotent) return () => ({ ...anonymous, close: () => undefined });
-  return (onChange) => new IdempotentIdentity(cluster, { mayDoWithout, retryBackoff }, onChange);
+  return (onChange) =>
+    new IdempotentIdentity(cluster, { mayDoWithout, mayBeRefused, retryBackoff }, onChange);
 }
 
 function checkTimestamp(timestamp: number): void {

@@ -47,7 +47,11 @@ export class ProduceRequest {
     connection: BrokerConnection,
     parameters: ProduceParameters,
   ) {
-    const { acks, timeoutMs, transactionalId, addsImplicitly } = parameters;
+    const { acks, transactionalId, addsImplicitly } = parameters;
+    const timeoutMs = batches.reduce(
+      (least, { format }) => Math.min(least, format.replicationTimeoutMs ?? parameters.timeoutMs),
+      Infinity,
+    );
     const mayGoById =
       addsImplicitly &&
       connection.versionOf(byId) === TOPIC_ID_VERSION &&

@@ -43,6 +43,11 @@ const outOfSequence: ReadonlySet<number> = new Set<number>([
   ErrorCode.UNKNOWN_PRODUCER_ID,
   ErrorCode.INVALID_PRODUCER_EPOCH,
 ]);
+/** Codes of brokers before Kafka 3.0 for a batch with a producer id: no permission, or an old format of the topic. */
+const noIdempotence: ReadonlySet<number> = new Set<number>([
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
+]);
 /** Expired batches are looked for this often within their timeout, within these bounds. */
 const EXPIRY_CHECKS = 10;
 const EXPIRY_CHECK_MS_MIN = 5;
@@ -85,7 +90,7 @@ export class Sender {
   constructor(parts: SenderParts) {
     this.#parts = parts;
     this.#clock = parts.cluster.platform.clock;
-    this.#channel = parts.cluster.newChannel("producer");
+    this.#channel = parts.options.channel ?? parts.cluster.newChannel("producer");
   }
 
   /** Sends due batches: soon if it is urgent, else at the end of the tick. */
@@ -264,7 +269,7 @@ export class Sender {
 
   /** Encodes the chosen batches. They are in flight from now on. */
   #seal(link: BrokerLink, nowMs: number): QueuedBatch[] {
-    const { accumulator, cluster, identities, metrics, options } = this.#parts;
+    const { accumulator, cluster, identities, metrics } = this.#parts;
     const batches: QueuedBatch[] = [];
     for (const queue of link.takeChosen()) {
       const batch = queue.pending[0]!;
@@ -298,7 +303,7 @@ export class Sender {
       metrics.batchesSent++;
       metrics.bytesSent += batch.sizeBytes;
       const { clientId } = cluster;
-      const { compression } = options;
+      const { compression } = batch.format;
       traceSent(batch, { clientId, nodeId: link.nodeId, compression, nowMs });
       batches.push(batch);
       if (batch.memoryBytes !== memoryBytes) accumulator.recount(batch, memoryBytes);
@@ -398,7 +403,7 @@ export class Sender {
     }
     const { errorCode, baseOffset, logAppendTimeMs, recordErrors, errorMessage } = answer;
     if (errorCode === ErrorCode.NONE) {
-      this.#succeed(batch, baseOffset, logAppendTimeMs);
+      this.#succeed(batch, baseOffset, logAppendTimeMs, answer.logStartOffset);
     } else if (errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       this.#succeed(batch, -1, -1);
     } else {
@@ -411,7 +416,7 @@ export class Sender {
     }
   }
 
-  #succeed(batch: QueuedBatch, baseOffset: number, logAppendTimeMs: number): void {
+  #succeed(batch: QueuedBatch, baseOffset: number, appendTimeMs: number, startOffset = -1): void {
     const { accumulator, metrics } = this.#parts;
     const { queue } = batch;
     traceWritten(batch, this.#clock.monotonicMs(), baseOffset);
@@ -419,7 +424,7 @@ export class Sender {
     queue.topic.missingSinceMs = undefined;
     if (!batch.isAbandoned) {
       metrics.recordsSent += batch.count;
-      batch.succeed(baseOffset, logAppendTimeMs);
+      batch.succeed(baseOffset, appendTimeMs, startOffset);
     }
     accumulator.complete(batch);
   }
@@ -455,8 +460,12 @@ export class Sender {
       this.#retry(batch, error, isFirst);
       return;
     }
-    if (isTooLarge(code) && batch.count > 1 && !batch.mayBeWritten && !batch.isAbandoned) {
+    if (isTooLarge(code) && batch.canSplit && !batch.mayBeWritten && !batch.isAbandoned) {
       accumulator.replace(batch, batch.split());
+      return;
+    }
+    if (noIdempotence.has(code) && batch.identity !== undefined && identities.doWithout?.(error)) {
+      queue.putBack(batch);
       return;
     }
     if (!error.retriable) {
@@ -484,7 +493,7 @@ export class Sender {
     if (!isSome || batch.mayBeWritten || batch.isAbandoned || identities.isTransactional)
       return false;
     const [refused, others] = batch.divide((index) => bad.has(index));
-    if (refused.count === 0) return false;
+    if (refused.count === 0 || others.count === 0) return false;
     batch.queue.giveUp(batch);
     metrics.recordsFailed += refused.count;
     onGivenUp(refused, error);
@@ -516,6 +525,13 @@ export class Sender {
       this.#giveUp(batch, errorOf(thrown));
       return;
     }
+    const { identities, options } = this.#parts;
+    const isLimited = options.resendPauseMs !== undefined && !identities.isIdempotent;
+    const pauseMs = isLimited ? options.resendPauseMs(batch.attempts) : undefined;
+    if (isLimited && pauseMs === undefined) {
+      this.#giveUp(batch, batch.mayBeWritten ? maybeWritten(errorOf(thrown)) : errorOf(thrown));
+      return;
+    }
     queue.putBack(batch);
     if (this.#isLate(batch, nowMs)) {
       this.#expireBatch(batch);
@@ -523,7 +539,10 @@ export class Sender {
     }
     if (!pauses) return;
     queue.failures++;
-    queue.notBeforeMs = Math.max(queue.notBeforeMs, nowMs + this.#pauseMs(queue.failures));
+    queue.notBeforeMs = Math.max(
+      queue.notBeforeMs,
+      nowMs + (pauseMs ?? this.#pauseMs(queue.failures)),
+    );
   }
 
   /**

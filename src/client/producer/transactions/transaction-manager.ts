@@ -122,12 +122,15 @@ export class TransactionManager implements IdentitySource {
     return this.#version === 2;
   }
 
-  /** Gets an identity, which fences other producers of the transactional id. */
+  /**
+   * Gets an identity, which fences other producers of the transactional id. If {@link current} was set to the identity of
+   * a predecessor, this fails with `PRODUCER_FENCED` when another producer has taken the id since.
+   */
   async init(deadline: Deadline): Promise<void> {
     if (this.fatal !== undefined) throw this.fatal;
     if (this.#state !== "new") return;
     try {
-      await this.#takeIdentity(undefined, deadline);
+      await this.#takeIdentity(this.current, deadline);
     } catch (thrown) {
       if (isFatal(thrown) || isFenced(thrown)) this.#fail(thrown);
       throw thrown;
