@@ -128,6 +128,11 @@ export const start = command({
 export const dev = command({
   name: "dev",
   about: "Start a temporary broker; its data is deleted when it stops",
-  options: nodeOptions,
+  options: {
+    ...nodeOptions,
+    "stop-with-stdin": flag({
+      about: "stop when standard input closes, as when the test that started it is killed",
+    }),
+  },
   examples: [["moldau dev --port 0", "a broker for experiments, at any free port"]],
 });

@@ -1,3 +1,4 @@
+import type { Readable } from "node:stream";
 import type { Clock } from "../../platform/clock.ts";
 
 /** One Ctrl-C can arrive twice: from the terminal, and from npm, which forwards it. */
@@ -11,14 +12,17 @@ export function endSoon(): void {
   setTimeout(() => process.exit(), LEFT_OPEN_MS_MAX).unref();
 }
 
+/** A signal, or the end of the standard input. */
+type StopCause = NodeJS.Signals | "stdin";
+
 /** Ends the node: the first signal closes it in order, and a second one ends the process at once. */
 export class Ending {
   /** The first signal. */
-  readonly signal: Promise<NodeJS.Signals>;
+  readonly signal: Promise<StopCause>;
   /** Aborted by the first signal, which also cancels the start of the node. */
   readonly abort: AbortSignal;
   readonly #controller = new AbortController();
-  #resolve: (signal: NodeJS.Signals) => void = () => undefined;
+  #resolve: (signal: StopCause) => void = () => undefined;
 
   constructor(clock: Clock, signals: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"]) {
     this.abort = this.#controller.signal;
@@ -34,8 +38,14 @@ export class Ending {
     });
   }
 
+  /** Discards the input, and ends the node in order when the input closes or cannot be read. */
+  stopWith(input: Readable): void {
+    const stop = (): void => this.stop("stdin");
+    input.on("end", stop).on("error", stop).resume();
+  }
+
   /** Ends the node in order, like a first signal. */
-  stop(signal: NodeJS.Signals = "SIGTERM"): void {
+  stop(signal: StopCause = "SIGTERM"): void {
     this.#controller.abort();
     this.#resolve(signal);
   }

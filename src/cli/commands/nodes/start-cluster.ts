@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import type { Readable } from "node:stream";
 import type { BrokerConfig } from "../../../config/broker-config.ts";
 import type { BrokerSettingName } from "../../../config/settings/broker-settings.ts";
 import { addressText } from "../../../host/console/node-addresses.ts";
@@ -42,6 +43,8 @@ export interface ClusterStart {
   readonly folder: string;
   readonly isTemporary: boolean;
   readonly file: string | undefined;
+  /** The cluster stops when this input closes. */
+  readonly input: Readable | undefined;
   /** See `NodeFacts`. */
   readonly clientConfig?: string;
 }
@@ -69,8 +72,9 @@ export async function startCluster(
   const plans = plansOf(terminal, options, start, folder, { config: loaded.config, listeners });
   const { cluster, figures } = processesOf(terminal, plans, { logger, isJson, readyFile });
   const ending = new Ending(platform.clock);
-  // A second signal ends this process at once, and the nodes with it.
-  process.on("exit", () => cluster.kill());
+  if (start.input !== undefined) ending.stopWith(start.input);
+  // A second signal or a closed output ends this process at once. The nodes must end before `dev` deletes their data.
+  process.prependListener("exit", () => cluster.kill());
   const nodes = await Promise.race([cluster.start(), ending.signal.then(() => undefined)]);
   if (nodes === undefined) {
     await cluster.stop();

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 import type { BrokerConfig } from "../../../config/broker-config.ts";
 import { logDirsOf } from "../../../config/config-checks.ts";
 import { brokersIn } from "../../../host/cluster/cluster-folder.ts";
@@ -42,13 +43,16 @@ export async function runDev(
   options: Options<typeof dev>,
 ): Promise<ExitCode> {
   const folder = fs.mkdtempSync(join(tmpdir(), "moldau-dev-"));
-  const remove = (): void => fs.rmSync(folder, { recursive: true, force: true });
+  const remove = (): void => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   process.on("exit", remove);
+  const input = options["stop-with-stdin"] ? terminal.stdin : undefined;
   try {
     const set = withDevSettings(options.set, givenSettings(terminal, undefined));
     const devOptions = { ...options, set, data: folder, development: true };
-    return await startAndServe(terminal, undefined, devOptions, folder);
+    return await startAndServe(terminal, undefined, devOptions, folder, input);
   } finally {
+    // An open input would keep the process alive after a failed start.
+    input?.destroy();
     remove();
     process.off("exit", remove);
   }
@@ -59,6 +63,7 @@ async function startAndServe(
   file: string | undefined,
   options: Options<typeof start>,
   temporary: string | undefined,
+  input?: Readable,
 ): Promise<ExitCode> {
   checkConsoleOptions(terminal, options);
   const forPeople = terminal.stdout.isTTY === true;
@@ -70,11 +75,13 @@ async function startAndServe(
     const { startCluster } = await import("./start-cluster.ts");
     const isTemporary = temporary !== undefined;
     const ofNodes = { ...options, "secure-folder": secured?.path };
-    return startCluster(terminal, ofNodes, { ...cluster, ...clientConfig, file, isTemporary });
+    const plan = { ...cluster, ...clientConfig, file, isTemporary, input };
+    return startCluster(terminal, ofNodes, plan);
   }
   const logger = makeLogger(terminal, options, forPeople, environment.logLevels);
   for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
   const ending = new Ending(terminal.platform.clock);
+  if (input !== undefined) ending.stopWith(input);
   const signal = ending.abort;
   const { monitor } = options;
   const own = await startOwnNode(terminal, {
