@@ -7,7 +7,7 @@ import type { ElementOf } from "../../protocol/schema.ts";
 import {
   CONSUMER_PROTOCOL_TYPE,
   decodeAssignment,
-  decodeSubscription,
+  decodeSubscribedTopics,
 } from "../group/classic/member-bytes.ts";
 import { aclOperationsOf, type AclOperation } from "./names/acl-operations.ts";
 import { groupStateOf, type GroupState, type GroupType } from "./names/group-types.ts";
@@ -113,14 +113,10 @@ export function classicGroupOf(wire: WireClassicGroup, by: DescribedBy): Classic
       rackId: null,
       clientId: member.clientId,
       host: hostOf(member.clientHost),
-      topics: ofConsumers ? decoded(topicsIn, member.memberMetadata) : [],
+      topics: ofConsumers ? decoded(decodeSubscribedTopics, member.memberMetadata) : [],
       assignment: ofConsumers ? decoded(decodeAssignment, member.memberAssignment) : [],
     })),
   };
-}
-
-function topicsIn(bytes: Buffer): readonly string[] {
-  return decodeSubscription(bytes).topics;
 }
 
 /** Members of other protocols may send bytes that are no subscription. */

@@ -61,6 +61,14 @@ export function decodeSubscription(bytes: Buffer): MemberSubscription {
   };
 }
 
+/**
+ * Decodes only the topics of a subscription, which all versions begin with. NestJS declares version 1 and writes the
+ * fields of version 0. Throws `ProtocolError` for malformed bytes.
+ */
+export function decodeSubscribedTopics(bytes: Buffer): readonly string[] {
+  return decode(consumerProtocolSubscription, bytes, 0).topics;
+}
+
 /** Encodes the partitions of one member for SyncGroup. */
 export function encodeAssignment(
   partitions: readonly TopicPartition[],
@@ -112,9 +120,13 @@ function encode<F extends Fields>(
   return writer.toBuffer();
 }
 
-function decode<F extends Fields>(message: Message<F>, bytes: Buffer): ValueOf<Message<F>> {
+function decode<F extends Fields>(
+  message: Message<F>,
+  bytes: Buffer,
+  versionMax = VERSION_MAX,
+): ValueOf<Message<F>> {
   const reader = new Reader(bytes);
   // Later versions only add fields at the end.
-  const version = Math.min(reader.readInt16(), VERSION_MAX);
+  const version = Math.min(reader.readInt16(), versionMax);
   return codecOf(message, version).decode(reader);
 }
