@@ -87,6 +87,10 @@ export abstract class RecordChunk<R> {
   /** Records that were read, and bytes of their batches. */
   recordsRead = 0;
   bytesRead = 0;
+  /** The batch of the last record that was read; `undefined` in the formats before 2. */
+  batch: RecordBatchView | undefined;
+  /** The first offset of a marker or an aborted record that was skipped; `Infinity` without one. */
+  firstSkipped = Infinity;
   readonly #bytes: Buffer;
   readonly #end: number;
   readonly #checkCrcs: boolean;
@@ -216,6 +220,9 @@ export abstract class RecordChunk<R> {
     this.#batchNext = batch.nextOffset;
     const isWanted = this.#isWanted(batch) && batch.nextOffset > owner.position;
     if (!isWanted) {
+      if (batch.nextOffset > owner.position && this.firstSkipped === Infinity) {
+        this.firstSkipped = Math.max(batch.baseOffset, owner.position);
+      }
       this.#origin = originOf(owner, this.#bytes, 0, 0, timestampType, partitionLeaderEpoch);
       return false;
     }
@@ -232,6 +239,7 @@ export abstract class RecordChunk<R> {
       partitionLeaderEpoch,
     );
     this.#cursor = cursor;
+    this.batch = batch;
     return true;
   }
 
@@ -260,6 +268,7 @@ export abstract class RecordChunk<R> {
     if (batch.nextOffset <= this.owner.position) return false;
     this.#legacy = batch.records(this.#decompressedMaxBytes);
     this.#legacyAt = 0;
+    this.batch = undefined;
     return true;
   }
 

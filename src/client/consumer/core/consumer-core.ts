@@ -9,7 +9,7 @@ import type { ResolvedOptions, StartPlace } from "../consumer-options.ts";
 import { Fetcher } from "../fetching/fetcher.ts";
 import { leaderEpochOf, topicIdOf } from "../../reading/leaders.ts";
 import { Positioner } from "../positions/positioner.ts";
-import type { ReadingContext } from "../state/consumer-context.ts";
+import type { ReadingContext, ReadingRules } from "../state/consumer-context.ts";
 import { RecordBuffer } from "../state/record-buffer.ts";
 import type { TopicSelection } from "../../reading/topic-selection.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
@@ -35,6 +35,7 @@ const LEFT_OUT_MS = 10_000;
  */
 export class ConsumerCore extends ReadingCore<AssignedPartition> implements ReadingContext {
   readonly options: ResolvedOptions;
+  readonly rules: ReadingRules;
   readonly selection: TopicSelection;
   readonly partitions = new Map<string, AssignedPartition>();
   /** Partitions that the member left because no loop was running. The program may still inspect them and seek. */
@@ -59,10 +60,12 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     selection: TopicSelection,
     options: ResolvedOptions,
     metrics: ConsumerMetrics,
+    rules: ReadingRules = {},
   ) {
     super(cluster, "consumer", metrics);
     this.selection = selection;
     this.options = options;
+    this.rules = rules;
     this.buffer = new RecordBuffer(
       { onFilled: () => this.wakeLoop(), onDrained: () => this.#onDrained() },
       metrics,
@@ -132,6 +135,8 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       const decoder = this.selection.decoderOf(topic);
       const added = new AssignedPartition({ topic, partition }, decoder, startsAt);
       added.topicId = topicIdOf(this.cluster, topic);
+      added.resetsTo = this.rules.startOf?.(topic);
+      added.startsWithoutCommit = added.resetsTo;
       added.before = this.away.get(name);
       added.isPaused = added.before?.isPaused ?? false;
       this.away.delete(name);

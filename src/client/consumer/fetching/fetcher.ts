@@ -209,7 +209,8 @@ export class Fetcher {
     partitions: readonly PartitionToFetch[],
     nowMs: number,
   ): PlannedFetch | undefined {
-    const { options } = this.#context;
+    const { options, rules } = this.#context;
+    if (rules?.fetchesInRounds === true) return this.#planRound(broker, partitions);
     const wanted = partitions.filter(
       ({ partition }) => partition.bufferedBytes < options.prefetchPartitionBytes,
     );
@@ -221,6 +222,19 @@ export class Fetcher {
     if (maxBytes === 0) return undefined;
     const waitMs = options.fetchWaitMs;
     const maxWaitMs = isPartial ? Math.min(waitMs, PARTIAL_FETCH_WAIT_MS) : waitMs;
+    return { broker, wanted, maxBytes, maxWaitMs };
+  }
+
+  /** The next request to a broker; `undefined` until the records of the last one are processed. */
+  #planRound(broker: FetchedBroker, wanted: readonly PartitionToFetch[]): PlannedFetch | undefined {
+    if (wanted.some(({ partition }) => partition.isHeld || partition.bufferedBytes > 0))
+      return undefined;
+    const maxBytes = this.#bytesToFetch(wanted.length);
+    if (maxBytes === 0) return undefined;
+    const { options, partitions } = this.#context;
+    // A partition that gets its position meanwhile cannot be added while the broker holds the Fetch.
+    const isPartial = partitions.values().some((partition) => partition.wanted !== undefined);
+    const maxWaitMs = Math.min(options.fetchWaitMs, isPartial ? PARTIAL_FETCH_WAIT_MS : Infinity);
     return { broker, wanted, maxBytes, maxWaitMs };
   }
 
@@ -271,13 +285,16 @@ export class Fetcher {
     this.#inFlight++;
     broker.reservedBytes = maxBytes;
     this.#reservedBytes += maxBytes;
+    const onEnd = this.#context.rules?.onFetch?.(broker.nodeId);
     try {
       const response = await this.#ask(plan);
       this.#release(broker);
       if (this.#isCurrent(broker)) this.#answered(broker, response);
+      if (this.#isCurrent(broker)) onEnd?.();
     } catch (thrown) {
       this.#release(broker);
       if (this.#isCurrent(broker)) this.#failed(broker, plan.wanted, thrown);
+      if (this.#isCurrent(broker)) onEnd?.(thrown);
     }
     this.wake();
   }

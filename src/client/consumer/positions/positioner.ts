@@ -147,9 +147,9 @@ export class Positioner {
     if (membership === undefined || asked.length === 0) return new Map();
     const { cluster, closing } = this.#context;
     const offsets = await membership.fetchCommitted(asked, cluster.deadline({ signal: closing }));
-    const byName = new Map(
-      offsets.map((one) => [topicPartitionName(one.topic, one.partition), one]),
-    );
+    // kafkajs resets a group by committing -2, which it reads as no offset.
+    const real = offsets.filter(({ offset }) => offset >= 0);
+    const byName = new Map(real.map((one) => [topicPartitionName(one.topic, one.partition), one]));
     return new Map(asked.map((one) => [one, byName.get(one.name)]));
   }
 
@@ -284,7 +284,14 @@ export class Positioner {
         this.#context.buffer.fail(partition, outOfRange(partition));
       return true;
     }
-    const found = await this.#find(partitions, onOutOfRange);
+    let isProgress = false;
+    const byPlace = Map.groupBy(partitions, ({ resetsTo }) => resetsTo ?? onOutOfRange);
+    for (const [place, group] of byPlace) if (await this.#resetTo(group, place)) isProgress = true;
+    return isProgress;
+  }
+
+  async #resetTo(partitions: readonly AssignedPartition[], place: StartPlace): Promise<boolean> {
+    const found = await this.#find(partitions, place);
     for (const [partition, { offset }] of found) {
       if (!isStill(partition, "reset")) continue;
       const { topic, partition: index, fetchOffset } = partition;

@@ -36,6 +36,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   startsAt: StartPlace | undefined;
   /** Where to begin if the group has no committed offset, instead of the place that the options name. */
   startsWithoutCommit: StartPlace | undefined;
+  /** Where to continue if the position is not in the log, instead of the place that the options name. */
+  resetsTo: "earliest" | "latest" | undefined;
   /** The state before the member left its group because no loop was running. */
   before: AssignedPartition | undefined;
   /** `ZERO_UUID` if the id is not known, or topics have none. */

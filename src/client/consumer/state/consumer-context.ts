@@ -4,12 +4,26 @@ import type { AssignedPartition } from "./assigned-partition.ts";
 import type { ResolvedOptions } from "../consumer-options.ts";
 import type { RecordBuffer } from "./record-buffer.ts";
 
+/** How a library above the client changes the way in which its consumer reads. */
+export interface ReadingRules {
+  /** Where a topic is read from without a committed offset, and after an offset that is not in the log. */
+  startOf?(topic: string): "earliest" | "latest";
+  /**
+   * Whether a broker gets its next Fetch only when the records of the last one are processed, and their partitions are
+   * no longer held. Then no waiting Fetch delays records that have to be read again.
+   */
+  readonly fetchesInRounds?: boolean;
+  /** A Fetch begins. The result is called when it has ended, with the error if it failed. */
+  onFetch?(nodeId: number): (error?: unknown) => void;
+}
+
 /** The state that the parts of one consumer share. */
 export interface ReadingContext {
   readonly cluster: Cluster;
   /** A Fetch holds up later requests, so consumers have their own connections. */
   readonly channel: string;
   readonly options: ResolvedOptions;
+  readonly rules?: ReadingRules;
   readonly metrics: ConsumerMetrics;
   /** The partitions that this consumer reads, by `topic-partition`. */
   readonly partitions: ReadonlyMap<string, AssignedPartition>;

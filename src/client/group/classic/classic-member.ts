@@ -39,6 +39,7 @@ import {
   type EncodedAssignment,
 } from "./lead.ts";
 import { decodeAssignment, decodeAssignmentData, encodeSubscription } from "./member-bytes.ts";
+import type { RawAssignors } from "./raw-assignors.ts";
 
 /** Timeout of JoinGroup and SyncGroup beyond the time that the group waits for its members. */
 const REBALANCE_MARGIN_MS = 5_000;
@@ -58,6 +59,7 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
   readonly #assignors: readonly Assignor[];
   readonly #otherAssignors: readonly Assignor[];
   readonly #custom: CustomAssignor | undefined;
+  readonly #raw: RawAssignors | undefined;
   #customData: Buffer | null = null;
   readonly #coordinator: ClassicCoordinator;
   readonly #watch: TopicWatch;
@@ -72,21 +74,23 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
     generation: NO_GENERATION,
   };
 
-  /** With a `custom` assignor, the options name no assignors. */
+  /** With `custom` assignors, the options name no assignors. */
   constructor(
     cluster: Cluster,
     options: MembershipOptions,
     listener: MembershipListener,
-    custom?: CustomAssignor,
+    custom?: CustomAssignor | RawAssignors,
   ) {
     const { group, sessionTimeoutMs, rebalanceTimeoutMs, heartbeatIntervalMs } = options;
     super(cluster, options, listener, { state: newMember, heartbeatIntervalMs });
     const instanceId = options.instanceId ?? null;
-    this.#custom = custom;
+    if (custom !== undefined && "protocols" in custom) this.#raw = custom;
+    else this.#custom = custom;
     this.#assignors = assignorsOf(options.assignors);
     this.#otherAssignors = assignorsOf(options.otherAssignors ?? []);
     // As in Kafka: members keep partitions only if every assignor that the group may choose allows it.
-    const isCooperative = this.#assignors.every((assignor) => assignor.isCooperative);
+    const isCooperative =
+      this.#raw === undefined && this.#assignors.every((assignor) => assignor.isCooperative);
     this.#config = {
       group,
       instanceId,
@@ -209,6 +213,14 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
         return this.heartbeats.start();
       case "heartbeatSoon":
         return this.heartbeats.after(HEARTBEAT_RETRY_MS);
+      case "joined":
+        this.#raw?.onJoined({
+          ...this.metadata,
+          leaderId: this.#joined?.leader ?? "",
+          protocolName: this.state.data.protocolName ?? "",
+          assigned: this.#assigned.partitions,
+        });
+        return this.performCommon(effect);
       case "failed":
         this.#watch.stop();
         return this.performCommon(effect);
@@ -238,18 +250,8 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
 
   async #sendJoin(ticket: number, reason: string): Promise<ClassicEvent> {
     this.#coordinator.abandon();
-    const { memberId, topics, owned } = this.state.data;
-    const offered = this.#custom === undefined ? this.#offered() : [this.#custom];
-    const protocols = offered.map((assignor) => ({
-      name: assignor.name,
-      metadata: encodeSubscription({
-        topics,
-        userData: assignor.userData(this.#assigned.partitions, this.#assigned.generation),
-        owned,
-        generation: this.#assigned.generation,
-        rack: this.options.rack ?? null,
-      }),
-    }));
+    const { memberId } = this.state.data;
+    const protocols = this.#raw?.protocols() ?? this.#protocols();
     const response = await this.#coordinator.join(
       { memberId, protocols, reason },
       this.#rebalanceDeadline(),
@@ -267,6 +269,21 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
         isLeader: leader !== "" && leader === response.memberId,
       },
     };
+  }
+
+  #protocols(): ReturnType<RawAssignors["protocols"]> {
+    const { topics, owned } = this.state.data;
+    const offered = this.#custom === undefined ? this.#offered() : [this.#custom];
+    return offered.map((assignor) => ({
+      name: assignor.name,
+      metadata: encodeSubscription({
+        topics,
+        userData: assignor.userData(this.#assigned.partitions, this.#assigned.generation),
+        owned,
+        generation: this.#assigned.generation,
+        rack: this.options.rack ?? null,
+      }),
+    }));
   }
 
   async #sendSync(ticket: number): Promise<ClassicEvent> {
@@ -296,7 +313,14 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
   /** The assignments that SyncGroup carries: those of all members from the leader, none from the others. */
   async #lead(deadline: Deadline, checkWanted: () => void): Promise<readonly EncodedAssignment[]> {
     const joined = this.#joined;
-    const { isLeader, protocolName } = this.state.data;
+    const { isLeader, protocolName, topics } = this.state.data;
+    if (this.#raw !== undefined) {
+      // The subscriptions of the others are unknown, so each member watches the partitions of its own topics.
+      await this.#watch.lead(topics, false, deadline);
+      checkWanted();
+      if (joined === undefined || !isLeader) return [];
+      return this.#raw.assign(protocolName ?? "", joined.members);
+    }
     if (joined === undefined || !isLeader) {
       this.#watch.follow();
       return [];
@@ -342,6 +366,7 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
       );
       const answer = { by: "heartbeat", memberId, generation, errorCode, sentAtMs } as const;
       this.dispatch({ kind: "coordinatorAnswered", ...answer });
+      if (errorCode === ErrorCode.NONE) this.#raw?.onHeartbeat(member);
       this.#watch.compareKnown();
     } catch (thrown) {
       const reason = asKafkaError(thrown).message;
