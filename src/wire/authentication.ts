@@ -15,7 +15,7 @@ import {
 } from "../protocol/messages/sasl-handshake.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../protocol/schema.ts";
 import { SaslError } from "../security/sasl/sasl-error.ts";
-import type { SaslLogin } from "../security/sasl/sasl-exchange.ts";
+import type { SaslDialogue, SaslLogin } from "../security/sasl/sasl-exchange.ts";
 import { saslLogin } from "../security/sasl/sasl-login.ts";
 import type { SaslOptions } from "../security/sasl/sasl-options.ts";
 import { apiCall, type ApiCall } from "./api-call.ts";
@@ -48,6 +48,16 @@ export interface SecurityOptions {
   readonly sasl?: SaslOptions | undefined;
 }
 
+/** Changes to logins for a library above the client. */
+export interface LoginRules {
+  /** Takes the place of `sasl`. */
+  readonly dialogue?: SaslDialogue | undefined;
+  /** The timeout of one login. Default: that of opening the connection. */
+  readonly timeoutMs?: number | undefined;
+  /** A connection re-authenticates at least this long before its session ends. */
+  readonly renewalMarginMs?: number | undefined;
+}
+
 type AuthenticationPlatform = Pick<Platform, "clock" | "random">;
 
 /**
@@ -59,14 +69,20 @@ export class ConnectionSecurity {
   tls: TlsOptions | undefined;
   /** Set by a node, which logs failed handshakes. `peer` is `host:port`. */
   onTlsFailed: ((error: Error, peer: string) => void) | undefined;
-  readonly #login: SaslLogin | undefined;
+  readonly #login: SaslLogin | SaslDialogue | undefined;
+  readonly #rules: LoginRules;
   readonly #platform: AuthenticationPlatform;
 
-  constructor({ tls, sasl }: SecurityOptions, platform: AuthenticationPlatform) {
+  constructor(
+    { tls, sasl }: SecurityOptions,
+    platform: AuthenticationPlatform,
+    rules: LoginRules = {},
+  ) {
+    this.#rules = rules;
     this.tls = tls === true ? {} : tls === false ? undefined : tls;
     this.#platform = platform;
     try {
-      this.#login = sasl === undefined ? undefined : saslLogin(sasl, platform);
+      this.#login = rules.dialogue ?? (sasl === undefined ? undefined : saslLogin(sasl, platform));
     } catch (thrown) {
       throw saslFailure(thrown, undefined, sasl?.mechanism ?? "SASL");
     }
@@ -75,7 +91,7 @@ export class ConnectionSecurity {
   /** For a connection to the broker at `where` (`host:port`); `undefined` without credentials. */
   authentication(where: string): Authentication | undefined {
     if (this.#login === undefined) return undefined;
-    return new Authentication(this.#login, where, this.#platform);
+    return new Authentication(this.#login, where, this.#platform, this.#rules);
   }
 }
 
@@ -88,12 +104,19 @@ export type SendFirst = <Req extends Fields, Res extends Fields>(
 
 /** Authenticates one connection: SaslHandshake, then SaslAuthenticate until the mechanism is done. */
 export class Authentication {
-  readonly #login: SaslLogin;
+  readonly #login: SaslLogin | SaslDialogue;
+  readonly #rules: LoginRules;
   readonly #where: string;
   readonly #platform: AuthenticationPlatform;
   #renewAtMs = Infinity;
 
-  constructor(login: SaslLogin, where: string, platform: AuthenticationPlatform) {
+  constructor(
+    login: SaslLogin | SaslDialogue,
+    where: string,
+    platform: AuthenticationPlatform,
+    rules: LoginRules,
+  ) {
+    this.#rules = rules;
     this.#login = login;
     this.#where = where;
     this.#platform = platform;
@@ -110,28 +133,52 @@ export class Authentication {
    */
   async run(send: SendFirst, timeoutMs: number): Promise<void> {
     const { clock } = this.#platform;
-    const endMs = clock.monotonicMs() + timeoutMs;
+    const login = this.#login;
+    const { mechanism } = login;
+    const endMs = clock.monotonicMs() + (this.#rules.timeoutMs ?? timeoutMs);
     const leftMs = (): number => Math.max(1, endMs - clock.monotonicMs());
-    try {
-      const { mechanism } = this.#login;
-      const exchange = await withinMs(clock, leftMs(), this.#where, this.#login.begin());
+    const shakeHands = async (): Promise<void> => {
       const handshake = await send(handshakeCall, { mechanism }, leftMs());
       if (handshake.errorCode !== ErrorCode.NONE) throw this.#refusedHandshake(handshake);
+    };
+    const sendToken = async (authBytes: Buffer): Promise<Buffer> => {
+      const response = await send(authenticateCall, { authBytes }, leftMs());
+      if (response.errorCode !== ErrorCode.NONE) throw this.#refusedCredentials(response);
+      this.#planRenewal(response.sessionLifetimeMs);
+      return response.authBytes;
+    };
+    try {
+      if ("run" in login) {
+        await shakeHands();
+        await withinMs(clock, leftMs(), this.#where, this.#converse(login, sendToken));
+        return;
+      }
+      const exchange = await withinMs(clock, leftMs(), this.#where, login.begin());
+      await shakeHands();
       let token: Buffer | undefined = exchange.first;
       for (let round = 0; token !== undefined; round++) {
         if (round === ROUNDS_MAX) throw this.#tooManyRounds();
-        const response: SaslAuthenticateResponse = await send(
-          authenticateCall,
-          { authBytes: token },
-          leftMs(),
-        );
-        if (response.errorCode !== ErrorCode.NONE) throw this.#refusedCredentials(response);
-        token = exchange.respond(response.authBytes);
-        this.#planRenewal(response.sessionLifetimeMs);
+        token = exchange.respond(await sendToken(token));
       }
     } catch (thrown) {
-      throw saslFailure(thrown, this.#where, this.#login.mechanism);
+      throw saslFailure(thrown, this.#where, mechanism);
     }
+  }
+
+  /** A request that failed decides the result, even if the dialogue has caught or replaced its error. */
+  async #converse(
+    dialogue: SaslDialogue,
+    sendToken: (token: Buffer) => Promise<Buffer>,
+  ): Promise<void> {
+    const failures: unknown[] = [];
+    const fail = (thrown: unknown): never => {
+      failures.push(thrown);
+      throw thrown;
+    };
+    await dialogue
+      .run((token) => sendToken(token).catch(fail), this.#where)
+      .catch((thrown: unknown) => failures.push(thrown));
+    if (failures.length > 0) throw failures[0];
   }
 
   #planRenewal(lifetimeMs: number): void {
@@ -141,7 +188,8 @@ export class Authentication {
     }
     const { clock, random } = this.#platform;
     const share = RENEWAL_SHARE + (RENEWAL_SHARE_SPREAD * random.below(1000)) / 1000;
-    const delayMs = Math.max(lifetimeMs * share, RENEWAL_INTERVAL_MIN_MS);
+    const latestMs = lifetimeMs - (this.#rules.renewalMarginMs ?? 0);
+    const delayMs = Math.max(Math.min(lifetimeMs * share, latestMs), RENEWAL_INTERVAL_MIN_MS);
     this.#renewAtMs = clock.monotonicMs() + delayMs;
   }
 
@@ -167,13 +215,18 @@ export class Authentication {
   }
 
   #refusedCredentials({ errorCode, errorMessage }: SaslAuthenticateResponse): WireError {
-    const { mechanism, username } = this.#login;
-    this.#login.refused();
+    const { mechanism } = this.#login;
+    const builtIn = "run" in this.#login ? undefined : this.#login;
+    builtIn?.refused();
+    const username = builtIn?.username;
     const context = { api: "SaslAuthenticate", broker: this.#where };
     const of = username === undefined ? "" : ` of ${username}`;
     const why = errorMessage === null || errorMessage === "" ? "" : `: ${errorMessage}`;
     const detail = `it refuses the login${of} with ${mechanism}${why}`;
-    return refused(errorCode, context, { detail, remedy: credentialRemedies[mechanism] });
+    return refused(errorCode, context, {
+      detail,
+      ...(builtIn && { remedy: credentialRemedies[builtIn.mechanism] }),
+    });
   }
 
   #tooManyRounds(): WireError {

@@ -101,6 +101,8 @@ export interface RequestObserver {
     request: SentRequest,
     response: { readonly durationMs: number; readonly bytes: number },
   ): void;
+  /** Called for a request that has no response. */
+  posted?(connection: BrokerConnection, request: SentRequest): void;
   failed(
     connection: BrokerConnection,
     request: SentRequest,
@@ -254,12 +256,14 @@ export class BrokerConnection {
     if (this.#closedBy !== undefined) throw this.#asError(this.#errorOf(this.#closedBy, call));
     const version = this.#versions.of(call);
     if (version === undefined) throw this.#asError(this.#unsupported(call.api));
-    const chunks = this.#encode(call, version, body, this.#nextCorrelationId());
+    const correlationId = this.#nextCorrelationId();
+    const chunks = this.#encode(call, version, body, correlationId);
     this.#usedMs = this.#clock.monotonicMs();
     this.#posted = true;
     this.#renewSessionIfDue();
     if (this.#held !== undefined) pushAll(this.#heldChunks, chunks);
     else this.#write(chunks);
+    this.#options.observer?.posted?.(this, { api: call.api, version, correlationId });
   }
 
   /** Resolves when all posts have left this process, or the connection has ended. */

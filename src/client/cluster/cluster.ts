@@ -33,6 +33,7 @@ import {
   type ConnectCall,
 } from "./cluster-options.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
+import { hooksOf, type ConnectionHooks } from "./connection-hooks.ts";
 import { ConnectionPool, SHARED_CHANNEL, type Endpoint } from "./connection-pool.ts";
 import { Coordinators, type CoordinatorType } from "./coordinators.ts";
 import { Deadline } from "./deadline.ts";
@@ -91,6 +92,7 @@ export class Cluster {
   readonly #refresher: MetadataRefresher;
   readonly #coordinators: Coordinators;
   readonly #reporter: TelemetryReporter;
+  readonly #hooks: ConnectionHooks;
   #channels = 0;
   /** Whether any broker has ever answered. If so, silence means an outage and not a wrong address. */
   #hasAnswered = false;
@@ -100,6 +102,8 @@ export class Cluster {
     this.isOfControllers = isOfControllers;
     const options = clusterOptions.read(given);
     const { platform, requestTimeoutMs, clientId } = options;
+    const hooks = hooksOf(platform);
+    this.#hooks = hooks;
     this.platform = platform;
     this.logger = loggerOf(options.logger, () => platform.clock.nowMs());
     this.requestTimeoutMs = requestTimeoutMs;
@@ -109,7 +113,8 @@ export class Cluster {
       platform,
       clientId,
       requestTimeoutMs,
-      security: securityOf(options),
+      security: securityOf(options, hooks),
+      observer: hooks.observer,
       metrics: this.metrics,
       idleMaxMs: options.connectionIdleMaxMs,
       clusterId: () => this.#cache.clusterId,
@@ -460,6 +465,10 @@ export class Cluster {
     if (connection !== undefined) return connection;
     deadline.check(attempt.cause);
     if (known.length > 0 && known.every(({ failures }) => failures > 0)) this.#rebootstrap();
+    if (this.#hasAnswered && this.#hooks.bootstrap !== undefined) {
+      const addresses = await deadline.within(this.#hooks.bootstrap());
+      if (addresses !== undefined) this.#pool.setBootstrap(addresses.map(parseAddress));
+    }
     const first = this.#pool
       .bootstrapCandidates()
       .filter(({ address }) => !attempt.tried.has(addressText(address)));
@@ -588,9 +597,9 @@ export function parseAddress(text: string): BrokerAddress {
   });
 }
 
-function securityOf(options: ClusterOptions): ConnectionSecurity {
+function securityOf(options: ClusterOptions, hooks: ConnectionHooks): ConnectionSecurity {
   try {
-    return new ConnectionSecurity(options, options.platform);
+    return new ConnectionSecurity(options, options.platform, hooks.login);
   } catch (thrown) {
     throw thrown instanceof WireError ? kafkaErrorOf(thrown) : thrown;
   }

@@ -8,6 +8,7 @@ import { backoffMs, RECONNECT_BACKOFF } from "../../wire/backoff.ts";
 import type { BrokerVersions } from "../../wire/broker-versions.ts";
 import { BrokerConnection, UNKNOWN_NODE_ID, type ConnectionEnd } from "../../wire/connection.ts";
 import type { WireError } from "../../wire/wire-error.ts";
+import type { ConnectionHooks } from "./connection-hooks.ts";
 import type { Deadline } from "./deadline.ts";
 import { remedyWithout } from "./missing-api.ts";
 
@@ -24,6 +25,7 @@ export interface ConnectionPoolOptions {
   readonly security: ConnectionSecurity;
   readonly metrics: ClientMetrics;
   readonly idleMaxMs?: number | undefined;
+  readonly observer?: ConnectionHooks["observer"];
   /** The id of the cluster, once it is known. */
   readonly clusterId: () => string | null;
   /** Called when a connection ends that this client did not close. */
@@ -76,10 +78,26 @@ export class ConnectionPool {
 
   constructor(bootstrap: readonly BrokerAddress[], options: ConnectionPoolOptions) {
     this.#options = options;
-    const { platform, clientId, metrics } = options;
-    this.#diagnostics = new ConnectionDiagnostics({ clock: platform.clock, clientId, metrics });
-    for (const address of bootstrap) {
-      this.#bootstrap.set(addressText(address), new Endpoint(address, UNKNOWN_NODE_ID));
+    const { platform, clientId, metrics, observer } = options;
+    this.#diagnostics = new ConnectionDiagnostics({
+      clock: platform.clock,
+      clientId,
+      metrics,
+      observer,
+    });
+    this.setBootstrap(bootstrap);
+  }
+
+  /** Replaces the bootstrap addresses. An address that stays keeps its connections and its pause. */
+  setBootstrap(addresses: readonly BrokerAddress[]): void {
+    const wanted = new Map(addresses.map((address) => [addressText(address), address]));
+    for (const [name, endpoint] of this.#bootstrap) {
+      if (wanted.delete(name)) continue;
+      this.#bootstrap.delete(name);
+      retire(endpoint);
+    }
+    for (const [name, address] of wanted) {
+      this.#bootstrap.set(name, new Endpoint(address, UNKNOWN_NODE_ID));
     }
   }
 

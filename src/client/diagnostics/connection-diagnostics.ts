@@ -2,6 +2,7 @@ import type { Clock } from "../../platform/clock.ts";
 import { addressText, type BrokerAddress } from "../../wire/address.ts";
 import type { BrokerConnection, RequestObserver, SentRequest } from "../../wire/connection.ts";
 import type { WireError } from "../../wire/wire-error.ts";
+import type { ConnectionHooks } from "../cluster/connection-hooks.ts";
 import { kafkaErrorOf } from "../errors.ts";
 import { connectionChannel, requestChannel, type RequestTrace } from "./channels.ts";
 import type { ClientMetrics } from "./client-metrics.ts";
@@ -10,6 +11,7 @@ export interface ConnectionDiagnosticsOptions {
   readonly clock: Clock;
   readonly clientId: string;
   readonly metrics: ClientMetrics;
+  readonly observer?: ConnectionHooks["observer"];
 }
 
 /** Counts the connections and requests of one client, and publishes them to the diagnostics channels. */
@@ -70,22 +72,29 @@ export class ConnectionDiagnostics implements RequestObserver {
   }
 
   answered(
-    { nodeId }: BrokerConnection,
+    connection: BrokerConnection,
     request: SentRequest,
-    { durationMs, bytes }: { readonly durationMs: number; readonly bytes: number },
+    response: { readonly durationMs: number; readonly bytes: number },
   ): void {
-    this.#options.metrics.node(nodeId).answered(request.api.key, durationMs);
+    const { durationMs, bytes } = response;
+    this.#options.observer?.answered(connection, request, response);
+    this.#options.metrics.node(connection.nodeId).answered(request.api.key, durationMs);
     const trace = this.#traces.get(request);
     if (trace === undefined) return;
     trace.responseBytes = bytes;
     requestChannel.finish(trace, durationMs);
   }
 
+  posted(connection: BrokerConnection, request: SentRequest): void {
+    this.#options.observer?.posted?.(connection, request);
+  }
+
   failed(
-    _connection: BrokerConnection,
+    connection: BrokerConnection,
     request: SentRequest,
     { durationMs, error }: { readonly durationMs: number; readonly error: WireError },
   ): void {
+    this.#options.observer?.failed(connection, request, { durationMs, error });
     const trace = this.#traces.get(request);
     if (trace === undefined) return;
     requestChannel.fail(trace, durationMs, kafkaErrorOf(error));

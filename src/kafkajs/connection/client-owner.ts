@@ -12,20 +12,10 @@ import {
 import type { Logger } from "../logger.ts";
 import type { KafkaConfig } from "./kafka-config.ts";
 import { openClient } from "./open-client.ts";
-import {
-  mergeRetry,
-  pauseMs,
-  retrying,
-  totalPauseMs,
-  type Retry,
-  type RetryOptions,
-} from "./retry.ts";
+import { mergeRetry, pauseMs, totalPauseMs, type Retry, type RetryOptions } from "./retry.ts";
+import { TIMEOUT_MS_MAX, timeoutsOf } from "./timeouts.ts";
 
 export type { Client };
-
-const REQUEST_TIMEOUT_MS = 30_000;
-/** Stands for "no timeout": about 12 days, so that sums of timeouts still fit a timer and the protocol's fields. */
-const TIMEOUT_MS_MAX = 2 ** 30;
 
 const namespaces = { producer: "Producer", consumer: "Consumer", admin: "Admin" } as const;
 
@@ -82,11 +72,7 @@ export class ClientOwner {
       clock: platform.clock,
     });
     this.retry = mergeRetry(config.retry, options.retry);
-    const { requestTimeout = REQUEST_TIMEOUT_MS, enforceRequestTimeout = true } = config;
-    this.requestTimeoutMs = Math.min(
-      enforceRequestTimeout ? requestTimeout : Infinity,
-      TIMEOUT_MS_MAX,
-    );
+    this.requestTimeoutMs = timeoutsOf(config).requestMs;
     this.callTimeoutMs = Math.ceil(
       Math.min(totalPauseMs(this.retry) + this.requestTimeoutMs, TIMEOUT_MS_MAX),
     );
@@ -160,20 +146,12 @@ export class ClientOwner {
   }
 
   async #open(signal: AbortSignal): Promise<Client> {
-    const { config, platform } = this.#shared;
+    const { config, platform, logger } = this.#shared;
     const { metadataMaxAge, rackId } = this.#options;
-    const options = {
-      platform,
-      metadataMaxAgeMs: metadataMaxAge,
-      rack: rackId || undefined,
-      requestTimeoutMs: this.requestTimeoutMs,
-    };
+    const { instrumentation } = this;
+    const options = { config, platform, logger, instrumentation, metadataMaxAge, rackId };
     try {
-      // As in kafkajs, connecting follows the `retry` of the `Kafka` alone.
-      const retry = mergeRetry(config.retry);
-      const client = await retrying({ retry, platform, signal }, () =>
-        openClient(config, options, signal),
-      );
+      const client = await openClient({ ...options, events: this.#events }, signal);
       if (!signal.aborted) this.#current = client;
       return client;
     } catch (thrown) {

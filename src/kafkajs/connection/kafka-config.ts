@@ -1,3 +1,4 @@
+/* oxlint-disable no-restricted-imports -- only types, for the options that programs pass to Node */
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import type { logLevel } from "../constants.ts";
@@ -83,7 +84,7 @@ export interface KafkaConfig {
   clientId?: string;
   /** The timeout of opening a socket. Default 1,000. */
   connectionTimeout?: number;
-  /** The timeout of a SASL login. Default 10,000. */
+  /** The timeout of a SASL login, to which twice `connectionTimeout` is added. Default 10,000. */
   authenticationTimeout?: number;
   /** How long before the end of its session a connection logs in again. Default 10,000. */
   reauthenticationThreshold?: number;

@@ -1,23 +1,120 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
+import { withHooks, type ConnectionHooks } from "../../client/cluster/connection-hooks.ts";
 import { Kafka as Client } from "../../client/kafka.ts";
-import type { SaslOptions } from "../../security/sasl/sasl-options.ts";
+import type { LogMethods } from "../../client/logger.ts";
+import { messageOf } from "../../core/errors.ts";
+import { addressOf } from "../../wire/address.ts";
+import { KafkaJSConnectionError, KafkaJSNonRetriableError } from "../errors/errors.ts";
+import type { ClientKind, ConnectionEvents, Instrumentation } from "../instrumentation.ts";
+import type { Logger } from "../logger.ts";
 import type { KafkaConfig } from "./kafka-config.ts";
+import { loginOf, ProviderFailure } from "./login.ts";
+import { networkOf } from "./network.ts";
+import { requestEvents } from "./request-events.ts";
+import { mergeRetry, retrying } from "./retry.ts";
+import { timeoutsOf } from "./timeouts.ts";
 
-export async function openClient(
-  config: KafkaConfig,
-  options: {
-    platform: ClientPlatform;
-    metadataMaxAgeMs: number | undefined;
-    rack: string | undefined;
-    requestTimeoutMs: number;
-  },
-  signal: AbortSignal,
-): Promise<Client> {
-  const { brokers, clientId = "kafkajs", ssl, sasl } = config;
-  const bootstrap = typeof brokers === "function" ? await brokers() : brokers;
-  const login = sasl && ({ ...sasl, mechanism: sasl.mechanism.toUpperCase() } as SaslOptions);
-  return Client.connect(
-    { ...options, bootstrap, clientId, tls: ssl as boolean, sasl: login, pushMetrics: false },
-    { patienceMs: 0, signal },
-  );
+/** The client refreshes metadata in the background, so `metadataMaxAge: 0` would be an endless loop of requests. */
+const METADATA_AGE_MS_MIN = 100;
+
+export interface OpenClientOptions {
+  readonly config: KafkaConfig;
+  readonly platform: ClientPlatform;
+  readonly logger: Logger;
+  readonly instrumentation: Instrumentation;
+  readonly events: ConnectionEvents<ClientKind>;
+  readonly metadataMaxAge?: number | undefined;
+  readonly rackId?: string | undefined;
+}
+
+/** Connects a Moldau client with the options of a `Kafka`, and retries as its `retry` says. */
+export async function openClient(options: OpenClientOptions, signal: AbortSignal): Promise<Client> {
+  const { config, instrumentation, events, metadataMaxAge, rackId } = options;
+  const logger = options.logger.namespace("Connection");
+  const platform = { ...options.platform, network: networkOf(config, options.platform, logger) };
+  const clientId = String(config.clientId ?? "kafkajs");
+  const { connectionMs, loginMs, renewalMarginMs, requestMs } = timeoutsOf(config);
+  const { sasl, dialogue } = loginOf(config.sasl, logger);
+  const hooks: ConnectionHooks = {
+    login: { dialogue, timeoutMs: loginMs, renewalMarginMs },
+    observer: requestEvents({ instrumentation, events, clientId, clock: platform.clock, logger }),
+    bootstrap: () =>
+      bootstrapOf(config).catch((thrown: unknown) => {
+        logger.error(messageOf(thrown));
+        return undefined;
+      }),
+  };
+  const settings = {
+    platform: withHooks(platform, hooks),
+    clientId,
+    sasl,
+    logger: clientLogger(options.logger),
+    requestTimeoutMs: requestMs,
+    metadataMaxAgeMs: Math.max(Number(metadataMaxAge ?? 300_000), METADATA_AGE_MS_MIN),
+    rack: rackId || undefined,
+    pushMetrics: false,
+  };
+  const call = {
+    patienceMs: 0,
+    timeoutMs: connectionMs + (config.sasl ? loginMs : 0) + requestMs,
+    signal,
+  };
+  const attempt = async (retryCount: number, retryTime: number): Promise<Client> => {
+    try {
+      return await Client.connect({ ...settings, bootstrap: await bootstrapOf(config) }, call);
+    } catch (thrown) {
+      if (!signal.aborted)
+        logger.error(`Connecting failed: ${messageOf(thrown)}`, { retryCount, retryTime });
+      throw providerErrorIn(thrown) ?? thrown;
+    }
+  };
+  const isRetriable = (error: Error): boolean => Reflect.get(error, "retriable") === true;
+  return retrying({ retry: mergeRetry(config.retry), platform, signal, isRetriable }, attempt);
+}
+
+/** The addresses of the option `brokers`. */
+async function bootstrapOf({ brokers }: KafkaConfig): Promise<readonly string[]> {
+  let addresses: unknown;
+  try {
+    addresses = typeof brokers === "function" ? await brokers() : brokers;
+  } catch (thrown) {
+    const error = new KafkaJSConnectionError(
+      `The function in "brokers" failed: ${messageOf(thrown)}`,
+    );
+    throw Object.assign(error, { cause: thrown });
+  }
+  if (!Array.isArray(addresses) || addresses.length === 0) {
+    throw new KafkaJSNonRetriableError(
+      '"brokers" must be a list with at least one address, such as ["localhost:9092"]',
+    );
+  }
+  return addresses.map((address: unknown, index) => {
+    if (typeof address === "string" && addressOf(address) !== undefined) return address;
+    throw new KafkaJSNonRetriableError(
+      `brokers[${index}] must be an address of the form host:port, but is ${JSON.stringify(address)}`,
+    );
+  });
+}
+
+/** The error of the program's own login function, if that is why connecting failed. */
+function providerErrorIn(thrown: unknown): unknown {
+  for (let inner = thrown; inner instanceof Error; inner = inner.cause) {
+    if (inner instanceof ProviderFailure) return inner.cause;
+  }
+  return undefined;
+}
+
+/** Passes the log of Moldau's client on. Its notes are of use only in debugging, and its errors must survive JSON. */
+function clientLogger(root: Logger): LogMethods {
+  const logger = root.namespace("Client");
+  const to =
+    (level: "error" | "warn" | "debug"): LogMethods["error"] =>
+    (message, fields = {}) => {
+      const plain = Object.entries(fields).map(([name, value]) => {
+        const needsText = value instanceof Error || typeof value === "bigint";
+        return [name, needsText ? messageOf(value) : value];
+      });
+      logger[level](message, Object.fromEntries(plain));
+    };
+  return { error: to("error"), warn: to("warn"), info: to("debug"), debug: to("debug") };
 }

@@ -95,17 +95,19 @@ export async function retrying<T>(
     readonly retry: Retry;
     readonly platform: ClientPlatform;
     readonly signal?: AbortSignal;
+    /** Default: {@link isWorthRetrying}. */
+    readonly isRetriable?: (error: Error) => boolean;
   },
   attempt: (retryCount: number, retryTime: number) => Promise<T>,
 ): Promise<T> {
-  const { retry, platform, signal } = options;
+  const { retry, platform, signal, isRetriable = isWorthRetrying } = options;
   for (let retryCount = 0; ; retryCount++) {
     const retryTime = randomPauseMs(retry, retryCount, platform);
     try {
       return await attempt(retryCount, retryTime);
     } catch (thrown) {
       const error = translateError(thrown);
-      if (!isWorthRetrying(error)) throw error;
+      if (!isRetriable(error)) throw error;
       if (retryCount >= retry.retries) {
         throw new KafkaJSNumberOfRetriesExceeded(error, { retryCount, retryTime });
       }

@@ -22,6 +22,13 @@ export interface SaslLogin {
   refused(): void;
 }
 
+/** A mechanism of any name that leads the exchange itself, and may wait between its messages. */
+export interface SaslDialogue {
+  readonly mechanism: string;
+  /** Logs in at one broker. `send` resolves with the broker's challenge. Throws {@link SaslError}. */
+  run(send: (message: Buffer) => Promise<Buffer>, where: string): Promise<void>;
+}
+
 /** The server's side of one login. */
 export interface SaslServer {
   /**

@@ -1,0 +1,25 @@
+import type { LoginRules } from "../../wire/authentication.ts";
+import type { RequestObserver } from "../../wire/connection.ts";
+import type { ClientPlatform } from "./cluster-options.ts";
+
+/** How a library above the client, such as the drop-in for kafkajs, takes part in its connections. */
+export interface ConnectionHooks {
+  readonly login?: LoginRules | undefined;
+  /** Gets the result of every request. */
+  readonly observer?: Omit<RequestObserver, "sent"> | undefined;
+  /** Returns the current bootstrap addresses when no known broker answers, or `undefined` to keep the former ones. */
+  readonly bootstrap?: (() => Promise<readonly string[] | undefined>) | undefined;
+}
+
+const hooksByPlatform = new WeakMap<ClientPlatform, ConnectionHooks>();
+
+/** A copy of the platform whose clients use the hooks. This keeps the hooks out of the public options. */
+export function withHooks(platform: ClientPlatform, hooks: ConnectionHooks): ClientPlatform {
+  const copy = { ...platform };
+  hooksByPlatform.set(copy, hooks);
+  return copy;
+}
+
+export function hooksOf(platform: ClientPlatform): ConnectionHooks {
+  return hooksByPlatform.get(platform) ?? {};
+}
