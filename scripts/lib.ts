@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
+import { delimiter, dirname, join, relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
@@ -95,6 +95,21 @@ export function binary(name: string): string {
     if (isAtTop && bin?.[name] !== undefined) return join(root, folder, bin[name]);
   }
   throw new Error(`no dependency has the program ${name}`);
+}
+
+/** The path of npm's script, so that each Node version can run it. */
+const npm = process.env["npm_execpath"] ?? "npm";
+
+/** Runs npm quietly, with the Node at the path `node`. */
+export function runNpm(node: string, args: readonly string[], cwd: string): Promise<Outcome> {
+  const [file, before] = npm.endsWith("npm-cli.js") ? [node, [npm]] : ["npm", []];
+  const quiet = ["--no-audit", "--no-fund", "--loglevel=error"];
+  return run(file, [...before, ...args, ...quiet], { cwd, env: environmentOf(node) });
+}
+
+/** The environment of this process, with the Node at the path `node` first on the PATH. */
+export function environmentOf(node: string): NodeJS.ProcessEnv {
+  return { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env["PATH"] ?? ""}` };
 }
 
 /** One check, or one part of a build. */

@@ -9,7 +9,7 @@ import { asciiOnly, isDependency, TARGET } from "./bundle.ts";
 import { root } from "../lib.ts";
 
 const dist = join(root, "dist");
-const entries = ["index", "client/index", "streams/index", "testing/index", "protocol/index"];
+const entries = ["index", "client/index", "streams/index", "testing/index", "protocol/index", "kafkajs/index"];
 
 /**
  * An older Node refuses to link a module that imports a missing name, before the module can say which Node it
@@ -47,7 +47,7 @@ export async function bundleLibrary(): Promise<void> {
   try {
     await bundle.write({ ...names, dir: dist, format: "esm", plugins: [linkOnOldNode] });
     // Jest refuses import() in CommonJS, so libraries that are loaded on first use are required.
-    const cjs = { format: "cjs", dynamicImportInCjs: false } as const;
+    const cjs = { format: "cjs", dynamicImportInCjs: false, exports: "named" } as const;
     await bundle.write({
       ...names,
       ...cjs,

@@ -1,6 +1,6 @@
 /** Makes `docs/reference/api/` from the exports of the package. */
 import type { Member } from "./declarations.ts";
-import { isSchema, packageExports, type ExportedName } from "./exported-names.ts";
+import { isSchema, KAFKAJS_ENTRY, packageExports, type ExportedName } from "./exported-names.ts";
 import { optionsTable } from "./options-document.ts";
 
 const FOLDER = "docs/reference/api";
@@ -89,10 +89,11 @@ const kinds: readonly (readonly [kind: ExportedName["kind"], title: string])[] =
   ["type", "Types"],
 ];
 
-/** Each exported name with the entry points that export it. */
+/** Each exported name with the entry points that export it, except the names of kafkajs. */
 export function everyName(): ReadonlyMap<ExportedName, readonly string[]> {
   const byPlace = new Map<string, { readonly found: ExportedName; readonly from: string[] }>();
   for (const [entry, names] of packageExports()) {
+    if (entry === KAFKAJS_ENTRY) continue;
     for (const found of names) {
       const place = `${found.file} ${found.name}`;
       const before = byPlace.get(place);
@@ -151,6 +152,7 @@ function index(names: readonly NameWithEntries[], pageIndex: PageIndex): string 
     "# API\n",
     "<!-- Made by `npm run docs` from the sources; do not edit. -->\n",
     "This index lists every name that the package exports. Each link leads to its signature and description.\nFor examples, begin with [the client](../../develop/client.md) or [the test kit](../../develop/testing.md).\n",
+    "Only [`moldau/kafkajs`](../../start/kafkajs-drop-in.md) is left out, because it has the API of kafkajs.\n",
   ];
   for (const page of pages) {
     const own = names.filter(([name]) => pageIndex.pageOf(name) === page && !isSchema(name));

@@ -47,6 +47,9 @@ export function entryPoints(): ReadonlyMap<string, string> {
   return found;
 }
 
+/** This entry point has the API of kafkajs, which is documented there. A test compares the types of both. */
+export const KAFKAJS_ENTRY = "moldau/kafkajs";
+
 type Exports = ReadonlyMap<string, readonly ExportedName[]>;
 let exportsOfPackage: Exports | undefined;
 

@@ -31,8 +31,9 @@ const EXAMPLE_NAME = /^(?:value|headers|shop|config\.providers|moldau\.deadlette
 /** These pages are generated from the declarations. */
 const GENERATED_PAGE = /^docs\/(?:reference\/api\/|internals\/formats)/;
 
-/** These pages are about the library. The pages about schemas also name fields of the registry. */
-const LIBRARY_PAGE = /^(?:README|docs\/(?:start|develop)\/(?!schema))/;
+/** These pages are about the library. The pages about schemas also name fields of the registry, and the list of
+ * public names lacks the options of kafkajs. */
+const LIBRARY_PAGE = /^(?:README|docs\/(?:start|develop)\/(?!schema|kafkajs-drop-in))/;
 
 const pages = ["README.md", "CHANGELOG.md", "SECURITY.md", "docker/README.md"]
   .concat(filesBelow("docs", ".md").filter((path) => !GENERATED_PAGE.test(path)))

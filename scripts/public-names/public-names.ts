@@ -10,7 +10,7 @@ import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metri
 import { nodeFamilies } from "../../src/host/monitor/metrics/node-metrics.ts";
 import { registryApp } from "../../src/registry/registry-app.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
-import { packageExports } from "../docs/exported-names.ts";
+import { KAFKAJS_ENTRY, packageExports } from "../docs/exported-names.ts";
 import { root } from "../lib.ts";
 import { addNames, LIST_FILE, listText, parseList, type NameList } from "./name-list.ts";
 
@@ -22,6 +22,7 @@ function addExports(list: NameList): void {
       `import ${entry}`,
       exported.map(({ name }) => name),
     );
+    if (entry === KAFKAJS_ENTRY) continue;
     for (const { name, parts } of exported) {
       // The type of `version` is its value, which each release changes.
       if (name !== "version" && parts.size > 0) addNames(list, `members of ${name}`, parts.keys());

@@ -4,9 +4,9 @@
  */
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, delimiter, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 import { programPackages, runDocumentedPrograms } from "./documented-programs.ts";
-import { binary, printResult, programStep, root, run, runSteps, type Step } from "../lib.ts";
+import { binary, environmentOf, printResult, programStep, root, run, runNpm, runSteps, type Step } from "../lib.ts";
 import { runOtherRuntimes, runtimePackages } from "./other-runtimes.ts";
 import { withPackagedBroker } from "./packaged-broker.ts";
 
@@ -16,19 +16,6 @@ const programs = join(cache, "programs");
 /** Exact versions, so that results can be repeated. */
 const nodeVersions = ["22.15.1", "24.21.0", "26.10.0"];
 const oldNodeVersion = "20.20.2";
-
-/** The path of npm's script, so that each Node version can run it. */
-const npm = process.env["npm_execpath"] ?? "npm";
-
-function runNpm(node: string, args: readonly string[], cwd: string) {
-  const [file, before] = npm.endsWith(".js") ? [node, [npm]] : [npm, []];
-  const quiet = ["--no-audit", "--no-fund", "--loglevel=error"];
-  return run(file, [...before, ...args, ...quiet], { cwd, env: environmentOf(node) });
-}
-
-function environmentOf(node: string): NodeJS.ProcessEnv {
-  return { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env["PATH"] ?? ""}` };
-}
 
 /** `npm pack` builds first (`prepack`). */
 async function pack(): Promise<string> {

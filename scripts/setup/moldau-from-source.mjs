@@ -4,6 +4,7 @@ import { registerHooks } from "node:module";
 const entries = {
   moldau: "../../src/index.ts",
   "moldau/client": "../../src/client/index.ts",
+  "moldau/kafkajs": "../../src/kafkajs/index.ts",
   "moldau/streams": "../../src/streams/index.ts",
   "moldau/testing": "../../src/testing/index.ts",
   "moldau/protocol": "../../src/protocol/index.ts",

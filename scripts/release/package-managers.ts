@@ -1,0 +1,220 @@
+/**
+ * Follows docs/start/kafkajs-drop-in.md with each package manager: a project with kafkajs 2.2.4 gets the packed files
+ * instead, and then goes back.
+ */
+import { once } from "node:events";
+import * as fs from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { version } from "../../src/core/version.ts";
+import { KAFKAJS_PACKAGE_FILE } from "../build/kafkajs-package.ts";
+import { markedBlock } from "../docs/marked-blocks.ts";
+import { binary, environmentOf, root, run, runNpm, type Outcome, type Step } from "../lib.ts";
+
+const tools = join(root, ".cache", "package", "package-managers");
+const PROBE = join(import.meta.dirname, "fixtures", "package-managers", "probe.mjs");
+const pnpmPackage = `@pnpm/exe.${process.platform}-${process.arch}`;
+/** The packages of their makers. */
+const TOOL_PACKAGES = [`${pnpmPackage}@12.31.0`, "yarn@1.22.22", "@yarnpkg/cli-dist@4.19.0"];
+const tool = (path: string): string => join(tools, "node_modules", path);
+
+interface PackageManager {
+  readonly name: string;
+  readonly program: string;
+  /** The last word in the mark of its override in the manual. */
+  readonly override: "npm" | "pnpm" | "yarn";
+  /** The arguments that install exactly what the lock file says. */
+  readonly fromLockFile: readonly string[];
+  /** Whether programs must start through it, because it makes no `node_modules`. */
+  readonly hasOwnLoader?: true;
+}
+
+const managers: readonly PackageManager[] = [
+  { name: "npm", program: "npm", override: "npm", fromLockFile: ["ci"] },
+  {
+    name: "pnpm",
+    program: tool(`${pnpmPackage}/pnpm`),
+    override: "pnpm",
+    fromLockFile: ["install", "--frozen-lockfile"],
+  },
+  {
+    name: "yarn 1",
+    program: tool("yarn/bin/yarn.js"),
+    override: "yarn",
+    fromLockFile: ["install", "--frozen-lockfile"],
+  },
+  {
+    name: "yarn 4",
+    program: tool("@yarnpkg/cli-dist/bin/yarn.js"),
+    override: "yarn",
+    fromLockFile: ["install", "--immutable"],
+    hasOwnLoader: true,
+  },
+];
+
+const LIBRARIES = {
+  "with-peer-range": { peerDependencies: { kafkajs: ">=2.2.0 <3" } },
+  "with-exact-version": { dependencies: { kafkajs: "2.2.4" } },
+};
+
+const manifestBefore = {
+  name: "shop",
+  private: true,
+  dependencies: {
+    "@opentelemetry/api": "1.10.0",
+    "@opentelemetry/instrumentation-kafkajs": "0.33.0",
+    kafkajs: "^2.2.4",
+    ...Object.fromEntries(
+      Object.keys(LIBRARIES).map((name) => [name, `file:./libraries/${name}-1.0.0.tgz`]),
+    ),
+  },
+};
+
+const TYPED_PROGRAM = `import kafkajs, { Kafka, type Producer } from "kafkajs";
+import type { Consumer } from "kafkajs/types";
+import dropIn, { type Admin } from "moldau/kafkajs";
+const kafka: Kafka = new dropIn.Kafka({ brokers: [], logLevel: kafkajs.logLevel.WARN });
+export const all: [Producer, Consumer, Admin] = [kafka.producer(), kafka.consumer({ groupId: "g" }), kafka.admin()];
+// @ts-expect-error
+kafka.consumer({});
+`;
+
+function succeeded({ code, output, stdout }: Outcome): string {
+  if (code !== 0) throw new Error(output);
+  return stdout.trim();
+}
+
+/** Installs the package managers, and packs two libraries that depend on kafkajs. */
+async function prepare(): Promise<string> {
+  fs.mkdirSync(join(tools, "libraries"), { recursive: true });
+  fs.writeFileSync(join(tools, "package.json"), '{"private":true}\n');
+  const install = ["install", "--ignore-scripts", "--no-bin-links", ...TOOL_PACKAGES];
+  succeeded(await runNpm(process.execPath, install, tools));
+  for (const [name, fields] of Object.entries(LIBRARIES)) {
+    const folder = join(tools, name);
+    fs.mkdirSync(folder, { recursive: true });
+    const manifest = { name, version: "1.0.0", ...fields };
+    fs.writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));
+    fs.writeFileSync(join(folder, "index.js"), 'module.exports = require("kafkajs");\n');
+    succeeded(await runNpm(process.execPath, ["pack", "--pack-destination=../libraries"], folder));
+  }
+  return "";
+}
+
+/** A registry that notes each request for a name of ours, and redirects all others to the usual registry. */
+async function startRegistry(ownNames: string[]): Promise<{ url: string; close: () => void }> {
+  const usual = succeeded(await runNpm(process.execPath, ["config", "get", "registry"], root));
+  const server = createServer(({ url = "" }, response) => {
+    if (url.startsWith("/moldau")) {
+      ownNames.push(url);
+      response.writeHead(404).end();
+    } else response.writeHead(307, { location: usual.replace(/\/$/, "") + url }).end();
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  return { url: `http://127.0.0.1:${port}/`, close: () => void server.close() };
+}
+
+function environmentFor(registry: string, scratch: string): NodeJS.ProcessEnv {
+  return {
+    ...environmentOf(process.execPath),
+    // On a build server, pnpm and Yarn would refuse to change the lock file.
+    CI: "false",
+    YARN_ENABLE_IMMUTABLE_INSTALLS: "false",
+    NPM_CONFIG_REGISTRY: undefined,
+    npm_config_registry: registry,
+    npm_config_audit: "false",
+    npm_config_update_notifier: "false",
+    pnpm_config_registry: registry,
+    pnpm_config_update_notifier: "false",
+    YARN_NPM_REGISTRY_SERVER: registry,
+    YARN_UNSAFE_HTTP_WHITELIST: "127.0.0.1",
+    YARN_ENABLE_TELEMETRY: "false",
+    // Yarn 1 would take the packed files of an earlier run from its cache.
+    YARN_CACHE_FOLDER: join(scratch, "yarn-cache"),
+  };
+}
+
+/** Copies the packed files into a project with the commands of the manual. */
+export async function copyPackedFiles(tarball: string, project: string): Promise<void> {
+  const commands = markedBlock("drop-in files")
+    .replace(`CLONE/moldau-${version}.tgz`, () => `"$1/moldau-${version}.tgz"`)
+    .replace(`CLONE/dist/${KAFKAJS_PACKAGE_FILE}`, () => `"$2/dist/${KAFKAJS_PACKAGE_FILE}"`);
+  fs.copyFileSync(tarball, join(tools, `moldau-${version}.tgz`));
+  succeeded(await run("sh", ["-ec", commands, "sh", tools, root], { cwd: project }));
+}
+
+function editAsInManual(project: string, { override }: PackageManager): void {
+  const fields = (name: string) => JSON.parse(`{${markedBlock(name)}}`) as Record<string, object>;
+  const dependencies = {
+    ...manifestBefore.dependencies,
+    ...fields("drop-in dependencies")["dependencies"],
+  };
+  const mark = `drop-in ${override}`;
+  const manifest = { ...manifestBefore, dependencies, ...(override !== "pnpm" && fields(mark)) };
+  fs.writeFileSync(join(project, "package.json"), JSON.stringify(manifest));
+  if (override === "pnpm") fs.writeFileSync(join(project, "pnpm-workspace.yaml"), markedBlock(mark));
+}
+
+function undoEdits(project: string): void {
+  fs.writeFileSync(join(project, "package.json"), JSON.stringify(manifestBefore));
+  fs.rmSync(join(project, "pnpm-workspace.yaml"), { force: true });
+}
+
+async function checkTypes(project: string): Promise<void> {
+  const files = ["typed.cts", "typed.mts"];
+  for (const file of files) fs.writeFileSync(join(project, file), TYPED_PROGRAM);
+  const types = ["--types", "node", "--typeRoots", join(root, "node_modules", "@types")];
+  const args = ["--noEmit", "--strict", "--module", "nodenext", ...types, ...files];
+  succeeded(await run(binary("tsc"), args, { cwd: project }));
+}
+
+async function rollForwardAndBack(manager: PackageManager, tarball: string): Promise<string> {
+  const scratch = fs.mkdtempSync(join(tmpdir(), "moldau-drop-in-"));
+  const project = join(scratch, "shop");
+  const ownNames: string[] = [];
+  const registry = await startRegistry(ownNames);
+  const options = { cwd: project, env: environmentFor(registry.url, scratch) };
+  const install = async (args: readonly string[], expected: string): Promise<void> => {
+    succeeded(await run(manager.program, args, options));
+    const probe = manager.hasOwnLoader
+      ? run(manager.program, ["node", "probe.mjs"], options)
+      : run(process.execPath, ["probe.mjs"], options);
+    const found = succeeded(await probe);
+    if (found !== expected) throw new Error(`kafkajs must be ${expected}, but is ${found}`);
+  };
+  try {
+    fs.cpSync(join(tools, "libraries"), join(project, "libraries"), { recursive: true });
+    fs.copyFileSync(PROBE, join(project, "probe.mjs"));
+    fs.writeFileSync(join(project, ".yarnrc"), `registry "${registry.url}"\n`);
+    undoEdits(project);
+    await install(["install"], "kafkajs 2.2.4");
+
+    await copyPackedFiles(tarball, project);
+    editAsInManual(project, manager);
+    await install(["install"], "moldau-kafkajs 2.3.0");
+    if (!manager.hasOwnLoader) await checkTypes(project);
+    fs.rmSync(join(project, "node_modules"), { recursive: true, force: true });
+    await install(manager.fromLockFile, "moldau-kafkajs 2.3.0");
+
+    undoEdits(project);
+    await install(["install"], "kafkajs 2.2.4");
+    return ownNames.map((url) => `the registry was asked for ${url}\n`).join("");
+  } finally {
+    registry.close();
+    fs.rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+/** The steps of `npm run package` for the replacement of kafkajs. `tarball` is the packed Moldau. */
+export function packageManagerSteps(tarball: string): Step[] {
+  return [
+    { name: "package managers", run: prepare },
+    ...managers.map((manager) => ({
+      name: `drop-in with ${manager.name}`,
+      run: () => rollForwardAndBack(manager, tarball),
+    })),
+  ];
+}
