@@ -2,6 +2,8 @@
 
 export { Kafka } from "./kafka.ts";
 export * from "./constants.ts";
+export { Partitioners } from "./producer/partitioners.ts";
+export type * from "./producer/types.ts";
 export * from "./errors/errors.ts";
 export type * from "./connection/kafka-config.ts";
 export type { RetryOptions } from "./connection/retry.ts";

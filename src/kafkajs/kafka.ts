@@ -2,6 +2,8 @@ import type { ClientPlatform } from "../client/cluster/cluster-options.ts";
 import { ClientContext } from "./connection/client-context.ts";
 import type { KafkaConfig } from "./connection/kafka-config.ts";
 import type { Logger } from "./logger.ts";
+import { createProducer } from "./producer/producer.ts";
+import type { Producer, ProducerConfig } from "./producer/types.ts";
 
 // A private field would make TypeScript refuse a `Kafka` of kafkajs where this class is expected, and would not be
 // reachable through a proxy of the instance.
@@ -12,6 +14,11 @@ export class Kafka {
   /** `platform` replaces the machine's clock and network in Moldau's own tests. */
   constructor(config: KafkaConfig, platform?: ClientPlatform) {
     Object.defineProperty(this, CONTEXT, { value: new ClientContext(config, platform) });
+  }
+
+  /** Creates a producer with connections of its own. */
+  producer(config?: ProducerConfig): Producer {
+    return createProducer(contextOf(this), config);
   }
 
   /** The root logger. */

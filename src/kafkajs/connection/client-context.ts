@@ -1,6 +1,7 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
 import { nodePlatform } from "../../platform/node/platform.ts";
 import { createLogger, type Logger } from "../logger.ts";
+import { SentOffsets } from "../sent-offsets.ts";
 import { ClientOwner, type ClientOwnerOptions } from "./client-owner.ts";
 import type { KafkaConfig } from "./kafka-config.ts";
 
@@ -10,6 +11,7 @@ export class ClientContext {
   /** The root logger, without a namespace. */
   readonly logger: Logger;
   readonly platform: ClientPlatform;
+  readonly sentOffsets = new SentOffsets();
 
   constructor(config: KafkaConfig, platform: ClientPlatform = nodePlatform) {
     this.config = { ...config };

@@ -1,4 +1,5 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
+import { turnSpansOff } from "../../client/diagnostics/open-telemetry.ts";
 import { KafkaError } from "../../client/errors.ts";
 import type { Kafka as Client } from "../../client/kafka.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
@@ -152,6 +153,8 @@ export class ClientOwner {
     const options = { config, platform, logger, instrumentation, metadataMaxAge, rackId };
     try {
       const client = await openClient({ ...options, events: this.#events }, signal);
+      // OpenTelemetry's instrumentation of kafkajs traces the records already.
+      turnSpansOff(client.cluster);
       if (!signal.aborted) this.#current = client;
       return client;
     } catch (thrown) {

@@ -1,0 +1,200 @@
+import { KafkaError } from "../../client/errors.ts";
+import type { OffsetToCommit } from "../../client/group/membership.ts";
+import {
+  partsOf,
+  type TransactionalProducer,
+} from "../../client/producer/transactional-producer.ts";
+import type { Transaction as ClientTransaction } from "../../client/producer/transactions/transaction.ts";
+import { messageOf } from "../../core/errors.ts";
+import { KafkaJSNonRetriableError } from "../errors/errors.ts";
+import type { SentOffsets } from "../sent-offsets.ts";
+import { PendingCalls } from "./pending-calls.ts";
+import { batchOf, type Batch, type SendCall } from "./send-call.ts";
+import type { Session } from "./session.ts";
+import type { Offsets, RecordMetadata, Transaction } from "./types.ts";
+
+/** What transactions need of their producer. */
+export interface TransactionHost {
+  readonly transactionalId: string | undefined;
+  readonly sentOffsets: SentOffsets;
+  /** Connects if necessary. */
+  session(): Promise<Session>;
+  /** Checks the argument of a call, and that the producer is connected. */
+  readCall(batch: Batch): SendCall;
+}
+
+/** Begins the transactions of one producer, through all its sessions. */
+export class Transactions {
+  readonly #host: TransactionHost;
+  #producer: TransactionalProducer | undefined;
+  #last: OpenTransaction | undefined;
+  #isBeginning = false;
+
+  constructor(host: TransactionHost) {
+    this.#host = host;
+  }
+
+  async begin(): Promise<Transaction> {
+    const { transactionalId } = this.#host;
+    if (!transactionalId) {
+      throw new KafkaJSNonRetriableError("A producer needs a transactionalId for transactions");
+    }
+    if (this.#isBeginning || this.#last?.isOngoing === true) {
+      throw new KafkaJSNonRetriableError(
+        "The producer has an open transaction; commit or abort it before you begin the next one",
+      );
+    }
+    this.#isBeginning = true;
+    try {
+      const session = await this.#host.session();
+      this.#last = await session.run(async () => {
+        const producer = this.#producerOf(session, transactionalId);
+        return new OpenTransaction(this.#host, session, producer, await producer.begin());
+      });
+      return this.#last.methods();
+    } finally {
+      this.#isBeginning = false;
+    }
+  }
+
+  /**
+   * A fenced producer must stay fenced, or it would in turn fence its successor. So after a reconnect or a failure the
+   * new producer presents the former identity, which the coordinator refuses if another process has taken the id.
+   */
+  #producerOf(session: Session, transactionalId: string): TransactionalProducer {
+    const former = this.#producer;
+    const fatal = former?.fatalError;
+    if (fatal instanceof KafkaError && fatal.code === "PRODUCER_FENCED") throw fatal;
+    const producer = session.transactional(transactionalId);
+    if (former !== undefined && former !== producer) {
+      partsOf(producer).manager.current = partsOf(former).manager.current;
+    }
+    this.#producer = producer;
+    return producer;
+  }
+}
+
+class OpenTransaction {
+  readonly #host: TransactionHost;
+  readonly #session: Session;
+  readonly #producer: TransactionalProducer;
+  readonly #transaction: ClientTransaction;
+  readonly #pending = new PendingCalls();
+  #state: "open" | "ending" | "ended" = "open";
+  /** The error of the first call that failed. A transaction that lacks a record or an offset must not be committed. */
+  #loss: { readonly cause: unknown } | undefined;
+
+  constructor(
+    host: TransactionHost,
+    session: Session,
+    producer: TransactionalProducer,
+    transaction: ClientTransaction,
+  ) {
+    this.#host = host;
+    this.#session = session;
+    this.#producer = producer;
+    this.#transaction = transaction;
+  }
+
+  /** Whether the transaction keeps the producer from beginning another one. */
+  get isOngoing(): boolean {
+    const producer = this.#producer;
+    return this.#state !== "ended" && !producer.isClosed && producer.fatalError === undefined;
+  }
+
+  /** Own properties that need no `this`, because tracing libraries replace them. */
+  methods(): Transaction {
+    return {
+      send: (record) => this.#add(() => this.#send(batchOf(record))),
+      sendBatch: (batch) => this.#add(() => this.#send(batch)),
+      sendOffsets: (offsets) => this.#add(() => this.#sendOffsets(offsets)),
+      commit: () => this.#end(() => this.#commit()),
+      abort: () => this.#end(() => this.#transaction.abort()),
+      isActive: () => this.#state === "open" && this.isOngoing,
+    };
+  }
+
+  #checkActive(): void {
+    const { fatalError, isClosed } = this.#producer;
+    if (fatalError !== undefined) throw this.#session.errorOf(fatalError);
+    if (this.#state !== "open") {
+      throw new KafkaJSNonRetriableError("The transaction has ended; begin a new one");
+    }
+    if (isClosed) {
+      throw new KafkaJSNonRetriableError("The transaction was aborted by disconnect()");
+    }
+  }
+
+  async #add<T>(call: () => Promise<T>): Promise<T> {
+    this.#checkActive();
+    return await this.#pending.during(async () => {
+      try {
+        return await call();
+      } catch (cause) {
+        this.#loss ??= { cause };
+        throw cause;
+      }
+    });
+  }
+
+  #send(batch: Batch): Promise<RecordMetadata[]> {
+    return this.#session.send(this.#host.readCall(batch), partsOf(this.#producer).engine);
+  }
+
+  async #sendOffsets(argument: Offsets & { consumerGroupId: string }): Promise<void> {
+    const { consumerGroupId: group } = argument;
+    if (!group) throw new KafkaJSNonRetriableError("sendOffsets needs a consumerGroupId");
+    const offsets = offsetsOf(argument);
+    // kafkajs's API does not name the member, so the coordinator cannot check its generation.
+    const metadata = { group, memberId: "", generationId: -1, instanceId: null };
+    await this.#session.run(() => this.#transaction.commitOffsets({ metadata, offsets }));
+    for (const { topic, partition, offset } of offsets) {
+      this.#host.sentOffsets.publish(group, topic, partition, offset);
+    }
+  }
+
+  /** Takes no more calls, and waits for the earlier ones. After a failed commit the program can still abort. */
+  async #end(finish: () => Promise<void>): Promise<void> {
+    this.#checkActive();
+    this.#state = "ending";
+    try {
+      await this.#session.run(async () => {
+        await this.#pending.idle();
+        if (this.#producer.fatalError !== undefined) throw this.#producer.fatalError;
+        await finish();
+      });
+    } finally {
+      this.#state = this.#transaction.isOver ? "ended" : "open";
+    }
+  }
+
+  async #commit(): Promise<void> {
+    if (this.#loss !== undefined) {
+      const message = `The transaction can only be aborted, because one of its calls failed: ${messageOf(this.#loss.cause)}`;
+      throw new KafkaJSNonRetriableError(message, this.#loss);
+    }
+    await this.#transaction.commit();
+  }
+}
+
+function offsetsOf({ topics }: Offsets): OffsetToCommit[] {
+  if (!Array.isArray(topics)) {
+    throw new KafkaJSNonRetriableError("sendOffsets needs topics, an array of offsets by topic");
+  }
+  return topics.flatMap(({ topic, partitions }) =>
+    partitions.map((entry) => {
+      const partition = wholeNumber(entry.partition, `A partition of topic "${topic}"`);
+      const offset = wholeNumber(entry.offset, `The offset of ${topic}-${partition}`);
+      const metadata: unknown = Reflect.get(entry, "metadata");
+      const text = typeof metadata === "string" ? metadata : undefined;
+      return { topic, partition, offset, leaderEpoch: -1, metadata: text };
+    }),
+  );
+}
+
+/** kafkajs itself gives partitions as strings in `uncommittedOffsets()`. */
+function wholeNumber(given: unknown, subject: string): number {
+  const text = String(given);
+  if (/^-?\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
+  throw new KafkaJSNonRetriableError(`${subject} must be a whole number, not ${text}`);
+}
