@@ -9,7 +9,14 @@ import { asciiOnly, isDependency, TARGET } from "./bundle.ts";
 import { root } from "../lib.ts";
 
 const dist = join(root, "dist");
-const entries = ["index", "client/index", "streams/index", "testing/index", "protocol/index", "kafkajs/index"];
+const entries = [
+  "index",
+  "client/index",
+  "streams/index",
+  "testing/index",
+  "protocol/index",
+  "kafkajs/index",
+];
 
 /**
  * An older Node refuses to link a module that imports a missing name, before the module can say which Node it

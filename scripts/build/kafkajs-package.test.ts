@@ -20,5 +20,8 @@ test("without Moldau in the project, the replacement of kafkajs says what is mis
   t.after(() => fs.rmSync(project, { recursive: true }));
   writeKafkajsPackage(join(project, "node_modules", "kafkajs"));
   const { output } = await run(process.execPath, ["-e", 'require("kafkajs")'], { cwd: project });
-  assert.match(output, /^Error: moldau-kafkajs cannot load the package moldau: add Moldau's packed/m);
+  assert.match(
+    output,
+    /^Error: moldau-kafkajs cannot load the package moldau: add Moldau's packed/m,
+  );
 });

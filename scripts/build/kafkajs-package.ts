@@ -60,7 +60,10 @@ export function writeKafkajsPackage(folder: string): void {
     "index.js": indexFile(LOAD_KAFKA),
     "src/index.js": classFile,
     "types/index.d.ts": 'export * from "moldau/kafkajs";\n',
-    [`${TRACED_COPY}/package.json`]: JSON.stringify({ name: manifest.name, version: manifest.version }),
+    [`${TRACED_COPY}/package.json`]: JSON.stringify({
+      name: manifest.name,
+      version: manifest.version,
+    }),
     [`${TRACED_COPY}/index.js`]: indexFile('const Kafka = require("./src/index.js");'),
     [`${TRACED_COPY}/src/index.js`]: classFile,
   };

@@ -26,6 +26,7 @@ const programs: readonly Program[] = [
     command: ["node"],
     expected: /^order b is unusually large$/m,
   },
+  { name: "drop-in", file: "parcels.mjs", command: ["node"], expected: /^ada: sent\n$/ },
   {
     name: "testing",
     file: "orders.test.mjs",
@@ -51,6 +52,7 @@ const programs: readonly Program[] = [
     expected: /1 passed/,
   },
   { name: "jest", file: "jest.test.cjs", command: [bin("jest")], expected: /1 passed/ },
+  { name: "drop-in jest", file: "parcels.test.cjs", command: [bin("jest")], expected: /1 passed/ },
 ];
 
 /** Runs all of them in `folder` against a broker. Returns the complaint about the first that fails, or nothing. */

@@ -8,7 +8,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { version } from "../../src/core/version.ts";
+import { VERSION } from "../../src/core/version.ts";
 import { KAFKAJS_PACKAGE_FILE } from "../build/kafkajs-package.ts";
 import { markedBlock } from "../docs/marked-blocks.ts";
 import { binary, environmentOf, root, run, runNpm, type Outcome, type Step } from "../lib.ts";
@@ -137,13 +137,10 @@ function environmentFor(registry: string, scratch: string): NodeJS.ProcessEnv {
   };
 }
 
-/** Copies the packed files into a project with the commands of the manual. */
-export async function copyPackedFiles(tarball: string, project: string): Promise<void> {
-  const commands = markedBlock("drop-in files")
-    .replace(`CLONE/moldau-${version}.tgz`, () => `"$1/moldau-${version}.tgz"`)
-    .replace(`CLONE/dist/${KAFKAJS_PACKAGE_FILE}`, () => `"$2/dist/${KAFKAJS_PACKAGE_FILE}"`);
-  fs.copyFileSync(tarball, join(tools, `moldau-${version}.tgz`));
-  succeeded(await run("sh", ["-ec", commands, "sh", tools, root], { cwd: project }));
+/** Puts both packed files into the folder `clone`, where `npm pack` leaves them. */
+export function copyPackedFiles(tarball: string, clone: string): void {
+  fs.cpSync(tarball, join(clone, `moldau-${VERSION}.tgz`));
+  fs.cpSync(join(root, "dist", KAFKAJS_PACKAGE_FILE), join(clone, "dist", KAFKAJS_PACKAGE_FILE));
 }
 
 function editAsInManual(project: string, { override }: PackageManager): void {
@@ -155,7 +152,8 @@ function editAsInManual(project: string, { override }: PackageManager): void {
   const mark = `drop-in ${override}`;
   const manifest = { ...manifestBefore, dependencies, ...(override !== "pnpm" && fields(mark)) };
   fs.writeFileSync(join(project, "package.json"), JSON.stringify(manifest));
-  if (override === "pnpm") fs.writeFileSync(join(project, "pnpm-workspace.yaml"), markedBlock(mark));
+  if (override === "pnpm")
+    fs.writeFileSync(join(project, "pnpm-workspace.yaml"), markedBlock(mark));
 }
 
 function undoEdits(project: string): void {
@@ -192,7 +190,10 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
     undoEdits(project);
     await install(["install"], "kafkajs 2.2.4");
 
-    await copyPackedFiles(tarball, project);
+    copyPackedFiles(tarball, scratch);
+    succeeded(
+      await run("sh", ["-ec", markedBlock("drop-in files").replaceAll("CLONE", "..")], options),
+    );
     editAsInManual(project, manager);
     await install(["install"], "moldau-kafkajs 2.3.0");
     if (!manager.hasOwnLoader) await checkTypes(project);
@@ -211,7 +212,7 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
 /** The steps of `npm run package` for the replacement of kafkajs. `tarball` is the packed Moldau. */
 export function packageManagerSteps(tarball: string): Step[] {
   return [
-    { name: "package managers", run: prepare },
+    { name: "drop-in: package managers", run: prepare },
     ...managers.map((manager) => ({
       name: `drop-in with ${manager.name}`,
       run: () => rollForwardAndBack(manager, tarball),

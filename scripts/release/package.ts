@@ -1,14 +1,37 @@
 /**
  * `npm run package [-- VERSION…]`: packs the package, installs it into an empty folder and tries it there, on the oldest
- * supported Node, the pinned one and the newest. It tries the client under Bun and Deno and as a bundle too.
+ * supported Node, the pinned one and the newest. It tries the client under Bun and Deno and as a bundle too, and the
+ * replacement of kafkajs with each package manager.
  */
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { programPackages, runDocumentedPrograms } from "./documented-programs.ts";
-import { binary, environmentOf, printResult, programStep, root, run, runNpm, runSteps, type Step } from "../lib.ts";
+import {
+  binary,
+  environmentOf,
+  printResult,
+  programStep,
+  readArguments,
+  refuseUsage,
+  root,
+  run,
+  runNpm,
+  runSteps,
+  type Step,
+} from "../lib.ts";
 import { runOtherRuntimes, runtimePackages } from "./other-runtimes.ts";
+import { copyPackedFiles, packageManagerSteps } from "./package-managers.ts";
 import { withPackagedBroker } from "./packaged-broker.ts";
+
+const USAGE = `Pack the package and try it
+
+Usage
+  npm run package [-- NODE-VERSION… options]
+
+Options
+  --only PATTERN  run the steps whose names match, with the files that an earlier run has left
+  -h, --help      print this text`;
 
 const cache = join(root, ".cache", "package");
 const tarball = join(cache, "moldau.tgz");
@@ -135,6 +158,27 @@ async function otherRuntimes(): Promise<string> {
   }
 }
 
+/** Follows the README of the example, in a folder that has the packed files where a clone has them. */
+async function nestjsExample(): Promise<string> {
+  const clone = fs.mkdtempSync(join(tmpdir(), "moldau-nestjs-"));
+  try {
+    copyPackedFiles(tarball, clone);
+    const source = join(root, "examples", "nestjs");
+    const cwd = join(clone, "examples", "nestjs");
+    fs.cpSync(source, cwd, {
+      recursive: true,
+      filter: (path) => path !== join(source, "node_modules"),
+    });
+    const readme = fs.readFileSync(join(cwd, "README.md"), "utf8");
+    const commands = /```sh\n([^]*?)```/.exec(readme)?.[1] ?? "";
+    const env = { ...environmentOf(process.execPath), npm_config_audit: "false" };
+    const { code, output } = await run("sh", ["-ec", commands], { cwd, env });
+    return code === 0 && /pass 1\b/.test(output) ? "" : `unexpected output:\n${output}`;
+  } finally {
+    fs.rmSync(clone, { recursive: true, force: true });
+  }
+}
+
 /** On a Node that is too old, command and library must fail with one sentence that names the version they need. */
 async function tooOld(): Promise<string> {
   const node = await fetchNode(oldNodeVersion);
@@ -144,7 +188,11 @@ async function tooOld(): Promise<string> {
   const wanted =
     /^moldau needs Node 22\.15 or newer, but this is 20\..* npx .*@24 .*moldau start\n$/;
   if (outcome.code !== 1 || !wanted.test(outcome.output)) return outcome.output;
-  for (const program of ['import("moldau")', 'require("moldau/testing")']) {
+  for (const program of [
+    'import("moldau")',
+    'require("moldau/kafkajs")',
+    'require("moldau/testing")',
+  ]) {
     const { output } = await run(node, ["-e", program], { cwd: folder });
     if (!/^Error: moldau needs Node 22\.15 or newer, but this is 20\./m.test(output)) return output;
   }
@@ -170,9 +218,9 @@ async function checkTypes(folder: string): Promise<string> {
   return outcome.code === 0 ? "" : outcome.output;
 }
 
-const wanted = process.argv.slice(2);
+const { positionals: wanted, values } = readArguments(USAGE, { only: { type: "string" } });
 const versions = wanted.length === 0 ? nodeVersions : wanted;
-const steps: readonly Step[] = [
+const allSteps: readonly Step[] = [
   { name: "pack", run: pack },
   programStep("publint", binary("publint"), [tarball, "--strict"]),
   programStep("attw", binary("attw"), [tarball, "--no-color"]),
@@ -184,6 +232,10 @@ const steps: readonly Step[] = [
   })),
   { name: `node ${oldNodeVersion}`, run: tooOld },
   { name: "bun, deno and bundles", run: otherRuntimes },
+  ...packageManagerSteps(tarball),
+  { name: "examples/nestjs", run: nestjsExample },
 ];
+const steps = allSteps.filter(({ name }) => new RegExp(values.only ?? "").test(name));
+if (steps.length === 0) refuseUsage(`no step matches ${values.only}`, USAGE);
 const failed = await runSteps(steps, 1);
 printResult(steps.length - failed, failed);

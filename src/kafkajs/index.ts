@@ -1,6 +1,10 @@
 // The API of kafkajs 2.2.4 on Moldau's client: the package's `moldau/kafkajs`.
 
-export { Kafka } from "./kafka.ts";
+import * as constants from "./constants.ts";
+import * as errors from "./errors/errors.ts";
+import { Kafka } from "./kafka.ts";
+
+export { Kafka };
 export * from "./constants.ts";
 export { Partitioners } from "./producer/partitioners.ts";
 export type * from "./producer/types.ts";
@@ -17,3 +21,6 @@ export type {
   RequestQueueSizeEvent,
   RequestTimeoutEvent,
 } from "./instrumentation.ts";
+
+/** Because kafkajs is CommonJS, its programs can also import all of it as the default export. */
+export default { Kafka, ...constants, ...errors };

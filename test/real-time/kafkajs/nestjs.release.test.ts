@@ -24,14 +24,18 @@ test("three NestJS instances are replaced one by one under load, and back, and e
   const rebalance = () => Promise.all(Array.from(running, (instance) => instance.nextJoins()));
 
   async function start(library: Library): Promise<void> {
-    const started = new NestInstance(projects[library], [broker.bootstrap, `${everStarted.length}`]);
+    const started = new NestInstance(projects[library], [
+      broker.bootstrap,
+      `${everStarted.length}`,
+    ]);
     everStarted.push(started);
     running.add(started);
     await rebalance();
     assert.equal(started.library, library);
     if ([...running].every((instance) => instance.library === library)) return;
     for (const instance of running) {
-      for (const group of instance.ledGroups) leadersOfMixedGroups.add(`${instance.library} ${group}`);
+      for (const group of instance.ledGroups)
+        leadersOfMixedGroups.add(`${instance.library} ${group}`);
     }
   }
 
@@ -48,7 +52,9 @@ test("three NestJS instances are replaced one by one under load, and back, and e
 
   assert.deepEqual(
     leadersOfMixedGroups,
-    new Set(Object.keys(projects).flatMap((library) => GROUPS.map((group) => `${library} ${group}`))),
+    new Set(
+      Object.keys(projects).flatMap((library) => GROUPS.map((group) => `${library} ${group}`)),
+    ),
   );
   const sent = new Set((await broker.topic(requests).records()).map(({ value }) => value?.id));
   assert.deepEqual(new Set(everStarted.flatMap(({ answered }) => answered)), sent);

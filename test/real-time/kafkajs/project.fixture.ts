@@ -30,6 +30,9 @@ export async function projectWith(
   const packages = join(project, "node_modules");
   fs.cpSync(join(installed, "node_modules"), packages, { recursive: true, verbatimSymlinks: true });
   if (library === "moldau-kafkajs") writeKafkajsPackage(join(packages, "kafkajs"));
-  else fs.cpSync(join(root, "node_modules", "kafkajs"), join(packages, "kafkajs"), { recursive: true });
+  else
+    fs.cpSync(join(root, "node_modules", "kafkajs"), join(packages, "kafkajs"), {
+      recursive: true,
+    });
   return project;
 }
