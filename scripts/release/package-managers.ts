@@ -8,7 +8,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { VERSION } from "../../src/core/version.ts";
+import { moldauVersion } from "../../src/core/version.ts";
 import { KAFKAJS_PACKAGE_FILE } from "../build/kafkajs-package.ts";
 import { markedBlock } from "../docs/marked-blocks.ts";
 import { binary, environmentOf, root, run, runNpm, type Outcome, type Step } from "../lib.ts";
@@ -139,7 +139,7 @@ function environmentFor(registry: string, scratch: string): NodeJS.ProcessEnv {
 
 /** Puts both packed files into the folder `clone`, where `npm pack` leaves them. */
 export function copyPackedFiles(tarball: string, clone: string): void {
-  fs.cpSync(tarball, join(clone, `moldau-${VERSION}.tgz`));
+  fs.cpSync(tarball, join(clone, `moldau-${moldauVersion}.tgz`));
   fs.cpSync(join(root, "dist", KAFKAJS_PACKAGE_FILE), join(clone, "dist", KAFKAJS_PACKAGE_FILE));
 }
 

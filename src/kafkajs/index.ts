@@ -1,12 +1,13 @@
 // The API of kafkajs 2.2.4 on Moldau's client: the package's `moldau/kafkajs`.
 
+import "../core/node-version.ts";
 import * as constants from "./constants.ts";
 import * as errors from "./errors/errors.ts";
 import { Kafka } from "./kafka.ts";
+import { Partitioners } from "./producer/partitioners.ts";
 
-export { Kafka };
+export { Kafka, Partitioners };
 export * from "./constants.ts";
-export { Partitioners } from "./producer/partitioners.ts";
 export type * from "./producer/types.ts";
 export * from "./errors/errors.ts";
 export type * from "./connection/kafka-config.ts";
@@ -23,4 +24,4 @@ export type {
 } from "./instrumentation.ts";
 
 /** Because kafkajs is CommonJS, its programs can also import all of it as the default export. */
-export default { Kafka, ...constants, ...errors };
+export default { Kafka, Partitioners, ...constants, ...errors };

@@ -233,7 +233,7 @@ export class Fetcher {
     if (maxBytes === 0) return undefined;
     const { options, partitions } = this.#context;
     // A partition that gets its position meanwhile cannot be added while the broker holds the Fetch.
-    const isPartial = partitions.values().some((partition) => partition.wanted !== undefined);
+    const isPartial = [...partitions.values()].some((partition) => partition.wanted !== undefined);
     const maxWaitMs = Math.min(options.fetchWaitMs, isPartial ? PARTIAL_FETCH_WAIT_MS : Infinity);
     return { broker, wanted, maxBytes, maxWaitMs };
   }
