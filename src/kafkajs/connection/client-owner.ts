@@ -39,7 +39,10 @@ interface Shared {
 /** The attempts to open a client, and their result. */
 interface Opening {
   readonly client: Promise<Client>;
+  /** Ends the retries. The attempt that is under way may still succeed. */
   readonly stop: AbortController;
+  /** The calls that use the client. */
+  readonly calls: Set<Promise<unknown>>;
 }
 
 /** Owns the Moldau client of one producer, consumer or admin. Each `connect` after a `disconnect` opens a new one. */
@@ -88,7 +91,7 @@ export class ClientOwner {
   client(): Promise<Client> {
     if (this.#opening === undefined) {
       const stop = new AbortController();
-      this.#opening = { client: this.#open(stop.signal), stop };
+      this.#opening = { client: this.#open(stop.signal), stop, calls: new Set() };
     }
     return this.#opening.client;
   }
@@ -100,14 +103,21 @@ export class ClientOwner {
     return client;
   }
 
-  /** The public `disconnect`: closes the client with all that it has created, and emits `DISCONNECT`. */
+  /**
+   * The public `disconnect`: closes the client with all that it has created, and emits `DISCONNECT`. Calls that are
+   * under way get `requestTimeout` to finish.
+   */
   async disconnect(): Promise<void> {
     const opening = this.#opening;
     this.#opening = undefined;
     this.#current = undefined;
     opening?.stop.abort();
     const closed = opening?.client.then(
-      (client) => client.close(),
+      async (client) => {
+        const deadline = client.cluster.deadline();
+        await deadline.within(Promise.allSettled(opening.calls)).catch(() => undefined);
+        await client.close();
+      },
       () => undefined,
     );
     const earlier = this.#closing;
@@ -124,11 +134,15 @@ export class ClientOwner {
   async call<T>(
     run: (client: Client, bounds: { readonly timeoutMs: number }) => Promise<T>,
   ): Promise<T> {
-    const client = this.#current ?? (await this.client());
+    const running = this.client().then((client) => run(client, { timeoutMs: this.callTimeoutMs }));
+    const { calls } = this.#opening!;
+    calls.add(running);
     try {
-      return await run(client, { timeoutMs: this.callTimeoutMs });
+      return await running;
     } catch (thrown) {
       throw this.errorOf(thrown);
+    } finally {
+      calls.delete(running);
     }
   }
 

@@ -57,14 +57,12 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
   const call = {
     patienceMs: 0,
     timeoutMs: connectionMs + (config.sasl ? loginMs : 0) + requestMs,
-    signal,
   };
   const attempt = async (retryCount: number, retryTime: number): Promise<Client> => {
     try {
       return await Client.connect({ ...settings, bootstrap: await bootstrapOf(config) }, call);
     } catch (thrown) {
-      if (!signal.aborted)
-        logger.error(`Connecting failed: ${messageOf(thrown)}`, { retryCount, retryTime });
+      logger.error(`Connecting failed: ${messageOf(thrown)}`, { retryCount, retryTime });
       throw providerErrorIn(thrown) ?? thrown;
     }
   };

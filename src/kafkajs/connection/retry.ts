@@ -42,10 +42,15 @@ const TEST_DEFAULTS = {
 
 /** Merges retry options over the defaults. Later ones take precedence. */
 export function mergeRetry(...layers: readonly (RetryOptions | undefined)[]): Retry {
-  const merged = { ...(environmentVariable("NODE_ENV") === "test" ? TEST_DEFAULTS : DEFAULTS) };
+  const defaults = environmentVariable("NODE_ENV") === "test" ? TEST_DEFAULTS : DEFAULTS;
+  const merged: RetryOptions & typeof DEFAULTS = { ...defaults };
   for (const layer of layers) {
-    const given = Object.entries(layer ?? {}).filter(([, value]) => value !== undefined);
-    Object.assign(merged, Object.fromEntries(given));
+    for (const name of Object.keys(defaults) as (keyof typeof DEFAULTS)[]) {
+      // Programs pass environment variables, which are strings.
+      const value = Number(layer?.[name]);
+      if (!Number.isNaN(value)) merged[name] = value;
+    }
+    if (layer?.restartOnFailure) merged.restartOnFailure = layer.restartOnFailure;
   }
   return merged;
 }
