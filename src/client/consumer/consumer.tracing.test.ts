@@ -4,7 +4,7 @@ import { after, test } from "node:test";
 import * as api from "@opentelemetry/api";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
-import { loadTracing } from "../diagnostics/open-telemetry.ts";
+import { loadTracing, turnSpansOff } from "../diagnostics/open-telemetry.ts";
 import { Consumer } from "./consumer.ts";
 import { ModelCluster } from "./model-cluster.fixture.ts";
 
@@ -107,6 +107,14 @@ test("a span for each record that is processed, one for a batch, the active one 
     ["unset", "error"],
   );
   await clock.wait(Promise.all([records.close(), batches.close(), each.close()]));
+  spans.length = 0;
+  turnSpansOff(cluster);
+  const silent = [consume(), consume(), consume()] as const;
+  await clock.wait(silent[0][Symbol.asyncIterator]().next());
+  await clock.wait(silent[1].batches()[Symbol.asyncIterator]().next());
+  await clock.wait(silent[2].forEach(() => undefined));
+  assert.equal(spans.length, 0, "no loop must create a span after turnSpansOff");
+  await clock.wait(Promise.all(silent.map((consumer) => consumer.close({ drainMs: 0 }))));
   cluster.close();
 });
 

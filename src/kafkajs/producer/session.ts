@@ -57,7 +57,6 @@ export class Session {
       return await this.#pending.during(call);
     } catch (thrown) {
       if (!(thrown instanceof KafkaError)) throw thrown;
-      // The translated error does not always say whether the records may be in the log.
       this.#owner.logger.error(thrown.message);
       throw this.errorOf(thrown);
     }
@@ -73,11 +72,15 @@ export class Session {
     if (cause !== thrown && cause.errorCode !== undefined) {
       return protocolError(cause.errorCode, thrown.message);
     }
-    if (!cause.retriable || cause.code === "TIMED_OUT") return this.#owner.errorOf(cause);
+    if (!cause.retriable && cause.code !== "TIMED_OUT") return translateError(cause);
     // The client reports a transient error only after the last retry.
+    while (cause.code === "TIMED_OUT" && cause.cause instanceof KafkaError) cause = cause.cause;
     const { retry } = this.#owner;
     const retries = { retryCount: retry.retries, retryTime: pauseMs(retry, retry.retries) };
-    return new KafkaJSNumberOfRetriesExceeded(translateError(cause), retries);
+    const exceeded = new KafkaJSNumberOfRetriesExceeded(translateError(cause), retries);
+    // Only the outer message says whether records may be in the log, or a transaction may be committed.
+    exceeded.message = thrown.message;
+    return exceeded;
   }
 
   /** The producer of transactions. One that has failed for good is replaced. */

@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { valuesOf } from "../../../src/client/index.ts";
+import type { Producer, Transaction } from "../../../src/kafkajs/index.ts";
+import { failureOf, orders, producerScene, type ProducerScene } from "./producer-scene.fixture.ts";
+
+const REFUSED = "KafkaJSNonRetriableError";
+const FENCED = "INVALID_PRODUCER_EPOCH";
+const config = { transactionalId: "billing-1" };
+
+async function commit(producer: Producer, value: string): Promise<void> {
+  const transaction = await producer.transaction();
+  await transaction.send(orders(value));
+  await transaction.commit();
+}
+
+function offsetsAt(offset: string): Parameters<Transaction["sendOffsets"]>[0] {
+  const partitions = [{ partition: 0, offset }];
+  return { consumerGroupId: "billing", topics: [{ topic: "orders", partitions }] };
+}
+
+/** A scene whose brokers speak this version of the transaction protocol (KIP-890). */
+async function sceneOf(version: number): Promise<ProducerScene> {
+  const scene = await producerScene();
+  if (version === 1) {
+    const { admin } = await scene.broker.connect();
+    const update = { feature: "transaction.version", level: 1, change: "safeDowngrade" } as const;
+    valuesOf(await admin.updateFeatures([update]));
+  }
+  return scene;
+}
+
+for (const version of [1, 2]) {
+  describe(`transactions of version ${version} in the drop-in for kafkajs`, () => {
+    test("commit includes calls that were not awaited, and abort discards records and offsets", async () => {
+      await using scene = await sceneOf(version);
+      const producer = await scene.connect(config);
+      const first = await producer.transaction();
+      assert.equal(await failureOf(producer.transaction()), REFUSED);
+      await producer.send(orders("outside"));
+      await Promise.all([
+        first.sendBatch({ topicMessages: [orders("a"), { ...orders("b"), topic: "new" }] }),
+        first.sendOffsets(offsetsAt("1")),
+        first.commit(),
+      ]);
+      const second = await producer.transaction();
+      assert.deepEqual([first.isActive(), second.isActive()], [false, true]);
+      for (const call of [first.send(orders("lost")), first.commit(), first.abort()].map(failureOf)) {
+        assert.equal(await call, REFUSED);
+      }
+      await Promise.all([
+        second.send({ ...orders("lost"), topic: "newer" }),
+        second.sendOffsets(offsetsAt("2")),
+        second.abort(),
+      ]);
+      await commit(producer, "c");
+      const values = await Promise.all(["orders", "new", "newer"].map((one) => scene.values(one)));
+      assert.deepEqual(values, [["outside", "a", "c"], ["b"], []]);
+      const { admin } = await scene.broker.connect();
+      assert.equal((await admin.groupOffsets("billing"))[0]?.offset, 1);
+    });
+
+    test("a transaction of which a call has failed can only be aborted", async () => {
+      await using scene = await sceneOf(version);
+      const producer = await scene.connect(config);
+      const mistakes: ((transaction: Transaction) => Promise<unknown>)[] = [
+        (transaction) => transaction.send(orders("x".repeat(1_100_000))),
+        (transaction) => transaction.send({ ...orders("a"), topic: "no name" }),
+        (transaction) => transaction.send({ ...orders("a"), acks: 1 }),
+        (transaction) => transaction.send({ ...orders(), messages: [{ value: "", partition: 1 }] }),
+        (transaction) => transaction.sendOffsets(offsetsAt("next")),
+      ];
+      for (const mistake of mistakes) {
+        const transaction = await producer.transaction();
+        await transaction.send(orders("lost"));
+        const [, failure] = await Promise.all(
+          [mistake(transaction), transaction.commit()].map(failureOf),
+        );
+        assert.ok(failure?.startsWith(`${REFUSED} < `), "the error must have the first as its cause");
+        assert.equal(transaction.isActive(), true);
+        await transaction.abort();
+      }
+      await commit(producer, "a");
+      assert.deepEqual(await scene.values(), ["a"]);
+    });
+
+    test("a fenced producer stays fenced, also after it has reconnected", async () => {
+      await using scene = await sceneOf(version);
+      const open = await scene.connect(config);
+      const transaction = await open.transaction();
+      await transaction.send(orders("lost"));
+      const idle = await scene.connect(config);
+      await commit(idle, "a");
+      assert.equal(await failureOf(transaction.send(orders("lost"))), FENCED);
+      assert.equal(await failureOf(transaction.abort()), FENCED);
+      assert.equal(transaction.isActive(), false);
+      const successor = await scene.connect(config);
+      await commit(successor, "b");
+      for (const producer of [open, idle]) {
+        await producer.disconnect();
+        await producer.connect();
+        assert.equal(await failureOf(producer.transaction()), FENCED);
+      }
+      await commit(successor, "c");
+      assert.deepEqual(await scene.values(), ["a", "b", "c"]);
+    });
+
+    test("disconnect aborts, and the producer continues after connect", async () => {
+      await using scene = await sceneOf(version);
+      const producer = await scene.connect(config);
+      const transaction = await producer.transaction();
+      await transaction.send(orders("lost"));
+      await producer.disconnect();
+      await producer.connect();
+      assert.equal(await failureOf(transaction.commit()), REFUSED);
+      await commit(producer, "a");
+      assert.deepEqual(await scene.values(), ["a"]);
+    });
+
+    test("a commit after transactionTimeout fails, and the next transaction works", async () => {
+      await using scene = await sceneOf(version);
+      const producer = await scene.connect({ ...config, transactionTimeout: 1000 });
+      const transaction = await producer.transaction();
+      await transaction.send(orders("lost"));
+      await scene.broker.clock.advance(15_000);
+      await assert.rejects(transaction.commit(), { name: "KafkaJSProtocolError" });
+      if (transaction.isActive()) await transaction.abort();
+      await commit(producer, "a");
+      assert.deepEqual(await scene.values(), ["a"]);
+    });
+
+    test("the producer continues after a commit whose outcome is unknown", async () => {
+      await using scene = await sceneOf(version);
+      const producer = await scene.connect(config);
+      scene.broker.faults.loseAnswer("EndTxn", { times: Infinity });
+      await assert.rejects(commit(producer, "a"), /unknown whether the transaction was committed/);
+      scene.broker.faults.heal();
+      await commit(producer, "b");
+      assert.deepEqual(await scene.values(), ["a", "b"]);
+    });
+  });
+}
+
+test("a transaction of the drop-in for kafkajs needs a transactionalId", async () => {
+  await using scene = await producerScene();
+  assert.equal(await failureOf((await scene.connect()).transaction()), REFUSED);
+});
