@@ -18,7 +18,11 @@ const keys = fc.oneof(
   fc.uint8Array({ maxLength: 9 }).map((bytes) => Buffer.from(bytes)),
 );
 
-for (const name of ["DefaultPartitioner", "JavaCompatiblePartitioner", "LegacyPartitioner"] as const) {
+for (const name of [
+  "DefaultPartitioner",
+  "JavaCompatiblePartitioner",
+  "LegacyPartitioner",
+] as const) {
   describe(name, () => {
     test("gives each key the partition that kafkajs gives it", () => {
       const [ours, theirs] = [Partitioners[name](), kafkajs.Partitioners[name]()];

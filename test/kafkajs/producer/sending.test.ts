@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { tracingChannel } from "node:diagnostics_channel";
 import { describe, test, type TestContext } from "node:test";
 import type { ProducerBatchTrace } from "../../../src/client/diagnostics/channels.ts";
-import { CompressionTypes, type Message, type PartitionerArgs } from "../../../src/kafkajs/index.ts";
+import {
+  CompressionTypes,
+  type Message,
+  type PartitionerArgs,
+} from "../../../src/kafkajs/index.ts";
 import { CLIENT_ID, failureOf, orders, producerScene } from "./producer-scene.fixture.ts";
 
 const MB = 1_000_000;

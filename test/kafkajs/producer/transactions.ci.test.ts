@@ -45,7 +45,9 @@ for (const version of [1, 2]) {
       ]);
       const second = await producer.transaction();
       assert.deepEqual([first.isActive(), second.isActive()], [false, true]);
-      for (const call of [first.send(orders("lost")), first.commit(), first.abort()].map(failureOf)) {
+      for (const call of [first.send(orders("lost")), first.commit(), first.abort()].map(
+        failureOf,
+      )) {
         assert.equal(await call, REFUSED);
       }
       await Promise.all([
@@ -76,7 +78,10 @@ for (const version of [1, 2]) {
         const [, failure] = await Promise.all(
           [mistake(transaction), transaction.commit()].map(failureOf),
         );
-        assert.ok(failure?.startsWith(`${REFUSED} < `), "the error must have the first as its cause");
+        assert.ok(
+          failure?.startsWith(`${REFUSED} < `),
+          "the error must have the first as its cause",
+        );
         assert.equal(transaction.isActive(), true);
         await transaction.abort();
       }
