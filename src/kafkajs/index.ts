@@ -10,6 +10,7 @@ export { Kafka, Partitioners };
 export * from "./constants.ts";
 export type * from "./producer/types.ts";
 export * from "./errors/errors.ts";
+export type * from "./admin/types.ts";
 export type * from "./connection/kafka-config.ts";
 export type { RetryOptions } from "./connection/retry.ts";
 export type { logCreator, LogEntry, Logger, LoggerEntryContent } from "./logger.ts";

@@ -1,4 +1,6 @@
 import type { ClientPlatform } from "../client/cluster/cluster-options.ts";
+import { createAdmin } from "./admin/admin.ts";
+import type { Admin, AdminConfig } from "./admin/types.ts";
 import { ClientContext } from "./connection/client-context.ts";
 import type { KafkaConfig } from "./connection/kafka-config.ts";
 import type { Logger } from "./logger.ts";
@@ -19,6 +21,11 @@ export class Kafka {
   /** Creates a producer with connections of its own. */
   producer(config?: ProducerConfig): Producer {
     return createProducer(contextOf(this), config);
+  }
+
+  /** Creates an admin, which has its own connections. */
+  admin(config?: AdminConfig): Admin {
+    return createAdmin(contextOf(this), config);
   }
 
   /** The root logger. */

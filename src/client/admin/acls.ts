@@ -16,9 +16,13 @@ import { askAny, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { enumeration, type NameOf } from "./names/enumeration.ts";
 
-const createAclsCall = apiCall(ApiKey.CREATE_ACLS, createAclsRequest, createAclsResponse);
-const deleteAclsCall = apiCall(ApiKey.DELETE_ACLS, deleteAclsRequest, deleteAclsResponse);
-const describeAclsCall = apiCall(ApiKey.DESCRIBE_ACLS, describeAclsRequest, describeAclsResponse);
+export const createAclsCall = apiCall(ApiKey.CREATE_ACLS, createAclsRequest, createAclsResponse);
+export const deleteAclsCall = apiCall(ApiKey.DELETE_ACLS, deleteAclsRequest, deleteAclsResponse);
+export const describeAclsCall = apiCall(
+  ApiKey.DESCRIBE_ACLS,
+  describeAclsRequest,
+  describeAclsResponse,
+);
 
 const resourceTypes = enumeration([
   ["any", 1],

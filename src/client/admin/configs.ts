@@ -32,7 +32,7 @@ import { byBroker } from "./requests/routes.ts";
 import { resultOf, type ErrorContext } from "./requests/settle.ts";
 import type { ValidateOption } from "./topics.ts";
 
-const describeConfigsCall = apiCall(
+export const describeConfigsCall = apiCall(
   ApiKey.DESCRIBE_CONFIGS,
   describeConfigsRequest,
   describeConfigsResponse,

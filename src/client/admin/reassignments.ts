@@ -29,12 +29,12 @@ import { askController, brokerTimeoutMs, byController } from "./requests/routes.
 import { resultOf } from "./requests/settle.ts";
 
 const electLeadersCall = apiCall(ApiKey.ELECT_LEADERS, electLeadersRequest, electLeadersResponse);
-const alterReassignmentsCall = apiCall(
+export const alterReassignmentsCall = apiCall(
   ApiKey.ALTER_PARTITION_REASSIGNMENTS,
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 );
-const listReassignmentsCall = apiCall(
+export const listReassignmentsCall = apiCall(
   ApiKey.LIST_PARTITION_REASSIGNMENTS,
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,

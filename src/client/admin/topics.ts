@@ -35,9 +35,17 @@ import {
 } from "./requests/routes.ts";
 import { expectedError, resultOf, type Settle } from "./requests/settle.ts";
 
-const createTopicsCall = apiCall(ApiKey.CREATE_TOPICS, createTopicsRequest, createTopicsResponse);
-const deleteTopicsCall = apiCall(ApiKey.DELETE_TOPICS, deleteTopicsRequest, deleteTopicsResponse);
-const createPartitionsCall = apiCall(
+export const createTopicsCall = apiCall(
+  ApiKey.CREATE_TOPICS,
+  createTopicsRequest,
+  createTopicsResponse,
+);
+export const deleteTopicsCall = apiCall(
+  ApiKey.DELETE_TOPICS,
+  deleteTopicsRequest,
+  deleteTopicsResponse,
+);
+export const createPartitionsCall = apiCall(
   ApiKey.CREATE_PARTITIONS,
   createPartitionsRequest,
   createPartitionsResponse,

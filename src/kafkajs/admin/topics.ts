@@ -1,0 +1,199 @@
+// The client's own functions for topics derive the broker's timeout from their deadline. kafkajs passes `timeout` on.
+
+import { byController, callOptions } from "../../client/admin/requests/routes.ts";
+import { resultOf } from "../../client/admin/requests/settle.ts";
+import {
+  createPartitionsCall,
+  createTopicsCall,
+  deleteTopicsCall,
+} from "../../client/admin/topics.ts";
+import { KafkaError } from "../../client/errors.ts";
+import { ZERO_UUID } from "../../core/uuid.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import type { BrokerConnection } from "../../wire/connection.ts";
+import { pauseMs } from "../connection/retry.ts";
+import {
+  KafkaJSAggregateError,
+  KafkaJSCreateTopicError,
+  KafkaJSNumberOfRetriesExceeded,
+  KafkaJSTimeout,
+  type KafkaJSProtocolError,
+} from "../errors/errors.ts";
+import {
+  checkArray,
+  checkConfigEntries,
+  checkEntries,
+  checkSomeEntries,
+  checkString,
+  checkTopicEntries,
+  integerOf,
+  timeoutOf,
+  type OptionsOf,
+} from "./arguments.ts";
+import { asDeclared, refusalOf, type Call, type Result, type Run } from "./call.ts";
+import { checkLeaders } from "./metadata.ts";
+import type { ITopicConfig } from "./types.ts";
+
+/** How long `createTopics` waits for leaders if the program gives no `timeout`. */
+const LEADERS_TIMEOUT_MS = 10_000;
+/** As the number of partitions or replicas, this value asks for the broker's default. */
+const BROKER_DEFAULT = -1;
+/** Later versions of DeleteTopics have a list of names and ids instead of a list of names. */
+const DELETE_BY_NAMES_VERSION_MAX = 5;
+
+/** Creates topics. Resolves with false if some existed already; the others are created all the same. */
+export async function createTopics(
+  run: Run,
+  { topics, validateOnly, timeout, waitForLeaders = true }: OptionsOf<"createTopics">,
+): Promise<boolean> {
+  checkTopicEntries(topics, "topics");
+  const creatable = topics.map(creatableOf);
+  const fields = { timeoutMs: timeoutOf(timeout), validateOnly: Boolean(validateOnly) };
+  return run(async (call) => {
+    const failures = await changeTopics(call, creatable, async (connection, pending, bounds) => {
+      const body = { ...fields, topics: pending };
+      return (await connection.request(createTopicsCall, body, bounds)).topics;
+    });
+    if (failures.some(({ error }) => error.code !== ErrorCode.TOPIC_ALREADY_EXISTS)) {
+      const errors = failures.map(({ topic, error }) => new KafkaJSCreateTopicError(error, topic));
+      const reasons = errors.map(({ message }) => message).join("; ");
+      throw new KafkaJSAggregateError(`Some topics were not created: ${reasons}`, errors);
+    }
+    if (failures.length > 0) return false;
+    if (waitForLeaders && !validateOnly) {
+      const names = creatable.map(({ name }) => name);
+      await leadersElected(call, names, timeoutOf(timeout, LEADERS_TIMEOUT_MS));
+    }
+    return true;
+  });
+}
+
+function creatableOf(config: ITopicConfig) {
+  const { topic, numPartitions = BROKER_DEFAULT, replicationFactor = BROKER_DEFAULT } = config;
+  const { replicaAssignment = [] } = config;
+  const configs = config.configEntries ?? [];
+  checkConfigEntries(configs, topic);
+  checkEntries(replicaAssignment, `replicaAssignment of ${topic}`);
+  return {
+    name: topic,
+    numPartitions: integerOf(numPartitions, `numPartitions of ${topic}`),
+    replicationFactor: integerOf(replicationFactor, `replicationFactor of ${topic}`),
+    assignments: replicaAssignment.map(({ partition, replicas }) => ({
+      partitionIndex: integerOf(partition, `Each assigned partition of ${topic}`),
+      brokerIds: brokerIdsOf(replicas, topic),
+    })),
+    configs: configs.map(({ name, value }) => ({ name, value })),
+  };
+}
+
+function brokerIdsOf(replicas: readonly number[], topic: string): number[] {
+  checkArray(replicas, `The replicas of each partition of ${topic}`);
+  return replicas.map((id) => integerOf(id, `Each replica of ${topic}`));
+}
+
+/** Waits until a broker knows the new topics and their leaders. */
+async function leadersElected(
+  { cluster }: Call,
+  names: readonly string[],
+  timeoutMs: number,
+): Promise<void> {
+  const deadline = cluster.deadline({ timeoutMs });
+  try {
+    await deadline.retry(async () => {
+      (await cluster.metadataOf(names, callOptions(deadline))).forEach(checkLeaders);
+    });
+  } catch (thrown) {
+    if (!(thrown instanceof KafkaError) || thrown.code !== "TIMED_OUT") throw thrown;
+    throw new KafkaJSTimeout(`The topics were created, but have no leaders: ${thrown.message}`);
+  }
+}
+
+/** Raises the number of partitions of topics. */
+export async function createPartitions(
+  run: Run,
+  { topicPartitions, validateOnly, timeout }: OptionsOf<"createPartitions">,
+): Promise<boolean> {
+  checkSomeEntries(topicPartitions, "topicPartitions");
+  checkTopicEntries(topicPartitions, "topicPartitions");
+  const topics = topicPartitions.map(({ topic, count, assignments = [] }) => {
+    checkArray(assignments, `assignments of ${topic}`);
+    const assigned = assignments.map((replicas) => ({ brokerIds: brokerIdsOf(replicas, topic) }));
+    return {
+      name: topic,
+      count: integerOf(count, `count of ${topic}`),
+      assignments: assigned.length === 0 ? null : assigned,
+    };
+  });
+  const fields = { timeoutMs: timeoutOf(timeout), validateOnly: Boolean(validateOnly) };
+  const [failure] = await run((call) =>
+    changeTopics(call, topics, async (connection, pending, bounds) => {
+      const body = { ...fields, topics: pending };
+      return (await connection.request(createPartitionsCall, body, bounds)).results;
+    }),
+  );
+  if (failure !== undefined) throw failure.error;
+  return asDeclared(undefined);
+}
+
+/** Deletes topics. If one cannot be deleted, the call fails and the others are deleted all the same. */
+export async function deleteTopics(
+  run: Run,
+  { topics, timeout }: OptionsOf<"deleteTopics">,
+): Promise<void> {
+  checkArray(topics, "topics");
+  for (const topic of topics) checkString(topic, "Each topic");
+  const timeoutMs = timeoutOf(timeout);
+  const named = topics.map((name) => ({ name, topicId: ZERO_UUID }));
+  await run(async (call) => {
+    const [failure] = await changeTopics(call, named, async (connection, pending, bounds) => {
+      const body =
+        (connection.versionOf(deleteTopicsCall) ?? 0) > DELETE_BY_NAMES_VERSION_MAX
+          ? { timeoutMs, topics: pending }
+          : { timeoutMs, topicNames: pending.map(({ name }) => name) };
+      return (await connection.request(deleteTopicsCall, body, bounds)).responses;
+    });
+    if (failure === undefined) return;
+    if (failure.error.code !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw failure.error;
+    // kafkajs ends with this error after its retries. These could only delete a topic that was created in the meantime.
+    const { retries: retryCount } = call.retry;
+    const retryTime = pauseMs(call.retry, retryCount);
+    throw new KafkaJSNumberOfRetriesExceeded(failure.error, { retryCount, retryTime });
+  });
+}
+
+/**
+ * Sends changes of topics to the controller, and repeats only those with a transient error.
+ *
+ * @returns the topics that the controller refused, sorted by name
+ */
+async function changeTopics<Topic extends { readonly name: string }>(
+  { cluster, deadline }: Call,
+  topics: readonly Topic[],
+  send: (
+    connection: BrokerConnection,
+    pending: readonly Topic[],
+    bounds: Parameters<BrokerConnection["request"]>[2],
+  ) => Promise<readonly (Result & { readonly name: string | null })[]>,
+): Promise<{ topic: string; error: KafkaJSProtocolError }[]> {
+  const settled = await byController<Topic, undefined>({
+    cluster,
+    deadline,
+    items: topics,
+    contextOf: ({ name }) => ({ topic: name }),
+    async ask(connection, pending, settle) {
+      const results = await send(connection, pending, cluster.bounds(deadline));
+      const byName = new Map(results.map((result) => [result.name, result]));
+      for (const topic of pending) {
+        const result = byName.get(topic.name);
+        if (result === undefined) continue;
+        settle.answered(topic, result.errorCode, result.errorMessage, () => undefined);
+      }
+    },
+  });
+  return topics
+    .toSorted((a, b) => a.name.localeCompare(b.name))
+    .flatMap((topic) => {
+      const { error } = resultOf(settled, topic);
+      return error === undefined ? [] : [{ topic: topic.name, error: refusalOf(error) }];
+    });
+}
