@@ -121,6 +121,9 @@ export interface Disk {
   bootId?(): string | undefined;
 }
 
+/** The part of a disk that is needed to read the files that a user names. */
+export type UserFiles = Pick<Disk, "readFile" | "status" | "list">;
+
 /**
  * Replaces a file durably: writes `<path>.tmp`, syncs it, renames it to `path` and syncs the directory. After a
  * crash the file is either the old or the new one.

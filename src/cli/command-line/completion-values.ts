@@ -11,7 +11,7 @@ import { withCluster } from "../connection/with-cluster.ts";
 import { Problem } from "../terminal/problem.ts";
 import { ProfileStore } from "../connection/profile-store.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { isInternalTopic } from "../../console/shared/internal-topics.ts";
+import { isInternalTopic } from "../../client/admin/names/internal-topics.ts";
 import { findTopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 
 /** A word that the shell can offer. */

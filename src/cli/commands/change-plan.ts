@@ -16,7 +16,7 @@ export interface Change {
   readonly action: ChangeAction;
   readonly differences: readonly Difference[];
   /** Says what the change destroys beyond its own name. Such a change always needs a confirmation. */
-  readonly loss?: string | undefined;
+  readonly loss?: string | readonly string[] | undefined;
   /** A side effect that needs no confirmation. It is left out of the formats that programs read. */
   readonly note?: string | undefined;
   /** A result that is known in advance: nothing to change, or an error. */
@@ -97,8 +97,9 @@ export async function carryOut<C extends Change>(
     if (!(await confirm(terminal, question))) return ExitCode.failed;
   }
   const outcomes = open.length === 0 ? [] : await plan.apply(open);
+  const outcomeOf = new Map(open.map((change, index) => [change, outcomes[index]]));
   const items = plan.changes.map((change) => {
-    const outcome = outcomes[open.indexOf(change)] ?? {};
+    const outcome = outcomeOf.get(change) ?? {};
     const done = outcome.unchanged === true ? "unchanged" : "done";
     return itemOf(change, outcome.error === undefined ? done : "failed", outcome);
   });

@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import { parseProperties } from "../../config/properties.ts";
 import { messageOf } from "../../core/errors.ts";
 import { asBuffer, decodeText } from "../../core/text-encoding.ts";
+import type { UserFiles } from "../../platform/disk.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -50,6 +51,18 @@ export function readBytes(file: string): Buffer {
     throw unreadable(file, thrown);
   }
 }
+
+/** The files of this machine, for modules that read what a user names. */
+export const userFiles: UserFiles = {
+  readFile: readBytes,
+  list: (folder) => fs.readdirSync(folder).sort(),
+  status(path) {
+    if (!fs.existsSync(path)) return undefined;
+    const status = fs.statSync(path);
+    const kind = status.isFile() ? "file" : status.isDirectory() ? "directory" : "other";
+    return { kind, sizeBytes: status.size, modifiedMs: status.mtimeMs };
+  },
+};
 
 /** Turns an error of the file system into a problem; returns any other error unchanged. */
 export function unreadable(file: string, thrown: unknown, folderRemedy?: string): unknown {

@@ -29,6 +29,15 @@ export function writeText(file: string, text: string): void {
   }
 }
 
+/** Creates a folder with its parents; throws a problem that names the folder. */
+export function makeFolder(folder: string): void {
+  try {
+    fs.mkdirSync(folder, { recursive: true });
+  } catch (thrown) {
+    throw unwritable(folder, thrown);
+  }
+}
+
 /** A text file that is written in pieces. */
 export class OutputFile {
   readonly #file: string;

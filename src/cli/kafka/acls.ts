@@ -8,7 +8,11 @@ import {
 } from "../../client/admin/acls.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import { pushAll } from "../../core/lists.ts";
-import { aclOperation, type AclOperationWord, type AclResourceWord } from "../resources/acls.ts";
+import {
+  aclOperation,
+  type AclOperationWord,
+  type AclResourceWord,
+} from "../../apply/acl-words.ts";
 import { confirm } from "../terminal/prompt.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaAcls } from "../specs/kafka-tools.ts";

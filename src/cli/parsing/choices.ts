@@ -53,20 +53,3 @@ export const GROUP_STATES = [
   "reconciling",
   "not-ready",
 ] as const;
-
-export const ACL_OPERATIONS = [
-  "all",
-  "read",
-  "write",
-  "create",
-  "delete",
-  "alter",
-  "describe",
-  "cluster-action",
-  "describe-configs",
-  "alter-configs",
-  "idempotent-write",
-  "create-tokens",
-  "describe-tokens",
-  "two-phase-commit",
-] as const;

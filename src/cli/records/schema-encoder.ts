@@ -10,7 +10,8 @@ import { givenOf } from "../specs/option.ts";
 import type { produce } from "../specs/record.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { schemaInFile } from "./schema-files.ts";
+import { userFiles } from "../files/read-file.ts";
+import { schemaInFile } from "../../schemas/schema-files.ts";
 import type { Encoder } from "./types.ts";
 
 /** The newest versions of a subject, whose records are copied byte for byte. Older ones are encoded again. */
@@ -129,7 +130,7 @@ async function askedSchema(
   dryRun: boolean,
 ): Promise<WritingSchema> {
   if (/^\d+$/.test(asked)) return serde.writingSchemaOf(Number(asked));
-  const text = schemaInFile(asked);
+  const text = schemaInFile(userFiles, asked);
   const schema = await serde.parse(text);
   return { id: dryRun ? 0 : await serde.client.register(subject, text), schema, text };
 }

@@ -1,67 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  aclOperation,
-  aclResource,
-  filterFor,
-  operationsFor,
-  operationText,
-  principalOf,
-  resourceText,
-} from "./acls.ts";
+import { aclResource } from "../../apply/acl-words.ts";
+import { filterFor } from "./acls.ts";
 
-test("resources are parsed and formatted", () => {
-  for (const text of [
-    "topic:orders",
-    "topic:orders-*",
-    "topic:*",
-    "group:billing",
-    "txn:shop-*",
-    "token:abc",
-    "user:ada",
-    "cluster",
-  ]) {
-    const resource = aclResource(text);
-    assert.equal(resourceText({ ...resource, resourceName: resource.resourceName ?? "" }), text);
-  }
-  assert.deepEqual(aclResource("topic:orders-*"), {
-    resourceType: "topic",
-    resourceName: "orders-",
-    patternType: "prefixed",
-  });
-  // To Kafka, `*` is a literal name for all topics, not an empty prefix.
-  assert.equal(aclResource("topic:*").patternType, "literal");
-  assert.equal(aclResource("transactional-id:a").resourceType, "transactionalId");
-});
-
-test("an unknown resource or operation is refused with the most similar one", () => {
-  assert.throws(() => aclResource("orders"), { remedy: /^write topic:orders, group:/ });
-  assert.throws(() => aclResource("topc:orders"), { remedy: "did you mean: topic:…" });
-  assert.throws(() => aclResource("topic:"), { message: '"topic:" has no name' });
-  assert.throws(() => aclOperation("raed"), { remedy: "did you mean: read" });
-});
-
-test("operations can be written in our way and in Kafka's", () => {
-  for (const text of ["describe-configs", "DescribeConfigs", "DESCRIBE_CONFIGS"]) {
-    assert.equal(aclOperation(text), "describeConfigs");
-  }
-  assert.equal(operationText("twoPhaseCommit"), "two-phase-commit");
-  assert.equal(operationText("read"), "read");
-});
-
-test("producer and consumer stand for their operations on each resource", () => {
-  assert.deepEqual(operationsFor("producer", "topic"), ["write", "describe", "create"]);
-  assert.deepEqual(operationsFor("consumer", "group"), ["read"]);
-  assert.deepEqual(operationsFor("read,alter", "topic"), ["read", "alter"]);
-  assert.throws(() => operationsFor("consumer", "transactionalId"), {
-    message: "a consumer needs no operation on a txn",
-    remedy: "it needs topic and group",
-  });
-});
-
-test("principals and filters are parsed", () => {
-  assert.equal(principalOf("ada"), "User:ada");
-  assert.equal(principalOf("User:CN=ada"), "User:CN=ada");
+test("a filter has the pattern of its resource, or matches all patterns", () => {
   const narrow = {
     principal: "User:ada",
     host: undefined,

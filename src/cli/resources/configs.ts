@@ -10,7 +10,7 @@ import type { KafkaError } from "../../client/errors.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { ConfigRow } from "../shapes/config.ts";
 import { CONFIG_TYPES } from "../parsing/choices.ts";
-import { nearest } from "../parsing/nearest-word.ts";
+import { nearest } from "../../core/nearest-word.ts";
 
 const sources: Readonly<Partial<Record<ConfigSource, string>>> = {
   brokerDefault: "all brokers",

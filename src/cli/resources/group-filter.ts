@@ -2,7 +2,7 @@ import type { ListGroupsOptions } from "../../client/admin/groups.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaConsumerGroups } from "../specs/kafka.ts";
 import { usageProblem } from "../terminal/problem.ts";
-import { nearest } from "../parsing/nearest-word.ts";
+import { nearest } from "../../core/nearest-word.ts";
 import type { Paint } from "../terminal/terminal.ts";
 
 type States = NonNullable<ListGroupsOptions["states"]>;

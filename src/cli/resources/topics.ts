@@ -1,7 +1,7 @@
 import { listTopics } from "../../client/admin/describe-topics.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import { isInternalTopic } from "../../console/shared/internal-topics.ts";
+import { isInternalTopic } from "../../client/admin/names/internal-topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { matching, namesMatching, notFound, parsePartitions } from "../parsing/name-patterns.ts";

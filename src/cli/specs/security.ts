@@ -1,4 +1,5 @@
-import { ACL_OPERATIONS, SCRAM_MECHANISMS } from "../parsing/choices.ts";
+import { ACL_OPERATIONS } from "../../apply/acl-words.ts";
+import { SCRAM_MECHANISMS } from "../parsing/choices.ts";
 import { command, type ArgumentSpec } from "./command-spec.ts";
 import { duration, flag, text, texts, whole } from "./option.ts";
 import { changeOptions, connectionOptions, outputOptions } from "./common.ts";

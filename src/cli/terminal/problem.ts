@@ -201,6 +201,10 @@ const known: Readonly<Record<string, Known>> = {
   TOO_FEW_BROKERS: { code: "MLD2001", exitCode: ExitCode.usage },
   CLUSTER_ID_UNREADABLE: { code: "MLD2001", exitCode: ExitCode.usage },
   TEXT_UNREADABLE: { code: "MLD2001", exitCode: ExitCode.usage },
+  INVALID_SCHEMA_FILES: { code: "MLD2001", exitCode: ExitCode.usage },
+  INVALID_DECLARATION: { code: "MLD2001", exitCode: ExitCode.usage },
+  CHANGE_REFUSED: { code: "MLD3018" },
+  CHANGE_SKIPPED: { code: "MLD3019" },
   INVALID_ARGUMENT: { code: "MLD2002", exitCode: ExitCode.usage },
   INVALID_ADDRESS: { code: "MLD2002", exitCode: ExitCode.usage },
 };

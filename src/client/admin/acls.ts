@@ -5,6 +5,7 @@ import { deleteAclsRequest, deleteAclsResponse } from "../../protocol/messages/d
 import {
   describeAclsRequest,
   describeAclsResponse,
+  type DescribeAclsResponse,
 } from "../../protocol/messages/describe-acls.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
@@ -166,6 +167,27 @@ export async function describeAcls(
     deadline,
     ({ errorCode, errorMessage }) => throwOnError(errorCode, { api: "DescribeAcls" }, errorMessage),
   );
+  return bindingsIn(response);
+}
+
+/** Lists all ACLs as one broker knows them. The broker is asked once. */
+export async function describeAclsAt(
+  cluster: Cluster,
+  brokerId: number,
+  options: CallOptions = {},
+): Promise<readonly AclBinding[]> {
+  const deadline = cluster.deadline(options);
+  const connection = await cluster.connectionTo(brokerId, deadline);
+  const response = await connection.request(
+    describeAclsCall,
+    wireFilter({}),
+    cluster.bounds(deadline),
+  );
+  throwOnError(response.errorCode, { api: "DescribeAcls" }, response.errorMessage);
+  return bindingsIn(response);
+}
+
+function bindingsIn(response: DescribeAclsResponse): AclBinding[] {
   return response.resources.flatMap(({ acls, ...resource }) =>
     acls.map((acl) => bindingOf({ ...resource, ...acl })),
   );

@@ -90,11 +90,15 @@ export interface ConfigAlteration {
   readonly changes: ConfigChanges;
 }
 
-/** Describes the settings of resources; one outcome for each, named by {@link resourceName}. */
+/**
+ * Describes the settings of resources; one outcome for each, named by {@link resourceName}. With `brokerId`, that broker
+ * is asked instead of any.
+ */
 export async function describeConfigs(
   cluster: Cluster,
   resources: readonly ConfigResource[],
   options: DescribeConfigsOptions = {},
+  brokerId?: number,
 ): Promise<readonly Outcome<readonly ConfigEntry[]>[]> {
   checkList(resources, 'describeConfigsOf([{ type: "topic", name: "orders" }])');
   const deadline = cluster.deadline(options);
@@ -103,7 +107,7 @@ export async function describeConfigs(
     items: resources,
     deadline,
     contextOf,
-    brokerOf,
+    brokerOf: (resource) => brokerOf(resource) ?? brokerId,
     async ask(connection, items, settle) {
       const body = {
         resources: items.map(({ type, name }) => ({

@@ -23,7 +23,7 @@ import { declareOptions } from "../options/options.ts";
 import { aclOperationsOf, type AclOperation } from "./names/acl-operations.ts";
 import { checkList } from "./check-list.ts";
 import type { Outcome } from "./outcome.ts";
-import { byAnyBroker } from "./requests/routes.ts";
+import { byAnyBroker, byBroker } from "./requests/routes.ts";
 import { resultOf, type Settle } from "./requests/settle.ts";
 import { selectorName, type TopicSelector } from "./topics.ts";
 import { orNull } from "./names/enumeration.ts";
@@ -133,17 +133,20 @@ function listOf(topics: readonly TopicMetadata[], options: ListTopicsOptions): T
 
 /**
  * Describes topics by name or id; one outcome for each. Names are requested in pages if the broker supports it
- * (DescribeTopicPartitions, KIP-966), which adds eligible leader replicas.
+ * (DescribeTopicPartitions, KIP-966), which adds eligible leader replicas. With `brokerId`, that broker is asked instead of any.
  */
 export async function describeTopics(
   cluster: Cluster,
   topics: readonly TopicSelector[],
   options: DescribeTopicsOptions = {},
+  brokerId?: number,
 ): Promise<readonly Outcome<TopicDescription>[]> {
   checkList(topics, 'describeTopics(["orders"])');
   const deadline = cluster.deadline(options);
-  const settled = await byAnyBroker<TopicSelector, TopicDescription>({
+  const send: typeof byBroker = brokerId === undefined ? byAnyBroker : byBroker;
+  const settled = await send<TopicSelector, TopicDescription>({
     cluster,
+    brokerOf: () => brokerId,
     items: topics,
     deadline,
     contextOf: (topic) => ({ topic: selectorName(topic) }),

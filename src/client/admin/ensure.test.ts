@@ -24,6 +24,7 @@ test("config values that Kafka treats as equal are no difference", () => {
   for (const [type, value, wanted] of same) assert.ok(isSameValue({ type, value }, wanted), wanted);
   assert.ok(!isSameValue({ type: "list", value: "compact" }, "compact,delete"));
   assert.ok(!isSameValue({ type: "long", value: "1" }, "10"));
+  assert.ok(!isSameValue({ type: "long", value: "9223372036854775807" }, "9223372036854775806"));
   assert.ok(!isSameValue({ type: "string", value: null }, "x"));
 });
 

@@ -148,6 +148,8 @@ async function configDifferences(
   });
 }
 
+const INTEGER = /^\s*[+-]?\d{1,30}\s*$/;
+
 /** Whether two texts are the same value for Kafka: `a, b` and `b,a` as lists, `TRUE` and `true`. */
 export function isSameValue(entry: Pick<ConfigEntry, "type" | "value">, wanted: string): boolean {
   const { value, type } = entry;
@@ -156,6 +158,9 @@ export function isSameValue(entry: Pick<ConfigEntry, "type" | "value">, wanted: 
     case "int":
     case "short":
     case "long":
+      // A number cannot tell longs beyond 2^53 apart.
+      if (INTEGER.test(value) && INTEGER.test(wanted)) return BigInt(value) === BigInt(wanted);
+      return Number(value) === Number(wanted);
     case "double":
       return Number(value) === Number(wanted);
     case "boolean":

@@ -1,3 +1,4 @@
+import { NOTES_TOPIC } from "../../client/admin/names/internal-topics.ts";
 import { KafkaError } from "../../client/errors.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
@@ -8,7 +9,6 @@ import {
   DESCRIPTION_MAX,
   LABEL_MAX,
   LABELS_MAX,
-  NOTES_TOPIC,
   readLabels,
   type NoteRevision,
   type TopicNote,

@@ -2,8 +2,8 @@ import { describeBrokers } from "../../client/admin/brokers.ts";
 import { listTopics, unreadableTopics } from "../../client/admin/describe-topics.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import { SCHEMAS_TOPIC } from "../shared/internal-topics.ts";
-import { NOTES_TOPIC } from "../shared/topic-note.ts";
+import { SCHEMAS_TOPIC } from "../../client/admin/names/internal-topics.ts";
+import { NOTES_TOPIC } from "../../client/admin/names/internal-topics.ts";
 
 /** Brokers log each denial, so the console repeats a denied check only after this time. */
 export const DENIAL_KEPT_MS = 10 * 60_000;

@@ -16,7 +16,6 @@ export interface NoteRevision {
 /** `PUT` is refused if another user has changed the note since this revision. */
 export type TopicNoteChange = TopicNote & NoteRevision;
 
-export const NOTES_TOPIC = "_moldau_topic_notes";
 export const DESCRIPTION_MAX = 10_000;
 export const LABEL_MAX = 40;
 export const LABELS_MAX = 20;

@@ -1,6 +1,6 @@
 import type { PartitionSample, TopicRetention } from "../sampling/cluster-sample.ts";
 import type { ListedNote } from "../notes/topic-notes.ts";
-import { isInternalTopic } from "../shared/internal-topics.ts";
+import { isInternalTopic } from "../../client/admin/names/internal-topics.ts";
 import { countRecords } from "../../client/admin/counting/record-counts.ts";
 import type { TopicRow } from "../shared/topic-api.ts";
 import { upperBounds } from "../shared/upper-bounds.ts";

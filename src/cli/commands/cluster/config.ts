@@ -33,7 +33,7 @@ import { matching, notFound } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { ConfigRow } from "../../shapes/config.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
-import { lossBySettings } from "../../../console/shared/internal-topics.ts";
+import { lossBySettings } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
 /** `moldau config describe`. */

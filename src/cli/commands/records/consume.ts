@@ -31,7 +31,7 @@ import {
   partitionNumbersOf,
   partitionsOf,
 } from "../../resources/topics.ts";
-import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
+import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
 import { findTopicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
 

@@ -17,7 +17,7 @@ import { parsePosition } from "../../parsing/log-position.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
-import { lossOf } from "../../../console/shared/internal-topics.ts";
+import { lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
 interface Deletion extends Change, TopicPartition {

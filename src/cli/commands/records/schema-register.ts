@@ -1,24 +1,22 @@
 import { pushAll } from "../../../core/lists.ts";
-import { comparableSchema, levelIncompatibilities } from "../../../schemas/compare-schemas.ts";
-import {
-  COMPATIBILITY_LEVELS,
-  orMissing,
-  type RegistryClient,
-} from "../../../schemas/registry-client.ts";
+import { comparableSchema } from "../../../schemas/compare-schemas.ts";
+import { orMissing, type RegistryClient } from "../../../schemas/registry-client.ts";
 import type {
   ReferencedSchema,
   SchemaReference,
   SchemaText,
 } from "../../../schemas/schema-format.ts";
 import { SchemaSerde } from "../../../schemas/schema-serde.ts";
+import { subjectIncompatibilities } from "../../../schemas/subject-comparison.ts";
 import { neededRegistry } from "../../connection/registry.ts";
+import { userFiles } from "../../files/read-file.ts";
 import { printItems } from "../../output/listing.ts";
 import {
   inFile,
   schemaInFile,
   schemaWithImports,
   type SchemaFile,
-} from "../../records/schema-files.ts";
+} from "../../../schemas/schema-files.ts";
 import type { SchemaProblemRow } from "../../shapes/schema.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { schemaCheck, schemaRegister } from "../../specs/schema.ts";
@@ -135,11 +133,16 @@ function filesOf(
   { type, "import-path": folders }: FileOptions,
   given: readonly ReferencedSchema[],
 ): ReturnType<typeof schemaWithImports> {
-  const text = schemaInFile(path, type);
+  const text = schemaInFile(userFiles, path, type);
   if (given.length > 0 && text.schemaType !== "PROTOBUF") {
     return Promise.resolve({ main: { ...text, name: path, path, uses: [] }, imports: [] });
   }
-  return schemaWithImports(path, { type, folders, given: new Set(given.map(({ name }) => name)) });
+  return schemaWithImports(path, {
+    files: userFiles,
+    type,
+    folders,
+    given: new Set(given.map(({ name }) => name)),
+  });
 }
 
 /** `moldau schema register`. */
@@ -211,21 +214,9 @@ async function comparedHere(
   upload: Upload,
 ): Promise<string[]> {
   if (before === undefined) return [];
-  const asked = await client.compatibility(name);
-  const level = COMPATIBILITY_LEVELS.find((one) => one === asked) ?? "FULL_TRANSITIVE";
+  const level = await client.compatibility(name);
   const position = upload.texts.findIndex((text) => text.name === file.name);
   const others = position < 0 ? upload.texts : upload.texts.slice(0, position);
   const schema = await comparableSchema(file.schemaType, file.schema, others);
-  const problems: string[] = [];
-  for (const version of level.endsWith("_TRANSITIVE") ? await client.versions(name) : [before]) {
-    const stored = await client.version(name, version);
-    const references = await new SchemaSerde(client).references(stored.references);
-    const previous = await comparableSchema(stored.schemaType, stored.schema, references, {
-      isNew: false,
-    });
-    for (const { type, path, message } of levelIncompatibilities(level, schema, [previous])) {
-      problems.push(`${type} at ${path}: ${message}`);
-    }
-  }
-  return problems;
+  return subjectIncompatibilities(client, { subject: name, level, latest: before }, schema);
 }

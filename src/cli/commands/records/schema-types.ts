@@ -5,12 +5,8 @@ import { SchemaSerde } from "../../../schemas/schema-serde.ts";
 import type { NamedSchema } from "../../../schemas/types/declarations.ts";
 import { typescriptTypes } from "../../../schemas/types/typescript-types.ts";
 import { neededRegistry, registryOf } from "../../connection/registry.ts";
-import {
-  hasSchemaExtension,
-  inFile,
-  isFile,
-  schemaWithImports,
-} from "../../records/schema-files.ts";
+import { hasSchemaExtension, inFile, schemaWithImports } from "../../../schemas/schema-files.ts";
+import { userFiles } from "../../files/read-file.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { schemaTypes } from "../../specs/schema.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -59,7 +55,7 @@ async function meansFile(
   if (options.type !== undefined) return true;
   return (
     hasSchemaExtension(name) &&
-    (isFile(name) || (await registryOf(terminal, options)) === undefined)
+    (userFiles.status(name)?.kind === "file" || (await registryOf(terminal, options)) === undefined)
   );
 }
 
@@ -68,7 +64,12 @@ async function fromFile(
   folders: readonly string[],
   { type }: Options<typeof schemaTypes>,
 ): Promise<Source> {
-  const { main, imports } = await schemaWithImports(path, { type, folders, given: new Set() });
+  const { main, imports } = await schemaWithImports(path, {
+    files: userFiles,
+    type,
+    folders,
+    given: new Set(),
+  });
   const { schemaType, schema } = main;
   await inFile(path, () => parseSchema(schemaType, schema, imports));
   return {

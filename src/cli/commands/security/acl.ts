@@ -9,15 +9,15 @@ import {
 import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import {
+  aclName,
   aclOperation,
   aclResource,
-  aclRow,
-  filterFor,
+  CLUSTER_NAME,
   operationsFor,
-  operationText,
   principalOf,
   resourceText,
-} from "../../resources/acls.ts";
+} from "../../../apply/acl-words.ts";
+import { aclRow, filterFor } from "../../resources/acls.ts";
 import { carryOut, type Change } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { aclCreate, aclDelete, aclList } from "../../specs/security.ts";
@@ -89,19 +89,13 @@ function filtersOf(
 async function find(cluster: Cluster, filters: readonly AclFilter[]): Promise<AclBinding[]> {
   const found = new Map<string, AclBinding>();
   for (const filter of filters) {
-    for (const acl of await describeAcls(cluster, filter)) found.set(nameOf(acl), acl);
+    for (const acl of await describeAcls(cluster, filter)) found.set(aclName(acl), acl);
   }
   return [...found.values()].sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
 }
 
 function sortKey(acl: AclBinding): string {
   return `${acl.principal} ${resourceText(acl)} ${acl.operation} ${acl.host}`;
-}
-
-/** Formats an ACL, such as `allow User:ada read topic:orders`. */
-function nameOf(acl: AclBinding): string {
-  const host = acl.host === "*" ? "" : ` from ${acl.host}`;
-  return `${acl.permission} ${acl.principal} ${operationText(acl.operation)} ${resourceText(acl)}${host}`;
 }
 
 interface Creation extends Change {
@@ -133,9 +127,9 @@ export function runCreate(
     );
   });
   return withCluster(terminal, options, async (cluster) => {
-    const existing = new Set((await describeAcls(cluster, { principal })).map(nameOf));
+    const existing = new Set((await describeAcls(cluster, { principal })).map(aclName));
     const changes = wanted.map((acl): Creation => {
-      const name = nameOf(acl);
+      const name = aclName(acl);
       const base = { kind: "acl", name, action: "create", differences: [], acl } as const;
       return existing.has(name) ? { ...base, settled: { result: "unchanged" } } : base;
     });
@@ -149,9 +143,6 @@ export function runCreate(
     });
   });
 }
-
-/** The name of the only resource with type `cluster`. */
-const CLUSTER_NAME = "kafka-cluster";
 
 interface Deletion extends Change {
   readonly acl: AclBinding;
@@ -173,7 +164,7 @@ export function runDelete(
   return withCluster(terminal, options, async (cluster) => {
     const changes = (await find(cluster, filters)).map((acl): Deletion => ({
       kind: "acl",
-      name: nameOf(acl),
+      name: aclName(acl),
       action: "delete",
       differences: [],
       acl,

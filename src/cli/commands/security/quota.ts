@@ -17,7 +17,7 @@ import { bytesText } from "../../../core/quantity-text.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { QuotaRow } from "../../shapes/security.ts";
 import { BYTE_UNITS } from "../../../core/byte-units.ts";
-import { nearest } from "../../parsing/nearest-word.ts";
+import { nearest } from "../../../core/nearest-word.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 
 type EntityType = keyof QuotaEntity;

@@ -24,7 +24,7 @@ import { printItems, type Listing } from "../../output/listing.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { checkProfileName, ProfileStore, type Profile } from "../../connection/profile-store.ts";
 import type { ProfileRow } from "../../shapes/profile.ts";
-import { nearest } from "../../parsing/nearest-word.ts";
+import { nearest } from "../../../core/nearest-word.ts";
 import { renderTable } from "../../output/table.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 

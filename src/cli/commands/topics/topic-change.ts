@@ -23,7 +23,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { Difference } from "../../shapes/change.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
-import { lossBySettings, lossOf } from "../../../console/shared/internal-topics.ts";
+import { lossBySettings, lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { tellUndo } from "./undo-note.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 

@@ -19,7 +19,7 @@ import { nestedListing } from "../../output/nested-listing.ts";
 import { type Column, renderTable } from "../../output/table.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
-import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
+import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
 

@@ -11,7 +11,7 @@ import { matching, noMatch, wholeName } from "../../parsing/name-patterns.ts";
 import { optionalResponse } from "../../terminal/problem.ts";
 import type { TopicRow } from "../../shapes/topic.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
+import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
 import {
   findTopicOwners,
   type TopicOwners,

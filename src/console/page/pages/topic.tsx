@@ -31,7 +31,7 @@ import { wantedOf } from "../state/message-pages.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
 import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
-import { lossOf } from "../../shared/internal-topics.ts";
+import { lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "../parts/topics/loss-notice.tsx";
 import { programOfTopic } from "../state/programs.ts";
 

@@ -3,7 +3,8 @@ import type { MovePlan, NewMoves } from "../../../shared/cluster-api.ts";
 import type { OffsetsReset } from "../../../shared/group-api.ts";
 import type { ReplayRequest } from "../../../shared/message-api.ts";
 import type { NewTopic, RecordsToDelete } from "../../../shared/topic-api.ts";
-import { NOTES_TOPIC, type TopicNote } from "../../../shared/topic-note.ts";
+import { NOTES_TOPIC } from "../../../../client/admin/names/internal-topics.ts";
+import type { TopicNote } from "../../../shared/topic-note.ts";
 import { addressFlag, literal, program, shellWord, type Snippets } from "./snippets.ts";
 
 export function createTopicSnippets(topic: NewTopic): Snippets {

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { ACL_ROLES } from "../../../shared/acl-roles.ts";
+import { ACL_ROLES } from "../../../../client/admin/names/acl-roles.ts";
 import type { AclInfo } from "../../../shared/security-api.ts";
 
 /** The rights of an application. Names are written as on the command line: `orders`, `orders-*` or `*`. */

@@ -7,7 +7,7 @@ import { bulkSnippets } from "../code/change-snippets.ts";
 import { AsCode } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem } from "../common/toast.tsx";
-import { lossOf } from "../../../shared/internal-topics.ts";
+import { lossOf } from "../../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
 import { programOfTopic } from "../../state/programs.ts";
 

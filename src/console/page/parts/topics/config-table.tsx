@@ -10,7 +10,7 @@ import { configSnippets } from "../code/change-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
 import { refusedBy, showToast, showProblem } from "../common/toast.tsx";
-import { lossBySettings } from "../../../shared/internal-topics.ts";
+import { lossBySettings } from "../../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
 import { programOfTopic } from "../../state/programs.ts";
 

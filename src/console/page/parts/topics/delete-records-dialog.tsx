@@ -8,7 +8,7 @@ import { AsCode } from "../code/code.tsx";
 import { ConfirmName } from "../common/confirm-name.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
-import { lossOf } from "../../../shared/internal-topics.ts";
+import { lossOf } from "../../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
 import { programOfTopic } from "../../state/programs.ts";
 

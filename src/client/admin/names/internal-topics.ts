@@ -1,5 +1,4 @@
-import { NOTES_TOPIC } from "./topic-note.ts";
-
+export const NOTES_TOPIC = "_moldau_topic_notes";
 export const SCHEMAS_TOPIC = "_schemas";
 
 /** What is lost with the records of each internal topic. */

@@ -1,4 +1,4 @@
-import { nearestName } from "../../core/nearest-name.ts";
+import { nearestName } from "./nearest-name.ts";
 
 /** A prefix of this length is enough to recognise a word. */
 const PREFIX_LENGTH_MIN = 3;

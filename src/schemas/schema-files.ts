@@ -1,11 +1,11 @@
-import * as fs from "node:fs";
 import { dirname, extname, join, resolve, sep } from "node:path";
-import { withoutComments } from "../../schemas/json-text.ts";
-import type { SchemaText, SchemaType } from "../../schemas/schema-format.ts";
-import { SchemaProblem } from "../../schemas/schema-problem.ts";
-import { declaredAvroNames, usedNames } from "../../schemas/schema-uses.ts";
-import { readText } from "../files/read-file.ts";
-import { usageProblem } from "../terminal/problem.ts";
+import { MoldauError } from "../core/errors.ts";
+import { decodeText } from "../core/text-encoding.ts";
+import type { UserFiles } from "../platform/disk.ts";
+import { withoutComments } from "./json-text.ts";
+import type { SchemaText, SchemaType } from "./schema-format.ts";
+import { SchemaProblem } from "./schema-problem.ts";
+import { declaredAvroNames, usedNames } from "./schema-uses.ts";
 
 const TYPES: ReadonlyMap<string, SchemaType | undefined> = new Map([
   [".avsc", "AVRO"],
@@ -18,8 +18,8 @@ const TYPES: ReadonlyMap<string, SchemaType | undefined> = new Map([
 const IMPORTS_MAX = 1000;
 
 /** Reads a schema; its format follows from the name or content of the file, unless it is given. */
-export function schemaInFile(file: string, given?: SchemaType): SchemaText {
-  const text = readText(file);
+export function schemaInFile(files: UserFiles, file: string, given?: SchemaType): SchemaText {
+  const text = readText(files, file);
   const extension = extname(file).toLowerCase();
   const schemaType = given ?? TYPES.get(extension) ?? guessed(withoutComments(text), extension);
   // Registries take comments in Avro, but not in JSON Schema.
@@ -40,8 +40,12 @@ export function hasSchemaExtension(file: string): boolean {
   return TYPES.has(extname(file).toLowerCase());
 }
 
-export function isFile(path: string): boolean {
-  return fs.existsSync(path) && fs.statSync(path).isFile();
+function readText(files: UserFiles, path: string): string {
+  return decodeText(files.readFile(path), { name: path });
+}
+
+function filesProblem(message: string, remedy?: string): MoldauError {
+  return new MoldauError(message, { code: "INVALID_SCHEMA_FILES", ...(remedy && { remedy }) });
 }
 
 /** Names the file in a problem with its schema. */
@@ -70,11 +74,14 @@ export interface SchemaFile {
 }
 
 export interface ImportOptions {
+  readonly files: UserFiles;
   readonly type: SchemaType | undefined;
   /** Folders to look in before that of the file. */
   readonly folders: readonly string[];
   /** Names that need no file. */
   readonly given: ReadonlySet<string>;
+  /** Remembers the Avro files of each folder by their types, so that many calls read a folder only once. */
+  readonly avroFolders?: Map<string, ReadonlyMap<string, string>>;
 }
 
 /** Reads a schema, and the files that it uses, each before those that use it. A name without a file is left to the parser. */
@@ -82,10 +89,10 @@ export async function schemaWithImports(
   path: string,
   options: ImportOptions,
 ): Promise<{ readonly main: SchemaFile; readonly imports: readonly SchemaFile[] }> {
-  const { schemaType, schema } = schemaInFile(path, options.type);
-  if (schema.trim() === "") throw usageProblem(`${path} is empty`);
+  const { schemaType, schema } = schemaInFile(options.files, path, options.type);
+  if (schema.trim() === "") throw filesProblem(`${path} is empty`);
   const folders = [...options.folders, dirname(path), ...packageRoot(path, schemaType, schema)];
-  const finder = new ImportFinder(schemaType, folders, options.given);
+  const finder = new ImportFinder(schemaType, { ...options, folders });
   const main = await finder.read(path, path, schema);
   return { main, imports: [...finder.found.values()] };
 }
@@ -104,11 +111,14 @@ class ImportFinder {
   readonly #schemaType: SchemaType;
   readonly #folders: readonly string[];
   readonly #given: ReadonlySet<string>;
+  readonly #files: UserFiles;
+  readonly #avroFolders: Map<string, ReadonlyMap<string, string>>;
   readonly #open = new Set<string>();
   readonly #paths = new Map<string, string>();
-  #avroFiles: ReadonlyMap<string, string> | undefined;
 
-  constructor(schemaType: SchemaType, folders: readonly string[], given: ReadonlySet<string>) {
+  constructor(schemaType: SchemaType, { files, folders, given, avroFolders }: ImportOptions) {
+    this.#files = files;
+    this.#avroFolders = avroFolders ?? new Map();
     this.#schemaType = schemaType;
     this.#folders = folders;
     this.#given = given;
@@ -117,9 +127,9 @@ class ImportFinder {
   async read(name: string, path: string, schema: string): Promise<SchemaFile> {
     const schemaType = this.#schemaType;
     if (this.#open.has(resolve(path)))
-      throw usageProblem(`${path} uses itself through other files`);
+      throw filesProblem(`${path} uses itself through other files`);
     if (this.#paths.size > IMPORTS_MAX)
-      throw usageProblem(`a schema may use at most ${IMPORTS_MAX} files`);
+      throw filesProblem(`a schema may use at most ${IMPORTS_MAX} files`);
     this.#open.add(resolve(path));
     const uses = new Set<string>();
     for (const used of await inFile(path, () => usedNames(schemaType, schema))) {
@@ -136,7 +146,7 @@ class ImportFinder {
     if (path === undefined) return undefined;
     const before = this.#paths.get(name) ?? path;
     if (resolve(before) !== resolve(path)) {
-      throw usageProblem(
+      throw filesProblem(
         `the name "${name}" stands for both ${before} and ${path}`,
         "rename one of these files",
       );
@@ -145,36 +155,43 @@ class ImportFinder {
     const key = this.#schemaType === "AVRO" ? resolve(path) : name;
     const file =
       this.found.get(key) ??
-      (await this.read(name, path, schemaInFile(path, this.#schemaType).schema));
+      (await this.read(name, path, schemaInFile(this.#files, path, this.#schemaType).schema));
     this.found.set(key, file);
     return file.name;
   }
 
   async #locate(name: string, from: string): Promise<string | undefined> {
-    if (this.#schemaType === "AVRO") return (this.#avroFiles ??= await this.#indexAvro()).get(name);
+    if (this.#schemaType === "AVRO") return this.#locateAvro(name);
     // As for protoc, an import of Protobuf cannot leave the folders that are searched.
     const isOutside = this.#schemaType === "PROTOBUF" && name.split("/").includes("..");
     if (isOutside || /^(?:[a-z][\w+.-]*:|\/)/i.test(name)) return undefined;
     const folders = this.#schemaType === "JSON" ? [dirname(from), ...this.#folders] : this.#folders;
-    return folders.map((folder) => join(folder, name)).find(isFile);
+    return folders
+      .map((folder) => join(folder, name))
+      .find((path) => this.#files.status(path)?.kind === "file");
   }
 
-  /** The `.avsc` files in the folders, by the types that they declare. */
-  async #indexAvro(): Promise<ReadonlyMap<string, string>> {
-    const index = new Map<string, string>();
-    for (const folder of new Set(this.#folders)) {
-      const files = fs.existsSync(folder) ? fs.readdirSync(folder).sort() : [];
-      for (const path of files
-        .filter((file) => /\.avsc$/i.test(file))
-        .map((file) => join(folder, file))) {
-        // A broken file that the schema does not use is no reason to stop.
-        const names = await Promise.resolve(path)
-          .then(readText)
-          .then(declaredAvroNames)
-          .catch(() => []);
-        for (const name of names) if (!index.has(name)) index.set(name, path);
-      }
+  async #locateAvro(name: string): Promise<string | undefined> {
+    for (const folder of this.#folders) {
+      const index = this.#avroFolders.get(folder) ?? (await avroFilesIn(this.#files, folder));
+      this.#avroFolders.set(folder, index);
+      if (index.has(name)) return index.get(name);
     }
-    return index;
+    return undefined;
   }
+}
+
+/** The `.avsc` files in a folder, by the types that they declare. */
+async function avroFilesIn(files: UserFiles, folder: string): Promise<ReadonlyMap<string, string>> {
+  const index = new Map<string, string>();
+  const listed = files.status(folder) === undefined ? [] : files.list(folder);
+  for (const file of listed.filter((name) => /\.avsc$/i.test(name))) {
+    const path = join(folder, file);
+    // A broken file that the schema does not use is no reason to stop.
+    const names = await Promise.resolve()
+      .then(() => declaredAvroNames(readText(files, path)))
+      .catch(() => []);
+    for (const name of names) if (!index.has(name)) index.set(name, path);
+  }
+  return index;
 }
