@@ -26,6 +26,7 @@ export const WITHOUT_DRY_RUN: readonly string[] = `
 
 export const FILES: Readonly<Record<string, string>> = {
   "long.avsc": '"long"',
+  "kafka.yaml": "topics: { applied: { schemas: { value: long.avsc, compatibility: FULL } } }",
   "offsets.json": '{"version":1,"partitions":[{"topic":"copy","partition":0,"offset":2}]}',
   "move.json": '{"version":1,"partitions":[{"topic":"moved","partition":0,"replicas":[2,1]}]}',
   "stuck.json": '{"version":1,"partitions":[{"topic":"moved","partition":0,"replicas":[1,3]}]}',
@@ -83,6 +84,8 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "record delete copy:0 --before 1 -y",
   "kafka-delete-records --offset-json-file @/offsets.json",
   "topic empty copy -y",
+  "apply @/kafka.yaml",
+  "apply @/exported.yaml --export",
   "topic create new",
   "topic alter new -p 2 -c segment.ms=999999 -y",
   "config set topic new max.message.bytes=9999",

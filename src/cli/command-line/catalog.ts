@@ -20,6 +20,7 @@ const node = async () => (await import("../loaders/node.ts")).nodeCommands;
 const backup = async () => (await import("../loaders/backup.ts")).backupCommands;
 const record = async () => (await import("../loaders/record.ts")).recordCommands;
 const topic = async () => (await import("../loaders/topic.ts")).topicCommands;
+const apply = async () => (await import("../loaders/apply.ts")).applyCommands;
 const group = async () => (await import("../loaders/group.ts")).groupCommands;
 const streams = async () => (await import("../loaders/streams.ts")).streamsCommands;
 const config = async () => (await import("../loaders/config.ts")).configCommands;
@@ -77,6 +78,12 @@ const rows: readonly Row[] = [
     words: "topic topics",
     about: "list, describe, offsets, create, alter, move, delete, empty",
     from: topic,
+  },
+  {
+    section: "cluster",
+    words: "apply",
+    about: "set up topics, schemas and ACLs from a file",
+    from: apply,
   },
   {
     section: "cluster",

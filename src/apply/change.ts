@@ -1,0 +1,81 @@
+import type { AclBinding } from "../client/admin/acls.ts";
+import type { MoldauError } from "../core/errors.ts";
+import type { CompatibilityLevel } from "../schemas/registry-client.ts";
+import type { Acl, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
+
+/** A field with its present and its declared value; `null` if there is none. */
+export interface Difference {
+  readonly field: string;
+  readonly before: string | null;
+  readonly after: string | null;
+}
+
+interface Planned {
+  readonly name: string;
+  /** The place in the declaration. */
+  readonly where: string;
+  readonly isUnchanged: boolean;
+  readonly differences: readonly Difference[];
+  /** Sentences that say what can be lost. A change with a risk needs confirmation. */
+  readonly risks: readonly string[];
+  /** The reason why the change cannot be made. */
+  readonly refusal: MoldauError | undefined;
+}
+
+export interface TopicChange extends Planned {
+  readonly kind: "topic";
+  readonly action: "create" | "alter";
+  readonly topic: DeclaredTopic;
+  /** The settings to set, or to remove with `null`. */
+  readonly config: ReadonlyMap<string, string | null>;
+  /** The new number of partitions of an existing topic. */
+  readonly growTo: number | undefined;
+}
+
+/** The action is `create` while the subject has neither a version nor a level. */
+export interface LevelChange extends Planned {
+  readonly kind: "compatibility";
+  readonly action: "create" | "alter";
+  readonly level: CompatibilityLevel | null;
+}
+
+export interface SchemaChange extends Planned {
+  readonly kind: "schema";
+  readonly action: "create" | "alter";
+  readonly subject: DeclaredSubject;
+  /** The subject's newest version. */
+  readonly latest: number | undefined;
+  /** The versions of the direct imports that the registry has already, by subject. */
+  readonly importVersions: ReadonlyMap<string, number>;
+  /** Whether the plan also changes the subject's compatibility level. */
+  readonly changesLevel: boolean;
+}
+
+export interface AclCreation extends Planned {
+  readonly kind: "acl";
+  readonly action: "create";
+  readonly acl: Acl;
+}
+
+export interface AclRemoval extends Planned {
+  readonly kind: "acl";
+  readonly action: "delete";
+  readonly acl: AclBinding;
+}
+
+/** One item of a plan. No type of change deletes a topic or a schema. */
+export type Change = TopicChange | LevelChange | SchemaChange | AclCreation | AclRemoval;
+
+/** The result of a change; successful if there is no error. */
+export interface ChangeOutcome {
+  readonly error?: unknown;
+  /** Another run has made the change meanwhile. */
+  readonly unchanged?: boolean;
+  /** Differences that are only known afterwards. */
+  readonly differences?: readonly Difference[];
+}
+
+/** Whether a change is still to be made, and can be made. */
+export function isOpen({ isUnchanged, refusal }: Change): boolean {
+  return !isUnchanged && refusal === undefined;
+}

@@ -1,0 +1,137 @@
+import { describeAcls, type AclBinding } from "../client/admin/acls.ts";
+import type { ConfigEntry } from "../client/admin/config-values.ts";
+import { describeConfigs } from "../client/admin/configs.ts";
+import { describeTopics } from "../client/admin/describe-topics.ts";
+import { topicOwners, type TopicOwners } from "../client/admin/stream-programs/topic-owners.ts";
+import type { CallOptions, Cluster } from "../client/cluster/cluster.ts";
+import { MoldauError } from "../core/errors.ts";
+import { orMissing, type RegistryClient } from "../schemas/registry-client.ts";
+import type { SchemaText } from "../schemas/schema-format.ts";
+import { problemAt } from "./apply-problem.ts";
+import { batchesOf } from "./batches.ts";
+import type { Declaration, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
+
+/** The cluster to change, with its schema registry if it has one. */
+export interface Target {
+  readonly cluster: Cluster;
+  readonly registry?: RegistryClient | undefined;
+}
+
+export interface ObservedTopic {
+  readonly isInternal: boolean;
+  /** The number of replicas of each partition. */
+  readonly replicas: readonly number[];
+  /** All settings, also the inherited ones; empty if the declaration has no setting. */
+  readonly config: ReadonlyMap<string, ConfigEntry>;
+}
+
+export interface ObservedSubject {
+  /** The newest version; undefined if the subject has none. */
+  readonly latest: number | undefined;
+  /** The version that has the declared schema. */
+  readonly version: number | undefined;
+  /** The subject's own compatibility level. */
+  readonly level: string | undefined;
+}
+
+/** The present state of everything that a declaration names. */
+export interface Observed {
+  /** A topic that does not exist has no entry. */
+  readonly topics: ReadonlyMap<string, ObservedTopic>;
+  readonly owners: TopicOwners;
+  readonly subjects: ReadonlyMap<string, ObservedSubject>;
+  /** The ACLs of all principals; none if the declaration has no principal. */
+  readonly acls: readonly AclBinding[];
+}
+
+const UNKNOWN_TOPIC = "UNKNOWN_TOPIC_OR_PARTITION";
+
+/** Reads the present state. Something that the user may not see is an error, and never counts as missing. */
+export async function observe(target: Target, declaration: Declaration): Promise<Observed> {
+  const { cluster } = target;
+  const subjects = await observeSubjects(target, declaration.subjects);
+  const topics = await observeTopics(cluster, declaration.topics);
+  const owners = await topicOwners(cluster, [...topics.keys()]);
+  const acls = declaration.principals.length === 0 ? [] : await describeAcls(cluster);
+  return { topics, owners, subjects, acls };
+}
+
+/** Describes the topics that exist, as any broker or as the broker `brokerId` knows them. */
+export async function observeTopics(
+  cluster: Cluster,
+  declared: readonly DeclaredTopic[],
+  { brokerId, ...call }: CallOptions & { readonly brokerId?: number } = {},
+): Promise<ReadonlyMap<string, ObservedTopic>> {
+  const topics = new Map<string, ObservedTopic>();
+  for (const batch of batchesOf(declared)) {
+    const names = batch.map(({ name }) => name);
+    const described = await describeTopics(cluster, names, call, brokerId);
+    const resources = batch
+      .filter(({ config }, index) => config.size > 0 && described[index]?.value !== undefined)
+      .map(({ name }) => ({ type: "topic", name }) as const);
+    const configs = await describeConfigs(cluster, resources, call, brokerId);
+    const configOf = new Map(resources.map(({ name }, index) => [name, configs[index]]));
+    for (const [index, { name, where }] of batch.entries()) {
+      const [topic, config] = [described[index], configOf.get(name)];
+      const error = topic?.error ?? config?.error;
+      if (error?.code === UNKNOWN_TOPIC) continue;
+      if (error !== undefined) {
+        const { code, remedy } = error;
+        const message = `${where}: cannot read the topic ${name}: ${error.message}`;
+        throw new MoldauError(message, { code, cause: error, ...(remedy && { remedy }) });
+      }
+      if (topic?.value === undefined) continue;
+      topics.set(name, {
+        isInternal: topic.value.isInternal,
+        replicas: topic.value.partitions.map(({ replicas }) => replicas.length),
+        config: new Map(config?.value?.map((entry) => [entry.name, entry])),
+      });
+    }
+  }
+  return topics;
+}
+
+/** The registry of a target, for a subject at the place `where`. */
+export function registryFor({ registry }: Target, where: string): RegistryClient {
+  if (registry !== undefined) return registry;
+  throw problemAt(
+    where,
+    "there is a schema, but no address of a schema registry",
+    "give --registry http://localhost:8081, set $MOLDAU_REGISTRY, or save it in a profile",
+  );
+}
+
+/** Looks up the declared schemas, each after its imports. */
+export async function observeSubjects(
+  target: Target,
+  declared: readonly DeclaredSubject[],
+): Promise<ReadonlyMap<string, ObservedSubject>> {
+  const subjects = new Map<string, ObservedSubject>();
+  for (const subject of declared) {
+    const { name, where, compatibility } = subject;
+    const registry = registryFor(target, where);
+    // A server that is no registry responds with 404 too, which must not mean that all subjects are missing.
+    if (subjects.size === 0) await registry.subjects();
+    const latest = (await orMissing(() => registry.version(name, "latest")))?.version;
+    const text = schemaTextOf(subject, (used) => subjects.get(used)?.version);
+    const found =
+      latest === undefined || text === undefined
+        ? undefined
+        : await orMissing(() => registry.lookup(name, text));
+    const level = compatibility === undefined ? undefined : await registry.ownCompatibility(name);
+    subjects.set(name, { latest, version: found?.version, level });
+  }
+  return subjects;
+}
+
+/** A schema as the registry takes it; `undefined` while one of its imports is not registered. */
+export function schemaTextOf(
+  { schemaType, schema, uses }: DeclaredSubject,
+  versionOf: (subject: string) => number | undefined,
+): SchemaText | undefined {
+  const references = uses.flatMap(({ name, subject }) => {
+    const version = versionOf(subject);
+    return version === undefined ? [] : [{ name, subject, version }];
+  });
+  return references.length < uses.length ? undefined : { schemaType, schema, references };
+}

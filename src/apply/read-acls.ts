@@ -1,0 +1,170 @@
+/**
+ * Reads `acls`. Kafka stores any text as a principal, host or name, and a deny rule that matches no client protects
+ * nothing. So such texts are refused here.
+ */
+import type { AclBinding } from "../client/admin/acls.ts";
+import { ipAddressOf, parseIpAddress } from "../core/ip-address.ts";
+import { aclResource, CLUSTER_NAME, operationsFor, principalOf } from "./acl-words.ts";
+import { ApplyProblem, placed, problemAt, quoted } from "./apply-problem.ts";
+import type { Acl, DeclaredPrincipal } from "./declaration.ts";
+import { hasTopicCharacters } from "./topic-names.ts";
+import { entriesOf, fieldsOf, itemsOf, scalarText, type Tree } from "./yaml-tree.ts";
+
+const ACLS_MAX = 100_000;
+const NAME_LENGTH_MAX = 4096;
+/** Spaces at an end, invisible characters, typographic quotes, and variables that a template has not replaced. */
+const STRAY_TEXT = /^\s|\s$|[\p{Cc}\p{Cf}\u00a0“”„‘’]|\$\{|\{\{/u;
+
+/** The principal that stands for all users. */
+export const ALL_USERS = "User:*";
+
+/** A text that is equal for equal ACLs only. */
+export function aclKey(acl: AclBinding): string {
+  const { resourceType, resourceName, patternType, principal, host, operation, permission } = acl;
+  return JSON.stringify([
+    principal,
+    permission,
+    host,
+    resourceType,
+    resourceName,
+    patternType,
+    operation,
+  ]);
+}
+
+export function readPrincipals(tree: Tree): DeclaredPrincipal[] {
+  const principals = new Map<string, DeclaredPrincipal>();
+  let count = 0;
+  for (const [key, { where, value }] of entriesOf(tree, "acls")) {
+    const name = at(where, () => checkedPrincipal(key));
+    const first = principals.get(name);
+    if (first !== undefined) {
+      throw problemAt(where, `the principal ${name} is repeated; the first is at ${first.where}`);
+    }
+    // With pruning, a list that was left out by mistake would remove all ACLs of the principal.
+    if (value.kind !== "list") {
+      const remedy = "begin each rule with a dash, or write [] for a principal without ACLs";
+      throw problemAt(where, `${name} must have a list of rules`, remedy);
+    }
+    const acls = new Map<string, Acl>();
+    for (const rule of value.items) {
+      for (const acl of aclsOfRule(name, rule)) {
+        acls.set(aclKey(acl), acl);
+        if (++count > ACLS_MAX) throw problemAt(rule.where, `a file has at most ${ACLS_MAX} ACLs`);
+      }
+    }
+    principals.set(name, { name, where, acls: [...acls.values()] });
+  }
+  return [...principals.values()];
+}
+
+function* aclsOfRule(principal: string, rule: Tree): Generator<Acl> {
+  const fields = fieldsOf(rule, "a rule", ["allow", "deny", "resources", "host"]);
+  const operations = fields.allow ?? fields.deny;
+  if (operations === undefined || (fields.allow !== undefined && fields.deny !== undefined)) {
+    throw problemAt(rule.where, "a rule must have either allow or deny");
+  }
+  const permission = fields.allow === undefined ? "deny" : "allow";
+  const words = new Set(
+    itemsOf(operations).flatMap((item) =>
+      scalarText(item, permission)
+        .split(",")
+        .map((word) => word.trim()),
+    ),
+  );
+  const list = [...words].join(",");
+  const resources = fields.resources === undefined ? [] : itemsOf(fields.resources);
+  if (words.size === 0 || resources.length === 0) {
+    const remedy = `write it as { ${permission}: read, resources: [topic:orders] }`;
+    throw problemAt(rule.where, "a rule must have operations and resources", remedy);
+  }
+  const hostTree = fields.host;
+  const hostText = hostTree === undefined ? "*" : scalarText(hostTree, "host");
+  const host = at((hostTree ?? rule).where, () => checkedHost(hostText));
+  const byType = new Map<Acl["resourceType"], ReadonlySet<Acl["operation"]>>();
+  for (const item of resources) {
+    const text = scalarText(item, "a resource", "write topic:orders, without a space");
+    const resource = at(item.where, () => checkedResource(text));
+    const type = resource.resourceType;
+    const ofType =
+      byType.get(type) ?? new Set(at(operations.where, () => operationsFor(list, type)));
+    byType.set(type, ofType);
+    for (const operation of ofType) yield { ...resource, principal, host, operation, permission };
+  }
+}
+
+function at<T>(where: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (thrown) {
+    throw placed(where, thrown);
+  }
+}
+
+function checkText(text: string, what: string): void {
+  if (text.length > NAME_LENGTH_MAX) {
+    throw new ApplyProblem(`${what} has more than ${NAME_LENGTH_MAX} characters`);
+  }
+  if (!STRAY_TEXT.test(text)) return;
+  throw new ApplyProblem(
+    `${what} ${quoted(text)} has a space at an end, an invisible character, a typographic quote or a variable`,
+  );
+}
+
+/** Parses `billing` or `User:billing`. */
+export function checkedPrincipal(text: string): string {
+  const principal = principalOf(text);
+  const colon = principal.indexOf(":");
+  const [type, name] = [principal.slice(0, colon), principal.slice(colon + 1)];
+  checkText(name, "the principal");
+  if (name === "" || !/^\w{1,100}$/.test(type) || (type !== "User" && /^users?$/i.test(type))) {
+    throw new ApplyProblem(
+      `${quoted(text)} is not a principal`,
+      "write User:name, or only the name",
+    );
+  }
+  // The name in a certificate, such as CN=*.example.com, can have a star.
+  if (name !== "*" && name.includes("*") && !name.includes("=")) {
+    const message = `Kafka has no patterns for principals, so ${quoted(text)} matches no user`;
+    throw new ApplyProblem(message, "name each user");
+  }
+  return principal;
+}
+
+/** Parses a resource such as `topic:orders-*`. */
+export function checkedResource(
+  text: string,
+): Pick<Acl, "resourceType" | "resourceName" | "patternType"> {
+  const { resourceType, resourceName = CLUSTER_NAME, patternType } = aclResource(text);
+  checkText(resourceName, "the resource");
+  const isAll = resourceName === "*" && patternType === "literal";
+  if (!isAll && resourceName.includes("*")) {
+    throw new ApplyProblem(
+      `${quoted(text)} has a * that is not at the end`,
+      "a pattern can only be a prefix",
+    );
+  }
+  if (/,\s*(?:topic|group|txn|cluster)\b/i.test(resourceName)) {
+    throw new ApplyProblem(`${quoted(text)} is several resources`, "put them between [ ]");
+  }
+  if (resourceType === "topic" && !isAll && !hasTopicCharacters(resourceName)) {
+    throw new ApplyProblem(
+      `no topic can match ${quoted(text)}`,
+      "write topic:name or topic:prefix*",
+    );
+  }
+  return { resourceType, resourceName, patternType };
+}
+
+/** Parses `*`, an IP address or a CIDR range. An address is returned as Java writes it, because Kafka compares texts. */
+export function checkedHost(text: string): string {
+  if (text === "*") return text;
+  const [, network = "", bits] = /^([^/]{1,45})\/(\d{1,3})$/.exec(text) ?? [];
+  if (Number(bits) <= (parseIpAddress(network)?.length ?? -1) * 8) return text;
+  const address = ipAddressOf(text);
+  if (address !== undefined) return address;
+  throw new ApplyProblem(
+    `the host ${quoted(text)} is not an IP address, so it matches no client`,
+    "write an address such as 10.0.0.7, or a range such as 10.0.0.0/8",
+  );
+}

@@ -1,0 +1,56 @@
+import { dirname } from "node:path";
+import { decodeText } from "../core/text-encoding.ts";
+import type { UserFiles } from "../platform/disk.ts";
+import { ApplyProblem, problemAt } from "./apply-problem.ts";
+import type { Declaration, DeclaredTopic } from "./declaration.ts";
+import { readPrincipals } from "./read-acls.ts";
+import { SubjectReader } from "./read-schemas.ts";
+import { readTopic } from "./read-topic.ts";
+import { checkTopicNames } from "./topic-names.ts";
+import { entriesOf, fieldsOf, parseTree, type Entry } from "./yaml-tree.ts";
+
+const FILE_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Reads and checks a file with the schemas that it names. Throws an {@link ApplyProblem} with the line of a mistake. */
+export async function readDeclaration(path: string, files: UserFiles): Promise<Declaration> {
+  const limited = withSizeLimit(files);
+  const tree = parseTree(decodeText(limited.readFile(path), { name: path }), path);
+  // A file that a failed program has left empty must not pass `--check`.
+  if (tree.kind === "empty") throw problemAt(tree.where, "the file has neither topics nor acls");
+  // As in Compose files, fields that begin with x- are a place for anchors.
+  const entries = new Map(
+    [...entriesOf(tree, "the file")].filter(([key]) => !key.startsWith("x-")),
+  );
+  const fields = fieldsOf({ kind: "map", where: tree.where, entries }, "the file", [
+    "topics",
+    "acls",
+  ]);
+  const named: [string, Entry][] = fields.topics ? [...entriesOf(fields.topics, "topics")] : [];
+  checkTopicNames(named.map(([name, { where }]) => ({ name, where })));
+  const topics: DeclaredTopic[] = [];
+  const reader = new SubjectReader(limited, dirname(path));
+  for (const [name, entry] of named) {
+    const { topic, schemas } = readTopic(name, entry);
+    topics.push(topic);
+    if (schemas !== undefined) await reader.add(name, schemas);
+  }
+  const principals = fields.acls === undefined ? [] : readPrincipals(fields.acls);
+  return { topics, subjects: reader.subjects, principals };
+}
+
+/** Refuses large files before they are read, and pipes and devices, whose size is unknown. */
+function withSizeLimit(files: UserFiles): UserFiles {
+  return {
+    status: (path) => files.status(path),
+    list: (path) => files.list(path),
+    readFile(path) {
+      const { kind, sizeBytes = 0 } = files.status(path) ?? {};
+      if (kind === "other") throw new ApplyProblem(`${path} is not a regular file`);
+      if (sizeBytes <= FILE_BYTES_MAX) return files.readFile(path);
+      throw new ApplyProblem(
+        `${path} has ${sizeBytes} bytes; a file has at most 4 MiB`,
+        "split it",
+      );
+    },
+  };
+}

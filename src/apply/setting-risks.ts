@@ -1,0 +1,112 @@
+/** Finds the changes of a topic's settings after which brokers can delete records that they keep today. */
+import type { ConfigEntry } from "../client/admin/config-values.ts";
+import { isSameValue } from "../client/admin/ensure.ts";
+import { bytesText } from "../core/quantity-text.ts";
+
+/** The value of a setting; `undefined` if the broker does not tell. */
+type ValueOf = (name: string) => string | undefined;
+
+const DELETES = "records can be deleted at once";
+
+/** The limits whose lowering loses records, with the consequence. */
+const LIMITS: ReadonlyMap<string, string> = new Map([
+  ["retention.ms", DELETES],
+  ["retention.bytes", DELETES],
+  ["local.retention.ms", "records can be deleted from the brokers' disks at once"],
+  ["local.retention.bytes", "records can be deleted from the brokers' disks at once"],
+  ["delete.retention.ms", "slow consumers can miss the deletion of a key"],
+  ["min.compaction.lag.ms", "older values of a key can be deleted sooner"],
+  ["max.compaction.lag.ms", "older values of a key can be deleted sooner"],
+]);
+
+/** The switches with their dangerous value and its consequence. */
+const SWITCHES: ReadonlyMap<string, readonly [value: string, consequence: string]> = new Map([
+  ["remote.storage.enable", ["false", "the records in the bucket are deleted"]],
+  [
+    "remote.log.delete.on.disable",
+    ["true", "turning tiering off deletes the records in the bucket"],
+  ],
+  ["remote.log.copy.disable", ["true", "new records are no longer copied to the bucket"]],
+  ["unclean.leader.election.enable", ["true", "an election can lose committed records"]],
+]);
+
+/** A local limit with this value is the same as the topic's whole limit. */
+const AS_WHOLE_LIMIT = -2;
+
+/**
+ * The value that a setting has once the topic's own value is removed. It is `undefined` if the broker does not list it, as
+ * for a default that comes from `log.retention.hours`.
+ */
+export function inheritedValue(entry: ConfigEntry | undefined): string | undefined {
+  const synonym = entry?.synonyms.find(({ source }) => source !== "topic");
+  if (synonym === undefined || /\.(?:minutes|hours)$/.test(synonym.name)) return undefined;
+  return synonym.value ?? undefined;
+}
+
+/** Sentences about the dangerous ones of the `changed` settings. The present values count, also inherited ones. */
+export function settingRisks(
+  topic: string,
+  present: ReadonlyMap<string, ConfigEntry>,
+  changed: ReadonlyMap<string, string | null>,
+): string[] {
+  const before: ValueOf = (name) => present.get(name)?.value ?? undefined;
+  const after: ValueOf = (name) =>
+    changed.has(name) ? (changed.get(name) ?? inheritedValue(present.get(name))) : before(name);
+  return [...changed.keys()].flatMap((name) => {
+    const [entry, value] = [present.get(name), after(name)];
+    if (entry !== undefined && value !== undefined && isSameValue(entry, value)) return [];
+    const risk = LIMITS.has(name)
+      ? limitRisk(name, before, after)
+      : choiceRisk(name, before, after);
+    return risk === undefined ? [] : [`${name} of the topic ${topic} ${risk}.`];
+  });
+}
+
+function limitRisk(name: string, before: ValueOf, after: ValueOf): string | undefined {
+  const [from, to] = [limitOf(name, before), limitOf(name, after)];
+  if (to >= from) return undefined;
+  const change = Number.isNaN(to)
+    ? `goes from ${limitText(name, from)} to the broker's default, which may be lower`
+    : `is lowered from ${limitText(name, from)} to ${limitText(name, to)}`;
+  return `${change}, so ${LIMITS.get(name)}`;
+}
+
+/** Infinity for no limit, and NaN for an unknown one. */
+function limitOf(name: string, valueOf: ValueOf): number {
+  const limit = Number(valueOf(name) ?? NaN);
+  if (name.startsWith("local.") && limit === AS_WHOLE_LIMIT) {
+    return limitOf(name.slice("local.".length), valueOf);
+  }
+  return limit < 0 || limit >= 2 ** 63 ? Infinity : limit;
+}
+
+const TIME_UNITS = [
+  ["day", 86_400_000],
+  ["hour", 3_600_000],
+  ["minute", 60_000],
+  ["second", 1000],
+] as const;
+
+/** Names the unit, so that a value in seconds instead of milliseconds is noticed. */
+function limitText(name: string, limit: number): string {
+  if (!Number.isFinite(limit)) return Number.isNaN(limit) ? "an unknown value" : "unlimited";
+  if (name.endsWith(".bytes")) return bytesText(limit);
+  const [unit, unitMs] = TIME_UNITS.find(([, ms]) => limit >= ms) ?? ["millisecond", 1];
+  const count = Number((limit / unitMs).toFixed(2));
+  return `${count} ${unit}${count === 1 ? "" : "s"}`;
+}
+
+function choiceRisk(name: string, before: ValueOf, after: ValueOf): string | undefined {
+  const value = after(name);
+  if (name === "cleanup.policy") {
+    const policy = value === undefined ? "the broker's default" : `"${value}"`;
+    return `changes from "${before(name) ?? ""}" to ${policy}, so other records can be deleted`;
+  }
+  const [dangerous, consequence] = SWITCHES.get(name) ?? [];
+  if (dangerous === undefined || before(name)?.toLowerCase() === dangerous) return undefined;
+  // Of these switches, only the one for elections has a default on the broker.
+  const next = value?.toLowerCase() ?? (name.startsWith("remote.") ? "false" : undefined);
+  if (next === undefined)
+    return `gets the broker's default; if that is ${dangerous}, ${consequence}`;
+  return next === dangerous ? `becomes ${dangerous}, so ${consequence}` : undefined;
+}

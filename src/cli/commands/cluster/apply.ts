@@ -1,0 +1,82 @@
+import { applyChanges } from "../../../apply/apply-changes.ts";
+import type { Change as Planned } from "../../../apply/change.ts";
+import { checkChanges } from "../../../apply/check-changes.ts";
+import { observe } from "../../../apply/observe.ts";
+import { planChanges } from "../../../apply/plan.ts";
+import { readDeclaration } from "../../../apply/read-declaration.ts";
+import { identityOf } from "../../connection/identity.ts";
+import { registryOf } from "../../connection/registry.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { userFiles } from "../../files/read-file.ts";
+import type { apply } from "../../specs/apply.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { Problem, problemOf, usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { carryOut, type Change } from "../change-plan.ts";
+
+interface Item extends Change {
+  readonly planned: Planned;
+}
+
+/** `moldau apply`. */
+export async function run(
+  terminal: Terminal,
+  [file = ""]: readonly string[],
+  options: Options<typeof apply>,
+): Promise<ExitCode> {
+  const { check, "prune-acls": pruneAcls } = options;
+  if (options.export) {
+    if (check || pruneAcls)
+      throw usageProblem("--export cannot be used with --check or --prune-acls");
+    return (await import("./apply-export.ts")).runExport(terminal, file, options);
+  }
+  const declaration = await readDeclaration(file, userFiles);
+  const registry =
+    declaration.subjects.length === 0 ? undefined : await registryOf(terminal, options);
+  return withCluster(terminal, options, async (cluster, properties) => {
+    const target = { cluster, registry };
+    const pruning = pruneAcls
+      ? { pruneAcls, identity: await identityOf(properties, terminal.platform) }
+      : {};
+    const plan = planChanges(declaration, await observe(target, declaration), pruning);
+    // Brokers validate only for users who may make the change, and `--check` must work for users who only read.
+    const changes = check ? plan : await checkChanges(target, plan);
+    const refusal = refusalOf(changes);
+    const isDry = check || options["dry-run"];
+    if (refusal !== undefined && !isDry) throw refusal;
+    const exitCode = await carryOut(
+      terminal,
+      { ...options, "dry-run": isDry },
+      {
+        changes: changes.map(itemOf),
+        apply: (open) =>
+          applyChanges(
+            target,
+            open.map(({ planned }) => planned),
+          ),
+      },
+    );
+    if (check)
+      return changes.every(({ isUnchanged }) => isUnchanged) ? ExitCode.ok : ExitCode.failed;
+    // Nothing is partly done in a dry run, so its exit code is that of the real run.
+    return refusal?.exitCode ?? exitCode;
+  });
+}
+
+function itemOf(planned: Planned): Item {
+  const { kind, name, action, differences, risks, refusal, isUnchanged } = planned;
+  const item = { kind, name, action, differences, loss: risks, planned };
+  if (refusal !== undefined) return { ...item, settled: { result: "failed", error: refusal } };
+  return isUnchanged ? { ...item, settled: { result: "unchanged" } } : item;
+}
+
+/** All refusals as one problem. */
+function refusalOf(changes: readonly Planned[]): Problem | undefined {
+  const [first, ...others] = [...new Set(changes.flatMap(({ refusal }) => refusal ?? []))].map(
+    problemOf,
+  );
+  if (first === undefined) return undefined;
+  const { code, message, remedy, exitCode } = first;
+  return new Problem(code, message, { remedy, exitCode, others });
+}
