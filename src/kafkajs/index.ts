@@ -2,12 +2,17 @@
 
 import "../core/node-version.ts";
 import * as constants from "./constants.ts";
+import { AssignerProtocol } from "./consumer/assigners/assigner-protocol.ts";
+import { PartitionAssigners } from "./consumer/assigners/round-robin.ts";
 import * as errors from "./errors/errors.ts";
 import { Kafka } from "./kafka.ts";
 import { Partitioners } from "./producer/partitioners.ts";
 
-export { Kafka, Partitioners };
+export { Kafka, Partitioners, PartitionAssigners, AssignerProtocol };
 export * from "./constants.ts";
+export type * from "./consumer/assigners/types.ts";
+export type * from "./consumer/events.ts";
+export type * from "./consumer/types.ts";
 export type * from "./producer/types.ts";
 export * from "./errors/errors.ts";
 export type * from "./admin/types.ts";
@@ -25,4 +30,11 @@ export type {
 } from "./instrumentation.ts";
 
 /** Because kafkajs is CommonJS, its programs can also import all of it as the default export. */
-export default { Kafka, Partitioners, ...constants, ...errors };
+export default {
+  Kafka,
+  Partitioners,
+  PartitionAssigners,
+  AssignerProtocol,
+  ...constants,
+  ...errors,
+};

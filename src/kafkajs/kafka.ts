@@ -3,6 +3,8 @@ import { createAdmin } from "./admin/admin.ts";
 import type { Admin, AdminConfig } from "./admin/types.ts";
 import { ClientContext } from "./connection/client-context.ts";
 import type { KafkaConfig } from "./connection/kafka-config.ts";
+import { createConsumer } from "./consumer/consumer.ts";
+import type { Consumer, ConsumerConfig } from "./consumer/types.ts";
 import type { Logger } from "./logger.ts";
 import { createProducer } from "./producer/producer.ts";
 import type { Producer, ProducerConfig } from "./producer/types.ts";
@@ -26,6 +28,11 @@ export class Kafka {
   /** Creates an admin, which has its own connections. */
   admin(config?: AdminConfig): Admin {
     return createAdmin(contextOf(this), config);
+  }
+
+  /** Creates a member of a consumer group, with connections of its own. */
+  consumer(config: ConsumerConfig): Consumer {
+    return createConsumer(contextOf(this), config);
   }
 
   /** The root logger. */

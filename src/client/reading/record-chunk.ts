@@ -89,6 +89,8 @@ export abstract class RecordChunk<R> {
   bytesRead = 0;
   /** The batch of the last record that was read; `undefined` in the formats before 2. */
   batch: RecordBatchView | undefined;
+  /** The decompressed size of that batch. */
+  batchBytes = 0;
   /** The first offset of a marker or an aborted record that was skipped; `Infinity` without one. */
   firstSkipped = Infinity;
   readonly #bytes: Buffer;
@@ -240,6 +242,7 @@ export abstract class RecordChunk<R> {
     );
     this.#cursor = cursor;
     this.batch = batch;
+    this.batchBytes = cursor.bytes === this.#bytes ? batch.sizeBytes : cursor.bytes.length;
     return true;
   }
 

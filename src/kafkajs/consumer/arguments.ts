@@ -1,0 +1,152 @@
+// Checks the arguments of a consumer's methods. Programs without types pass numbers as strings, and the reverse.
+
+import { KafkaJSNonRetriableError } from "../errors/errors.ts";
+import type {
+  ConsumerConfig,
+  ConsumerRunConfig,
+  ConsumerSubscribeTopic,
+  ConsumerSubscribeTopics,
+  EachBatchHandler,
+  EachMessageHandler,
+} from "./types.ts";
+
+const MIB = 1024 * 1024;
+
+/** {@link ConsumerConfig} with its defaults. */
+export type ConsumerSettings = ReturnType<typeof readConfig>;
+
+export function readConfig(config: Partial<ConsumerConfig>) {
+  const { groupId, allowAutoTopicCreation = true } = config;
+  if (!groupId) throw invalid("A consumer needs a groupId that is not empty");
+  const sessionTimeoutMs = wholeOr(config.sessionTimeout, 30_000);
+  const heartbeatIntervalMs = wholeOr(config.heartbeatInterval, 3_000);
+  if (heartbeatIntervalMs >= sessionTimeoutMs) {
+    throw invalid(
+      `heartbeatInterval is ${heartbeatIntervalMs}, but must be less than sessionTimeout, which is ${sessionTimeoutMs}; a third of it is usual`,
+    );
+  }
+  return {
+    groupId: String(groupId),
+    createsTopics: Boolean(allowAutoTopicCreation),
+    readCommitted: !config.readUncommitted,
+    sessionTimeoutMs,
+    heartbeatIntervalMs,
+    rebalanceTimeoutMs: wholeOr(config.rebalanceTimeout, 60_000),
+    metadataMaxAgeMs: wholeOr(config.metadataMaxAge, 300_000),
+    fetchMinBytes: wholeOr(config.minBytes, 1),
+    fetchWaitMs: wholeOr(config.maxWaitTimeInMs, 5_000),
+    fetchMaxBytes: Math.max(1, wholeOr(config.maxBytes, 10 * MIB)),
+    fetchPartitionMaxBytes: Math.max(1, wholeOr(config.maxBytesPerPartition, MIB)),
+  };
+}
+
+/** {@link ConsumerRunConfig} with its defaults. */
+export interface RunSettings {
+  readonly eachMessage: EachMessageHandler | undefined;
+  readonly eachBatch: EachBatchHandler | undefined;
+  readonly autoCommit: boolean;
+  /** `Infinity` if there is none. */
+  readonly commitIntervalMs: number;
+  /** `Infinity` if there is none. */
+  readonly commitThreshold: number;
+  readonly autoResolve: boolean;
+  readonly concurrency: number;
+}
+
+export function readRunConfig(config: ConsumerRunConfig): RunSettings {
+  const { autoCommit = true, eachBatchAutoResolve = true } = config;
+  const concurrency = wholeOr(config.partitionsConsumedConcurrently, 1);
+  if (!(concurrency >= 1)) throw invalid("partitionsConsumedConcurrently must be at least 1");
+  return {
+    eachMessage: config.eachMessage ?? undefined,
+    eachBatch: config.eachBatch ?? undefined,
+    autoCommit: Boolean(autoCommit),
+    commitIntervalMs: wholeOr(config.autoCommitInterval, Infinity),
+    commitThreshold: wholeOr(config.autoCommitThreshold, Infinity),
+    autoResolve: Boolean(eachBatchAutoResolve),
+    concurrency,
+  };
+}
+
+/** The names and patterns of a call of `subscribe`. */
+export function readSubscription({
+  topic,
+  topics,
+}: Partial<ConsumerSubscribeTopic & ConsumerSubscribeTopics>): readonly (string | RegExp)[] {
+  if (!topic && !topics) throw invalid('subscribe needs "topics"');
+  if (topics && !Array.isArray(topics)) throw invalid('subscribe needs an array as "topics"');
+  const wanted = topics || [topic!];
+  for (const one of wanted) {
+    // `instanceof` fails for a pattern from another realm, as under Jest.
+    if (typeof one === "string" || Object.prototype.toString.call(one) === "[object RegExp]")
+      continue;
+    throw invalid(`A topic must be a string or a RegExp, not the ${typeof one} ${String(one)}`);
+  }
+  return wanted;
+}
+
+/** An offset in a partition. */
+export interface Position {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly metadata?: string | undefined;
+}
+
+interface GivenPosition {
+  readonly topic: string;
+  readonly partition: unknown;
+  readonly offset: unknown;
+  readonly metadata?: unknown;
+}
+
+/** Reads a position whose offset is at least `offsetMin`. */
+export function readPosition(given: GivenPosition, offsetMin = 0): Position {
+  const { topic, metadata = null } = given;
+  checkTopic(topic);
+  const partition = readInteger("partition", given.partition);
+  const offset = readInteger("offset", given.offset);
+  if (offset < offsetMin) throw invalid(`An offset must not be negative, but is ${offset}`);
+  if (metadata !== null && typeof metadata !== "string") {
+    throw invalid(`The metadata of an offset must be a string or null, not a ${typeof metadata}`);
+  }
+  return { topic, partition, offset, metadata: metadata ?? undefined };
+}
+
+/** Partitions of a topic; without `partitions` the whole topic. */
+export interface PartitionChoice {
+  readonly topic: string;
+  readonly partitions?: readonly number[] | undefined;
+}
+
+/** Reads the argument of `pause` or `resume`. */
+export function readChoices(given: readonly (PartitionChoice | null)[] = []): PartitionChoice[] {
+  return given.map((choice) => {
+    const topic = choice?.topic;
+    const partitions: unknown = choice?.partitions;
+    checkTopic(topic);
+    if (partitions === undefined) return { topic };
+    if (!Array.isArray(partitions)) throw invalid(`The partitions of ${topic} must be an array`);
+    return { topic, partitions: partitions.map((one) => readInteger("partition", one)) };
+  });
+}
+
+/** Accepts numbers, strings, bigints and objects such as `Long`. */
+export function readInteger(name: "partition" | "offset", given: unknown): number {
+  const text = String(given);
+  const value = /^\s*-?\d+\s*$/.test(text) ? Number(text) : NaN;
+  if (Number.isSafeInteger(value)) return value;
+  throw invalid(`The ${name} must be a whole number, but is ${text}`);
+}
+
+function checkTopic(topic: string | undefined): asserts topic is string {
+  if (!topic) throw invalid(`A topic needs a name, but it is ${JSON.stringify(topic)}`);
+}
+
+function wholeOr(given: unknown, otherwise: number): number {
+  return Math.trunc(Number(given ?? otherwise));
+}
+
+function invalid(message: string): Error {
+  return new KafkaJSNonRetriableError(message);
+}

@@ -1,0 +1,272 @@
+import { OffsetSpec } from "../../client/consumer/positions/list-offsets.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { Timer } from "../../platform/clock.ts";
+import type { ClientContext } from "../connection/client-context.ts";
+import type { ClientOwner } from "../connection/client-owner.ts";
+import { KafkaJSNonRetriableError } from "../errors/errors.ts";
+import {
+  readChoices,
+  readConfig,
+  readPosition,
+  readRunConfig,
+  readSubscription,
+  type ConsumerSettings,
+  type RunSettings,
+} from "./arguments.ts";
+import { AssignerCluster } from "./assigners/assigner-cluster.ts";
+import { PartitionAssigners } from "./assigners/round-robin.ts";
+import type { Assigner } from "./assigners/types.ts";
+import { events } from "./events.ts";
+import { ConsumerRun } from "./running/consumer-run.ts";
+import type {
+  Consumer,
+  ConsumerConfig,
+  ConsumerRunConfig,
+  TopicPartitionOffsetAndMetadata,
+} from "./types.ts";
+
+/** How long `stop` waits for the handler that has called it. After that the handler probably waits for `stop`. */
+const OWN_HANDLER_MS = 1_000;
+
+/**
+ * Creates a consumer. It is a plain object whose methods need no `this`, because programs take them apart and tracing
+ * libraries replace them.
+ */
+export function createConsumer(
+  context: ClientContext,
+  config: Partial<ConsumerConfig> = {},
+): Consumer {
+  const life = new ConsumerLife(context, config);
+  const { owner } = life;
+  return {
+    connect: async () => void (await owner.connect()),
+    disconnect: () => life.disconnect(),
+    subscribe: (subscription) => life.subscribe(subscription),
+    stop: () => life.stop(),
+    run: (runConfig = {}) => life.run(runConfig),
+    commitOffsets: async (given?: TopicPartitionOffsetAndMetadata[]) => {
+      const offsets = (given ?? []).map((offset) => readPosition(offset));
+      await life.running("commitOffsets").commit(offsets);
+    },
+    seek: ({ topic, partition, offset }) => {
+      const position = readPosition({ topic, partition, offset }, OffsetSpec.earliest);
+      life.running("seek").seek(position);
+    },
+    describeGroup: async () =>
+      (await life.cluster.describeGroups([life.settings.groupId])).groups[0]!,
+    pause: (topics) => {
+      const choices = readChoices(topics);
+      life.running("pause").pause(choices);
+    },
+    paused: () => life.current?.paused() ?? [],
+    resume: (topics) => {
+      const choices = readChoices(topics);
+      life.running("resume").resume(choices);
+    },
+    on: owner.instrumentation.on,
+    events,
+    logger: () => owner.logger,
+  };
+}
+
+/** The subscription of a consumer, and its runs: starting, stopping, crashing and restarting. */
+class ConsumerLife {
+  readonly owner: ClientOwner;
+  readonly settings: ConsumerSettings;
+  /** Set from `run` until the consumer has stopped. */
+  current: ConsumerRun | undefined;
+  readonly #context: ClientContext;
+  readonly cluster: AssignerCluster;
+  readonly #assigners: readonly Assigner[];
+  /** The subscribed topics, each with `fromBeginning`. */
+  readonly #topics = new Map<string, boolean>();
+  /** The calls of `subscribe`, which programs do not always wait for. */
+  #subscribing: Promise<unknown> = Promise.resolve();
+  #stopping: Promise<void> | undefined;
+  #restartTimer: Timer | undefined;
+  #ignoreSentOffsets: (() => void) | undefined;
+  /** Counts the calls of `run`, `stop` and `disconnect`. Each of them cancels a restart. */
+  #commands = 0;
+
+  constructor(context: ClientContext, config: Partial<ConsumerConfig>) {
+    const {
+      retry = { retries: 5 },
+      rackId,
+      partitionAssigners = [PartitionAssigners.roundRobin],
+    } = config;
+    this.settings = readConfig(config);
+    const { groupId, metadataMaxAgeMs: metadataMaxAge } = this.settings;
+    this.#context = context;
+    this.owner = context.createOwner({ kind: "consumer", events, retry, metadataMaxAge, rackId });
+    const cluster = new AssignerCluster(this.owner, this.settings);
+    const { logger } = this.owner;
+    this.cluster = cluster;
+    this.#assigners = partitionAssigners.map((create) => create({ groupId, logger, cluster }));
+  }
+
+  /** The current run, which `method` needs. */
+  running(method: string): ConsumerRun {
+    if (this.current !== undefined) return this.current;
+    throw new KafkaJSNonRetriableError(`The consumer is not running; call run before ${method}`);
+  }
+
+  subscribe(subscription: Parameters<Consumer["subscribe"]>[0]): Promise<void> {
+    const subscribing = this.#subscribe(subscription);
+    this.#subscribing = Promise.allSettled([this.#subscribing, subscribing]).then(() => undefined);
+    // A new promise, so that a rejection that the program ignores is reported as unhandled.
+    return subscribing.then(() => undefined);
+  }
+
+  async #subscribe(subscription: Parameters<Consumer["subscribe"]>[0]): Promise<void> {
+    if (this.current !== undefined) {
+      throw new KafkaJSNonRetriableError("The consumer is running; call stop before subscribe");
+    }
+    const wanted = readSubscription(subscription);
+    const hasPattern = wanted.some((topic) => typeof topic !== "string");
+    const existing = hasPattern ? (await this.cluster.metadata()).topicMetadata : [];
+    const names = wanted.flatMap((one) =>
+      typeof one === "string"
+        ? one
+        : existing.map(({ topic }) => topic).filter((name) => name.search(one) >= 0),
+    );
+    for (const name of names) this.#topics.set(name, Boolean(subscription.fromBeginning));
+    await this.cluster.addMultipleTargetTopics(names);
+  }
+
+  async run(config: ConsumerRunConfig): Promise<void> {
+    if (this.current !== undefined) {
+      const { groupId } = this.settings;
+      this.owner.logger.warn("The call of run is ignored, because the consumer is running", {
+        groupId,
+      });
+      return;
+    }
+    const settings = readRunConfig(config);
+    this.#cancelRestart();
+    await this.#start(settings);
+  }
+
+  stop(): Promise<void> {
+    this.#cancelRestart();
+    return this.#withoutDeadlock(this.#stop());
+  }
+
+  disconnect(): Promise<void> {
+    this.#cancelRestart();
+    return this.#withoutDeadlock(this.#disconnect());
+  }
+
+  #start(settings: RunSettings): Promise<void> {
+    const { owner } = this;
+    owner.logger.info("The consumer starts", { groupId: this.settings.groupId });
+    this.current = new ConsumerRun({
+      owner,
+      logger: this.#context.logger.namespace("ConsumerGroup"),
+      consumer: this.settings,
+      settings,
+      assigners: this.#assigners,
+      topics: this.#topics,
+      prepare: async () => {
+        await this.#subscribing;
+        await this.cluster.refreshMetadataIfNecessary();
+      },
+      onCrash: (error) => this.#crash(error, settings),
+    });
+    this.#ignoreSentOffsets = this.#context.sentOffsets.subscribe(
+      this.settings.groupId,
+      (topic, partition, offset) => this.current?.onOffsetSent({ topic, partition, offset }),
+    );
+    return this.current.start();
+  }
+
+  #stop(): Promise<void> {
+    const { current, owner } = this;
+    if (current === undefined) return Promise.resolve();
+    this.#stopping ??= current.stop().then(() => {
+      this.current = undefined;
+      this.#stopping = undefined;
+      this.#ignoreSentOffsets?.();
+      owner.instrumentation.emit(events.STOP);
+      owner.logger.info("The consumer has stopped", { groupId: this.settings.groupId });
+    });
+    return this.#stopping;
+  }
+
+  async #disconnect(): Promise<void> {
+    await this.#stop();
+    await this.owner.disconnect();
+  }
+
+  /** Stopping waits for the handlers, so a handler must not wait for all of it. Stopping continues in the background. */
+  #withoutDeadlock(stopping: Promise<void>): Promise<void> {
+    const isInHandler = this.current?.watchOwnHandler();
+    if (isInHandler?.() !== true) return stopping;
+    return new Promise((resolve, reject) => {
+      const timer = this.#context.platform.clock.setTimer(OWN_HANDLER_MS, () => {
+        if (isInHandler()) resolve();
+      });
+      stopping.then(resolve, reject).finally(() => timer.cancel());
+    });
+  }
+
+  #cancelRestart(): void {
+    this.#commands++;
+    this.#restartTimer?.cancel();
+  }
+
+  async #crash(error: Error, settings: RunSettings): Promise<void> {
+    const { logger, instrumentation, retry } = this.owner;
+    const { groupId } = this.settings;
+    const commands = this.#commands;
+    const { retryCount, retryTime: pauseMs } = error as { retryCount?: number; retryTime?: number };
+    const details = { groupId, retryCount, stack: error.stack };
+    logger.error(`The consumer crashed with ${error.name}: ${error.message}`, details);
+    await this.#disconnect().catch((thrown: unknown) => {
+      logger.error(`The consumer could not disconnect: ${messageOf(thrown)}`, { groupId });
+    });
+    const restart = (await this.#mayRestart(error)) && commands === this.#commands;
+    instrumentation.emit(events.CRASH, { error, groupId, restart });
+    // A listener may have stopped or started the consumer.
+    if (!restart || commands !== this.#commands) return;
+    const retryTime = pauseMs || retry.initialRetryTime;
+    logger.error(`The consumer restarts in ${retryTime} ms`, { groupId, retryCount, retryTime });
+    this.#restartTimer = this.#context.platform.clock.setTimer(
+      retryTime,
+      () => void this.#start(settings),
+    );
+  }
+
+  async #mayRestart(error: Error): Promise<boolean> {
+    const { retry, logger } = this.owner;
+    const isRetriable =
+      error.name === "KafkaJSNumberOfRetriesExceeded" ||
+      Reflect.get(firstCause(error), "retriable") === true;
+    if (!isRetriable || !retry.restartOnFailure) return isRetriable;
+    try {
+      return await retry.restartOnFailure(error);
+    } catch (thrown) {
+      const details = {
+        groupId: this.settings.groupId,
+        error: messageOf(thrown),
+        cause: error.message,
+      };
+      logger.error("restartOnFailure threw an error, so the consumer restarts", details);
+      return true;
+    }
+  }
+}
+
+/** The innermost cause of an error. Causes may form a cycle. */
+function firstCause(error: Error): Error {
+  const seen = new Set([error]);
+  let inner = error;
+  while (
+    typeof inner.cause === "object" &&
+    inner.cause !== null &&
+    !seen.has(inner.cause as Error)
+  ) {
+    inner = inner.cause as Error;
+    seen.add(inner);
+  }
+  return inner;
+}

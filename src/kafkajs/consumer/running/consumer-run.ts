@@ -1,0 +1,111 @@
+import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { untilAborted } from "../../../platform/waiting.ts";
+import type { PartitionChoice, Position } from "../arguments.ts";
+import type { TopicPartitions } from "../../admin/types.ts";
+import { GroupSession, partitionsByTopic, type SessionOptions } from "./group-session.ts";
+import { watchOwnHandler } from "./handler-calls.ts";
+import { Pauses } from "./pauses.ts";
+import type { RunControls } from "./run-context.ts";
+
+export interface ConsumerRunOptions extends SessionOptions {
+  /** Loads the metadata of the topics, once the consumer has connected. */
+  readonly prepare: () => Promise<void>;
+  /** Called with the error that ends the run, unless it was stopped before. */
+  readonly onCrash: (error: Error) => Promise<void>;
+}
+
+/** A consumer from `run` until it stops or crashes. As in kafkajs, pauses and seeks end with it. */
+export class ConsumerRun implements RunControls {
+  readonly pauses = new Pauses();
+  readonly seeks = new Map<string, number>();
+  isRunning = true;
+  readonly #options: ConsumerRunOptions;
+  readonly #stopping = new AbortController();
+  #session: GroupSession | undefined;
+  #joining: Promise<unknown> = Promise.resolve();
+
+  constructor(options: ConsumerRunOptions) {
+    this.#options = options;
+  }
+
+  /** Returns a function that says whether the caller was started by a handler that is still running. */
+  watchOwnHandler(): () => boolean {
+    return this.#session === undefined ? () => false : watchOwnHandler(this.#session.run);
+  }
+
+  /** Resolves when the consumer has joined its group, was stopped, or has crashed. */
+  async start(): Promise<void> {
+    const joining = this.#join();
+    this.#joining = joining.catch(() => undefined);
+    try {
+      const { dispatcher } = await joining;
+      dispatcher.dispatch().catch((thrown: unknown) => this.#crash(thrown));
+    } catch (thrown) {
+      await this.#crash(thrown);
+    }
+  }
+
+  /** Waits for the handlers, commits and leaves the group. Call it once. */
+  async stop(): Promise<void> {
+    this.isRunning = false;
+    this.#stopping.abort();
+    await this.#session?.close();
+  }
+
+  pause(choices: readonly PartitionChoice[]): void {
+    this.#options.logger.info("Partitions are paused", { topicPartitions: choices });
+    for (const choice of choices) this.pauses.pause(choice);
+    this.#updateAll();
+  }
+
+  resume(choices: readonly PartitionChoice[]): void {
+    this.#options.logger.info("Partitions are resumed", { topicPartitions: choices });
+    for (const choice of choices) this.pauses.resume(choice);
+    this.#updateAll();
+  }
+
+  paused(): TopicPartitions[] {
+    const assigned = this.#session?.run.member.assignment ?? [];
+    return partitionsByTopic(assigned.filter((partition) => this.pauses.has(partition)));
+  }
+
+  seek({ topic, partition, offset }: Position): void {
+    this.seeks.set(topicPartitionName(topic, partition), offset);
+    const assigned = this.#session?.run.core.find(topic, partition);
+    if (assigned !== undefined) this.#session?.dispatcher.update(assigned);
+  }
+
+  /** Commits offsets for the program. Before the first join it waits for that. */
+  async commit(offsets: readonly Position[]): Promise<void> {
+    await this.#joining;
+    await this.#session?.ledger.commit(offsets);
+  }
+
+  /** A transaction of the same `Kafka` has sent this offset for the group. */
+  onOffsetSent(offset: Position): void {
+    this.#session?.ledger.stored([offset]);
+  }
+
+  async #join(): Promise<GroupSession> {
+    const { owner, prepare } = this.#options;
+    const { signal } = this.#stopping;
+    const { cluster } = await untilAborted(owner.connect(), signal);
+    await untilAborted(prepare(), signal);
+    signal.throwIfAborted();
+    const session = new GroupSession(cluster, this.#options, this);
+    this.#session = session;
+    await session.join(signal);
+    return session;
+  }
+
+  async #crash(thrown: unknown): Promise<void> {
+    const { owner, onCrash } = this.#options;
+    if (this.isRunning) await onCrash((this.#session ?? owner).errorOf(thrown));
+  }
+
+  #updateAll(): void {
+    const session = this.#session;
+    for (const partition of session?.run.core.partitions.values() ?? [])
+      session?.dispatcher.update(partition);
+  }
+}

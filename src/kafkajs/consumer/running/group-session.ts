@@ -1,0 +1,313 @@
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
+import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
+import { ClassicMember } from "../../../client/group/classic/classic-member.ts";
+import type {
+  JoinedGeneration,
+  RawAssignors,
+} from "../../../client/group/classic/raw-assignors.ts";
+import type {
+  GroupMetadata,
+  MembershipListener,
+  RevocationReason,
+} from "../../../client/group/membership.ts";
+import { TopicSelection } from "../../../client/reading/topic-selection.ts";
+import { messageOf } from "../../../core/errors.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
+import type { ClientOwner } from "../../connection/client-owner.ts";
+import { KafkaJSNonRetriableError } from "../../errors/errors.ts";
+import type { Logger } from "../../logger.ts";
+import type { ConsumerSettings, RunSettings } from "../arguments.ts";
+import type { Assigner } from "../assigners/types.ts";
+import { events } from "../events.ts";
+import type { TopicPartitions } from "../../admin/types.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import { FetchEvents } from "./fetch-events.ts";
+import { OffsetLedger, STOPPING_TIMEOUT_MS } from "./offset-ledger.ts";
+import type { RunContext, RunControls } from "./run-context.ts";
+
+/** How long a handler may take without calling `heartbeat`, unless `sessionTimeout` is longer. */
+const POLL_INTERVAL_MS = 300_000;
+/** The share of `rebalanceTimeout` that a rebalance waits for handlers. The rest is for the commit and the join. */
+const HANDLER_SHARE = 0.8;
+/** The fetched bytes that a consumer holds at most, unless `maxBytes` is more. */
+const BUFFER_BYTES = 64 * 1024 * 1024;
+/** Keeps `metadataMaxAge: 0` from sending requests without a pause. */
+const METADATA_AGE_MS_MIN = 50;
+
+/** What a run takes from its consumer. */
+export interface SessionOptions {
+  readonly owner: ClientOwner;
+  readonly logger: Logger;
+  readonly consumer: ConsumerSettings;
+  readonly settings: RunSettings;
+  readonly assigners: readonly Assigner[];
+  /** The subscribed topics, each with `fromBeginning`. */
+  readonly topics: ReadonlyMap<string, boolean>;
+}
+
+/** The membership of one run. It connects the client's member and fetcher with the assigners, handlers and events. */
+export class GroupSession implements MembershipListener, RawAssignors {
+  readonly run: RunContext;
+  readonly ledger: OffsetLedger;
+  readonly dispatcher: Dispatcher;
+  readonly #options: SessionOptions;
+  readonly #topics: readonly string[];
+  readonly #fetchEvents: FetchEvents;
+  /** The member id of the last generation, until the member joins again. */
+  #joinedAs: string | undefined;
+  #joinBeganMs: number;
+  #hasWarnedOfJoin = false;
+  #assignerFailure: { readonly thrown: unknown } | undefined;
+
+  constructor(cluster: Cluster, options: SessionOptions, controls: RunControls) {
+    const { owner, logger, settings, consumer } = options;
+    const { groupId: group, sessionTimeoutMs, heartbeatIntervalMs, rebalanceTimeoutMs } = consumer;
+    this.#options = options;
+    this.#topics = [...options.topics.keys()];
+    this.#fetchEvents = new FetchEvents(owner, cluster.platform.clock);
+    this.#joinBeganMs = cluster.platform.clock.monotonicMs();
+    const core = this.#createCore(cluster);
+    const member = new ClassicMember(
+      cluster,
+      {
+        group,
+        protocol: "classic",
+        subscription: { kind: "topics", topics: this.#topics },
+        assignors: [],
+        sessionTimeoutMs,
+        heartbeatIntervalMs,
+        rebalanceTimeoutMs,
+        maxPollIntervalMs: Math.max(POLL_INTERVAL_MS, sessionTimeoutMs),
+        metadataMaxAgeMs: Math.max(METADATA_AGE_MS_MIN, consumer.metadataMaxAgeMs),
+      },
+      this,
+      this,
+    );
+    core.membership = member;
+    this.run = { owner, logger, settings, controls, core, member };
+    this.ledger = new OffsetLedger(this.run);
+    this.dispatcher = new Dispatcher(this.run, this.ledger);
+  }
+
+  #createCore(cluster: Cluster): ConsumerCore {
+    const { consumer, topics } = this.#options;
+    const {
+      groupId: group,
+      fetchMinBytes,
+      fetchWaitMs,
+      fetchMaxBytes,
+      fetchPartitionMaxBytes,
+    } = consumer;
+    const options = resolveOptions(
+      {
+        group,
+        commit: "manual",
+        isolation: consumer.readCommitted ? "read_committed" : "read_uncommitted",
+        fetchMinBytes,
+        fetchWaitMs,
+        fetchMaxBytes,
+        fetchPartitionMaxBytes,
+        prefetchMaxBytes: Math.max(BUFFER_BYTES, fetchMaxBytes),
+      },
+      cluster.rack,
+    );
+    // The core needs a selection only for codecs. A list could not be empty, as a subscription of kafkajs can.
+    const selection = TopicSelection.forConsumer(/.*/, cluster);
+    return new ConsumerCore(cluster, selection, options, cluster.metrics.addConsumer(group), {
+      startOf: (topic) => (topics.get(topic) === true ? "earliest" : "latest"),
+      fetchesInRounds: true,
+      onFetch: (nodeId) => this.#fetchEvents.begin(nodeId),
+    });
+  }
+
+  /** Resolves after the first join. It retries for as long as brokers are unavailable. */
+  join(signal: AbortSignal): Promise<void> {
+    const { member, core } = this.run;
+    return member.join(core.cluster.deadline({ timeoutMs: Infinity, signal }));
+  }
+
+  /** The error of kafkajs for an error that has ended the membership or the reading. */
+  errorOf(thrown: unknown): Error {
+    // The member wraps the error of an assigner, and the program must get its own error back.
+    return this.run.owner.errorOf(this.#assignerFailure?.thrown ?? thrown);
+  }
+
+  /** Waits for the handlers, commits and leaves the group. Never rejects. */
+  async close(): Promise<void> {
+    const { core, member } = this.run;
+    this.ledger.hurry();
+    await this.dispatcher.stop();
+    await this.#handOver([...core.partitions.values()], false);
+    await member.leave(core.cluster.deadline({ timeoutMs: STOPPING_TIMEOUT_MS }));
+    this.ledger.close();
+    this.#fetchEvents.close();
+    await core.close();
+    core.cluster.metrics.remove(core.metrics);
+  }
+
+  // The listener of the membership
+
+  onAssigned(partitions: readonly TopicPartition[]): Promise<void> {
+    const { core } = this.run;
+    core.reactivate();
+    core.add(partitions);
+    for (const partition of core.partitions.values()) this.dispatcher.update(partition);
+    for (const { topic } of partitions) core.lookUpLeaders(topic);
+    return Promise.resolve();
+  }
+
+  /** The assigners are eager, so all partitions are revoked together. */
+  async onRevoked(_: unknown, reason: RevocationReason, signal?: AbortSignal): Promise<void> {
+    const { core, logger } = this.run;
+    const { groupId, rebalanceTimeoutMs } = this.#options.consumer;
+    const going = [...core.partitions.values()];
+    for (const partition of going) partition.isRevoked = true;
+    if (reason === "rebalance") {
+      const timeoutMs = rebalanceTimeoutMs * HANDLER_SHARE;
+      await this.dispatcher.drain(going, core.cluster.deadline({ timeoutMs, signal }));
+      if (signal?.aborted !== true) await this.#handOver(going, true);
+    } else if (reason === "lost") {
+      logger.warn("The consumer is no longer a member of its group, and has lost its partitions", {
+        groupId,
+      });
+    }
+    core.remove([...core.partitions.values()]);
+    // A Fetch that waits at a broker for the old partitions would delay the first one for the new partitions.
+    if (reason !== "closing") core.suspend();
+  }
+
+  onFailed(error: unknown): void {
+    this.run.core.fail(error);
+  }
+
+  async #handOver(...args: Parameters<OffsetLedger["handOver"]>): Promise<void> {
+    try {
+      await this.ledger.handOver(...args);
+    } catch (thrown) {
+      const details = { groupId: this.#options.consumer.groupId, error: messageOf(thrown) };
+      this.run.logger.error("The last offsets of partitions could not be committed", details);
+    }
+  }
+
+  // The assigners
+
+  protocols(): ReturnType<RawAssignors["protocols"]> {
+    this.#onJoining();
+    try {
+      return this.#options.assigners.map((one) => one.protocol({ topics: [...this.#topics] }));
+    } catch (thrown) {
+      this.#assignerFailure = { thrown };
+      throw thrown;
+    }
+  }
+
+  async assign(
+    ...[name, members]: Parameters<RawAssignors["assign"]>
+  ): ReturnType<RawAssignors["assign"]> {
+    try {
+      const assigner = this.#options.assigners.find((one) => one.name === name);
+      if (assigner === undefined) {
+        const message = `The group chose the assigner ${name}, but none of partitionAssigners has this name`;
+        throw new KafkaJSNonRetriableError(message);
+      }
+      const assignments = await assigner.assign({
+        members: members.map(({ memberId, metadata }) => ({ memberId, memberMetadata: metadata })),
+        topics: [...this.#topics],
+      });
+      return assignments.map(({ memberId, memberAssignment }) => ({
+        memberId,
+        assignment: memberAssignment,
+      }));
+    } catch (thrown) {
+      this.#assignerFailure = { thrown };
+      throw thrown;
+    }
+  }
+
+  #onJoining(): void {
+    const { owner, logger, consumer } = this.#options;
+    const { groupId } = consumer;
+    const memberId = this.#joinedAs;
+    this.#joinedAs = undefined;
+    this.#assignerFailure = undefined;
+    if (memberId !== undefined) {
+      this.#joinBeganMs = this.#nowMs();
+      logger.warn("The consumer joins its group again", { groupId, memberId });
+      owner.instrumentation.emit(events.REBALANCING, { groupId, memberId });
+    } else if (
+      !this.#hasWarnedOfJoin &&
+      this.#nowMs() - this.#joinBeganMs > consumer.sessionTimeoutMs
+    ) {
+      this.#hasWarnedOfJoin = true;
+      logger.warn("The consumer could not join its group yet, and keeps trying", { groupId });
+    }
+  }
+
+  onJoined(generation: JoinedGeneration): void {
+    const { owner, logger, core, member } = this.run;
+    const { group: groupId, memberId, leaderId } = generation;
+    this.#joinedAs = memberId;
+    this.#hasWarnedOfJoin = false;
+    this.dispatcher.onJoined();
+    this.#reportUnsubscribed(generation);
+    const assigned = partitionsByTopic(member.assignment);
+    const payload = {
+      groupId,
+      memberId,
+      leaderId,
+      isLeader: leaderId === memberId,
+      memberAssignment: Object.fromEntries(
+        assigned.map(({ topic, partitions }) => [topic, partitions]),
+      ),
+      groupProtocol: generation.protocolName,
+      duration: Math.round(this.#nowMs() - this.#joinBeganMs),
+    };
+    owner.instrumentation.emit(events.GROUP_JOIN, payload);
+    logger.info("The consumer has joined its group", payload);
+    this.#fetchEvents.emitWhileIdle(core);
+  }
+
+  #reportUnsubscribed({
+    group: groupId,
+    generationId,
+    memberId,
+    assigned,
+  }: JoinedGeneration): void {
+    const { owner, logger, topics } = this.#options;
+    const assignedTopics = [...new Set(assigned.map(({ topic }) => topic))];
+    const topicsNotSubscribed = assignedTopics.filter((topic) => !topics.has(topic));
+    if (topicsNotSubscribed.length === 0) return;
+    const topicsSubscribed = [...this.#topics];
+    const payload = {
+      groupId,
+      generationId,
+      memberId,
+      assignedTopics,
+      topicsSubscribed,
+      topicsNotSubscribed,
+    };
+    owner.instrumentation.emit(events.RECEIVED_UNSUBSCRIBED_TOPICS, payload);
+    logger.warn(
+      "The leader assigned topics that this consumer does not subscribe to or read",
+      payload,
+    );
+  }
+
+  onHeartbeat({ group: groupId, memberId, generationId: groupGenerationId }: GroupMetadata): void {
+    this.run.owner.instrumentation.emit(events.HEARTBEAT, { groupId, memberId, groupGenerationId });
+    this.ledger.catchUp();
+  }
+
+  #nowMs(): number {
+    return this.run.core.cluster.platform.clock.monotonicMs();
+  }
+}
+
+/** Groups partitions by topic, with their numbers in ascending order. */
+export function partitionsByTopic(partitions: Iterable<TopicPartition>): TopicPartitions[] {
+  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
+    topic,
+    partitions: of.map(({ partition }) => partition).sort((a, b) => a - b),
+  }));
+}

@@ -1,0 +1,188 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
+import { yieldToEventLoop } from "../../../platform/waiting.ts";
+import { KafkaJSError } from "../../errors/errors.ts";
+import { protocolError } from "../../errors/translate.ts";
+import { readInteger, readPosition } from "../arguments.ts";
+import { events } from "../events.ts";
+import type { EachBatchHandler, EachMessageHandler } from "../types.ts";
+import { FetchedBatch } from "./fetched-batch.ts";
+import type { OffsetLedger, Progress } from "./offset-ledger.ts";
+import type { RunContext } from "./run-context.ts";
+
+/** How long handlers that never wait may run before the event loop gets a turn, which heartbeats need. */
+const TURN_MS = 10;
+
+/** The batch whose handler has started the running code. */
+const currentCall = new AsyncLocalStorage<{ run: RunContext | undefined }>();
+
+/** Returns a function that says whether the caller was started by a handler of this run that is still running. */
+export function watchOwnHandler(run: RunContext): () => boolean {
+  const call = currentCall.getStore();
+  return () => call?.run === run;
+}
+
+/** Gives one batch to the program's handler, and resolves and commits its offsets. */
+export class HandlerCall {
+  readonly #run: RunContext;
+  readonly #ledger: OffsetLedger;
+  readonly #partition: AssignedPartition;
+  readonly #batch: FetchedBatch;
+  readonly #progress: Progress;
+  /** Whether a helper has advised the handler to end. It may then return before the end of its batch. */
+  #wasInterrupted = false;
+  #turnBeganMs: number;
+
+  /** Takes the batch out of the buffer. */
+  constructor(run: RunContext, ledger: OffsetLedger, partition: AssignedPartition) {
+    this.#run = run;
+    this.#ledger = ledger;
+    this.#partition = partition;
+    this.#batch = new FetchedBatch(run.core, partition);
+    this.#progress = ledger.begin(partition, this.#batch.from);
+    this.#turnBeganMs = this.#nowMs();
+  }
+
+  /** Rejects with the error of the handler or of the commit. Records that were not resolved are fetched again. */
+  async process(): Promise<void> {
+    const { core } = this.#run;
+    const partition = this.#partition;
+    const { generation } = partition;
+    // Nothing could be read, and the client fetches the damaged bytes again.
+    if (this.#batch.end === this.#batch.from) return;
+    try {
+      await this.#handle();
+    } finally {
+      try {
+        await this.#ledger.autoCommit();
+      } finally {
+        const { resolved } = this.#progress;
+        // A new leader may have truncated the log meanwhile, and the client has moved the position back for that.
+        const limit = partition.generation === generation ? Infinity : partition.position;
+        const next = Math.min(resolved, limit);
+        if (!partition.isGone && next !== partition.position) core.seek(partition, next);
+      }
+    }
+  }
+
+  async #handle(): Promise<void> {
+    const { owner, settings } = this.#run;
+    const { eachMessage, eachBatch } = settings;
+    const batch = this.#batch;
+    const beganMs = this.#nowMs();
+    owner.instrumentation.emit(events.START_BATCH_PROCESS, batch.summary());
+    const call: { run: RunContext | undefined } = { run: this.#run };
+    try {
+      if (batch.records.length === 0) this.#ledger.resolve(this.#progress, batch.end);
+      else if (eachMessage) await currentCall.run(call, () => this.#eachMessage(eachMessage));
+      else if (eachBatch) await currentCall.run(call, () => this.#eachBatch(eachBatch));
+    } finally {
+      // Timers and connections that the handler has opened keep the store.
+      call.run = undefined;
+    }
+    const duration = Math.round(this.#nowMs() - beganMs);
+    owner.instrumentation.emit(events.END_BATCH_PROCESS, { ...batch.summary(), duration });
+  }
+
+  async #eachMessage(handler: EachMessageHandler): Promise<void> {
+    const { controls, settings } = this.#run;
+    const assigned = this.#partition;
+    const { topic, partition, name } = assigned;
+    const batch = this.#batch;
+    const ledger = this.#ledger;
+    const heartbeat = this.#heartbeat;
+    const pause = this.#pause;
+    for (let index = 0; index < batch.records.length; index++) {
+      if (!controls.isRunning || assigned.isRevoked || assigned.isGone) return;
+      if (controls.seeks.has(name) || controls.pauses.has(assigned)) return;
+      const { offset } = batch.records[index]!;
+      try {
+        await handler({ topic, partition, message: batch.message(index), heartbeat, pause });
+      } catch (thrown) {
+        this.#logFailure("eachMessage", offset, thrown);
+        throw thrown;
+      }
+      ledger.resolve(this.#progress, batch.offsetAfter(offset));
+      const nowMs = this.#nowMs();
+      if (settings.autoCommit && ledger.isDue(nowMs)) await ledger.autoCommit();
+      if (nowMs - this.#turnBeganMs >= TURN_MS) await this.#endTurn();
+    }
+  }
+
+  async #eachBatch(handler: EachBatchHandler): Promise<void> {
+    const { controls, settings, core } = this.#run;
+    const partition = this.#partition;
+    const batch = this.#batch;
+    const ledger = this.#ledger;
+    const progress = this.#progress;
+    const { seeks } = progress;
+    try {
+      await handler({
+        batch: batch.forProgram(),
+        heartbeat: this.#heartbeat,
+        pause: this.#pause,
+        resolveOffset: (offset) => {
+          const next = batch.offsetAfter(readInteger("offset", offset));
+          if (partition.isGone || progress.seeks !== seeks) return;
+          ledger.resolve(progress, next);
+          // The call comes after the end of the handler.
+          if (!partition.isHeld) core.seek(partition, next);
+        },
+        commitOffsetsIfNecessary: async (offsets) => {
+          const given = offsets?.topics?.flatMap(({ topic, partitions }) =>
+            partitions.map((one) => readPosition({ ...one, topic })),
+          );
+          if (offsets || ledger.isDue(this.#nowMs())) await ledger.commit(given);
+        },
+        uncommittedOffsets: () => ({ topics: ledger.uncommitted() }),
+        isRunning: () => !this.#interruptIf(!controls.isRunning),
+        isStale: () => this.#interruptIf(partition.isGone || controls.seeks.has(partition.name)),
+      });
+    } catch (thrown) {
+      this.#logFailure("eachBatch", batch.records[0]!.offset, thrown);
+      throw thrown;
+    }
+    // A handler that was advised to end may have left records out, and resolving them would lose them.
+    if (settings.autoResolve && !this.#wasInterrupted) ledger.resolve(progress, batch.end);
+  }
+
+  #interruptIf(mustEnd: boolean): boolean {
+    this.#wasInterrupted ||= mustEnd;
+    return mustEnd;
+  }
+
+  readonly #heartbeat = async (): Promise<void> => {
+    if (this.#nowMs() - this.#turnBeganMs >= TURN_MS) await this.#endTurn();
+    const { isRevoked, isGone, name } = this.#partition;
+    if (!this.#interruptIf(isRevoked || isGone)) return;
+    const message = `The group is rebalancing, so the consumer gives up partition ${name}`;
+    throw protocolError(ErrorCode.REBALANCE_IN_PROGRESS, message);
+  };
+
+  readonly #pause = (): (() => void) => {
+    const { controls } = this.#run;
+    const { topic, partition } = this.#partition;
+    const choices = [{ topic, partitions: [partition] }];
+    controls.pause(choices);
+    return () => controls.resume(choices);
+  };
+
+  async #endTurn(): Promise<void> {
+    this.#run.member.polled();
+    await yieldToEventLoop(this.#run.core.cluster.platform.clock);
+    this.#turnBeganMs = this.#nowMs();
+  }
+
+  #logFailure(handler: string, offset: number, error: unknown): void {
+    if (error instanceof KafkaJSError) return;
+    const { topic, partition } = this.#partition;
+    const stack = error instanceof Error ? error.stack : undefined;
+    const details = { topic, partition, offset: String(offset), stack, error };
+    this.#run.logger.error(`The handler ${handler} threw an error`, details);
+  }
+
+  #nowMs(): number {
+    return this.#run.core.cluster.platform.clock.monotonicMs();
+  }
+}
