@@ -45,7 +45,7 @@ export function checkString(value: unknown, what: string): void {
 
 /** Requires a string that is not empty. */
 export function checkName(value: unknown, what: string): void {
-  if (typeof value !== "string" || value === "") throw invalid(what, "a name", value);
+  if (typeof value !== "string" || value === "") throw invalid(what, "a non-empty string", value);
 }
 
 /** Requires an array of objects that each name another topic. */
@@ -53,8 +53,8 @@ export function checkTopicEntries(entries: readonly { topic: string }[], what: s
   checkEntries(entries, what);
   const seen = new Set<string>();
   for (const { topic } of entries) {
-    checkString(topic, `Each topic in ${what}`);
-    if (seen.has(topic)) throw new KafkaJSNonRetriableError(`${what} names ${topic} twice`);
+    checkString(topic, "The name of each topic");
+    if (seen.has(topic)) throw new KafkaJSNonRetriableError(`The topic ${topic} is listed twice`);
     seen.add(topic);
   }
 }

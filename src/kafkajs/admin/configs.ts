@@ -21,7 +21,7 @@ import {
   type OptionsOf,
 } from "./arguments.ts";
 import { asDeclared, type Call, type Result, type Run } from "./call.ts";
-import type { DescribeConfigResponse } from "./types.ts";
+import type { DescribeConfigResponse, ResourceConfigQuery } from "./types.ts";
 
 // The client's own function changes single settings. This older API replaces all settings of a resource.
 const alterConfigsCall = apiCall(ApiKey.ALTER_CONFIGS, alterConfigsRequest, alterConfigsResponse);
@@ -35,13 +35,12 @@ export async function describeConfigs(
   run: Run,
   { resources, includeSynonyms }: OptionsOf<"describeConfigs">,
 ): Promise<DescribeConfigResponse> {
-  checkSomeEntries(resources, "resources");
+  checkResources(resources);
   const queries = resources.map((query) => {
-    const resource = resourceOf(query);
     const names = query.configNames ?? [];
     checkArray(names, `configNames of ${query.name}`);
     for (const name of names) checkString(name, `Each of the configNames of ${query.name}`);
-    return { ...resource, configurationKeys: names.length === 0 ? null : names };
+    return { ...resourceOf(query), configurationKeys: names.length === 0 ? null : names };
   });
   const results = await run((call) =>
     // Two queries of one resource may ask for different settings, so they are sent one after the other.
@@ -75,12 +74,11 @@ export async function alterConfigs(
   run: Run,
   { resources, validateOnly }: OptionsOf<"alterConfigs">,
 ): Promise<{ resources: (Resource & Result)[] }> {
-  checkSomeEntries(resources, "resources");
+  checkResources(resources);
   const changes = resources.map((change) => {
-    const resource = resourceOf(change);
     checkConfigEntries(change.configEntries, change.name);
     return {
-      ...resource,
+      ...resourceOf(change),
       configs: change.configEntries.map(({ name, value }) => ({ name, value })),
     };
   });
@@ -93,11 +91,16 @@ export async function alterConfigs(
   return { resources: results.map(summaryOf) };
 }
 
-function resourceOf({ type, name }: { type: ConfigResourceTypes; name: string }): Resource {
-  if (!Object.values(ConfigResourceTypes).includes(type)) {
+function checkResources(resources: readonly ResourceConfigQuery[]): void {
+  checkSomeEntries(resources, "resources");
+  for (const { type } of resources) {
+    if (Object.values(ConfigResourceTypes).includes(type)) continue;
     throw invalid("The type of each resource", "one of ConfigResourceTypes", type);
   }
-  checkName(name, "The name of each resource");
+  for (const { name } of resources) checkName(name, "The name of each resource");
+}
+
+function resourceOf({ type, name }: ResourceConfigQuery): Resource {
   return { resourceType: type, resourceName: name };
 }
 
