@@ -1,3 +1,4 @@
+import type { AssignorMember } from "../../../client/group/assignors/assignor.ts";
 import { removeMembers } from "../../../client/admin/groups.ts";
 import { dataIn } from "../../../client/admin/stream-programs/latest-values.ts";
 import { KafkaError } from "../../../client/errors.ts";
@@ -91,7 +92,7 @@ export class TaskGroup {
       {
         name: ASSIGNOR,
         userData: () => this.#subscription(),
-        assign: (members) => assignTasks(owner.tasks(), members),
+        assign: (members: readonly AssignorMember[]) => assignTasks(owner.tasks(), members),
         synced: (data, member) => this.#onSynced(data, member),
       },
     );
