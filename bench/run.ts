@@ -24,6 +24,10 @@ async function bundleBroker(): Promise<void> {
 if (process.argv[2] === "client") {
   const { compareClients } = await import("./client/compare.ts");
   await compareClients(process.argv.slice(3));
+} else if (process.argv[2] === "kafkajs") {
+  await bundleBroker();
+  const { compareWithKafkajs } = await import("./kafkajs/compare.ts");
+  await compareWithKafkajs(process.argv.slice(3));
 } else if (process.argv[2] === "console") {
   const { measureConsole } = await import("./console/run.ts");
   await measureConsole(process.argv.slice(3));

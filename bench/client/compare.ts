@@ -186,7 +186,8 @@ function build(): void {
   execFileSync(process.execPath, [join(root, "scripts", "build", "build.ts")], { stdio: "ignore" });
 }
 
-async function startBroker(product: Product, folder: string): Promise<Broker> {
+/** Starts a broker whose groups form without a delay. */
+export async function startBroker(product: Product, folder: string): Promise<Broker> {
   const settings = { "group.initial.rebalance.delay.ms": "0" };
   const options = { dataDir: join(folder, "data"), logPath: join(folder, "log"), settings };
   return product === "kafka" ? startKafka(options) : startMoldau(options);
