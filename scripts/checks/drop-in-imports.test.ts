@@ -11,7 +11,7 @@ test("the drop-in for kafkajs loads the client, and no part of a broker", () => 
     const text = readFileSync(join(root, path), "utf8");
     for (const { target } of importsOf({ path, text })) reached.add(target);
   }
-  assert.ok(reached.has("src/client/connect.ts"));
+  assert.ok(reached.has("src/client/consumer/fetching/fetcher.ts"));
   const ofBroker = /^src\/(?:broker|controller|coordinator|host|raft|server|storage)\//;
   assert.deepEqual(
     [...reached].filter((path) => ofBroker.test(path)),

@@ -103,14 +103,13 @@ async function prepare(): Promise<string> {
   return "";
 }
 
-/** A registry that notes each request for a name of ours, and redirects all others to the usual registry. */
-async function startRegistry(ownNames: string[]): Promise<{ url: string; close: () => void }> {
+/** A registry that notes each request. It refuses those for names of ours, and redirects the others to the usual registry. */
+async function startRegistry(requests: string[]): Promise<{ url: string; close: () => void }> {
   const usual = succeeded(await runNpm(process.execPath, ["config", "get", "registry"], root));
   const server = createServer(({ url = "" }, response) => {
-    if (url.startsWith("/moldau")) {
-      ownNames.push(url);
-      response.writeHead(404).end();
-    } else response.writeHead(307, { location: usual.replace(/\/$/, "") + url }).end();
+    requests.push(url);
+    if (url.includes("moldau")) response.writeHead(404).end();
+    else response.writeHead(307, { location: usual.replace(/\/$/, "") + url }).end();
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
@@ -163,7 +162,9 @@ function undoEdits(project: string): void {
 
 async function checkTypes(project: string): Promise<void> {
   const files = ["typed.cts", "typed.mts"];
-  for (const file of files) fs.writeFileSync(join(project, file), TYPED_PROGRAM);
+  fs.writeFileSync(join(project, "typed.cts"), TYPED_PROGRAM);
+  // An ES module cannot import a folder.
+  fs.writeFileSync(join(project, "typed.mts"), TYPED_PROGRAM.replace("/types", "/types/index.js"));
   const types = ["--types", "node", "--typeRoots", join(root, "node_modules", "@types")];
   const args = ["--noEmit", "--strict", "--module", "nodenext", ...types, ...files];
   succeeded(await run(binary("tsc"), args, { cwd: project }));
@@ -172,8 +173,8 @@ async function checkTypes(project: string): Promise<void> {
 async function rollForwardAndBack(manager: PackageManager, tarball: string): Promise<string> {
   const scratch = fs.mkdtempSync(join(tmpdir(), "moldau-drop-in-"));
   const project = join(scratch, "shop");
-  const ownNames: string[] = [];
-  const registry = await startRegistry(ownNames);
+  const requests: string[] = [];
+  const registry = await startRegistry(requests);
   const options = { cwd: project, env: environmentFor(registry.url, scratch) };
   const install = async (args: readonly string[], expected: string): Promise<void> => {
     succeeded(await run(manager.program, args, options));
@@ -202,7 +203,10 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
 
     undoEdits(project);
     await install(["install"], "kafkajs 2.2.4");
-    return ownNames.map((url) => `the registry was asked for ${url}\n`).join("");
+    if (!requests.includes("/kafkajs"))
+      return "the package manager did not use the test's registry";
+    const ours = requests.filter((url) => url.includes("moldau"));
+    return ours.map((url) => `the registry was asked for ${url}\n`).join("");
   } finally {
     registry.close();
     fs.rmSync(scratch, { recursive: true, force: true });
