@@ -139,6 +139,19 @@ test("an assigner can look up leaders, log ends and committed offsets", async ()
   await assert.rejects(coordinator.produce({}), { name: "KafkaJSNotImplemented" });
 });
 
+test("heartbeatInterval is the pause between a response and the next heartbeat", async () => {
+  await using scene = await startScene();
+  const consumer = scene.consumer({ heartbeatInterval: 1000 });
+  const times: number[] = [];
+  consumer.on(consumer.events.HEARTBEAT, ({ timestamp }) => void times.push(timestamp));
+  await scene.run(consumer, idle);
+  scene.broker.faults.delay({ client: "c0", ms: 200 });
+  await scene.until("a heartbeat is answered", () => times.length === 1);
+  scene.broker.faults.heal();
+  await scene.until("the next one is answered", () => times.length === 2);
+  assert.ok(times[1]! - times[0]! >= 1000, "the events must be an interval apart");
+});
+
 test("a handler that takes longer than the session keeps its membership", async () => {
   await using scene = await startScene();
   await scene.produce(1);

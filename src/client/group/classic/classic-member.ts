@@ -86,6 +86,7 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
     const instanceId = options.instanceId ?? null;
     if (custom !== undefined && "protocols" in custom) this.#raw = custom;
     else this.#custom = custom;
+    this.heartbeats.countsFromResponse = this.#raw !== undefined;
     this.#assignors = assignorsOf(options.assignors);
     this.#otherAssignors = assignorsOf(options.otherAssignors ?? []);
     // As in Kafka: members keep partitions only if every assignor that the group may choose allows it.

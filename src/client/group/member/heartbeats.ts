@@ -9,6 +9,8 @@ export class Heartbeats {
   readonly #send: () => Promise<void>;
   /** Between two heartbeats. */
   intervalMs: number;
+  /** Whether the interval counts from the response instead, as in kafkajs. */
+  countsFromResponse = false;
   #timer: Timer | undefined;
   #isBeating = false;
   #isUnderWay = false;
@@ -56,7 +58,8 @@ export class Heartbeats {
     const wantedMs = this.#wantedMs;
     this.#wantedMs = undefined;
     if (!this.#isBeating) return;
-    const leftMs = sentAtMs + this.intervalMs - this.#clock.monotonicMs();
+    const tookMs = this.countsFromResponse ? 0 : this.#clock.monotonicMs() - sentAtMs;
+    const leftMs = this.intervalMs - tookMs;
     this.#schedule(Math.min(wantedMs ?? Infinity, Math.max(0, leftMs)));
   }
 }
