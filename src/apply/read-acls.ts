@@ -3,7 +3,7 @@
  * nothing. So such texts are refused here.
  */
 import type { AclBinding } from "../client/admin/acls.ts";
-import { ipAddressOf, parseIpAddress } from "../core/ip-address.ts";
+import { ipAddressText, parseIpAddress } from "../core/ip-address.ts";
 import { aclResource, CLUSTER_NAME, operationsFor, principalOf } from "./acl-words.ts";
 import { ApplyProblem, placed, problemAt, quoted } from "./apply-problem.ts";
 import type { Acl, DeclaredPrincipal } from "./declaration.ts";
@@ -161,8 +161,8 @@ export function checkedHost(text: string): string {
   if (text === "*") return text;
   const [, network = "", bits] = /^([^/]{1,45})\/(\d{1,3})$/.exec(text) ?? [];
   if (Number(bits) <= (parseIpAddress(network)?.length ?? -1) * 8) return text;
-  const address = ipAddressOf(text);
-  if (address !== undefined) return address;
+  const address = parseIpAddress(text);
+  if (address !== undefined) return ipAddressText(address);
   throw new ApplyProblem(
     `the host ${quoted(text)} is not an IP address, so it matches no client`,
     "write an address such as 10.0.0.7, or a range such as 10.0.0.0/8",

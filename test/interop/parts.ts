@@ -3,6 +3,7 @@ import { goClient, here, nodeClients, python } from "./cache.ts";
 import { clientPart, type ClientProgram } from "./client-program.ts";
 import { javaProgram } from "./java.ts";
 import type { Part, PartWithOwnBrokers } from "./part.ts";
+import { applyPart } from "./parts/apply.ts";
 import { authorizationPart } from "./parts/authorization.ts";
 import { batchReadersPart } from "./parts/batch-readers.ts";
 import { cliPart } from "./parts/cli.ts";
@@ -113,6 +114,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   connectPart,
   debeziumPart,
   cliPart,
+  applyPart,
   ownClientPart,
   clientSecurityPart,
   refusedLoginsPart,

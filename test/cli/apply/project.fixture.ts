@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import {
@@ -95,4 +96,13 @@ export class Project implements AsyncDisposable {
 /** The printed changes as `result kind name`. */
 export function resultsIn({ stdout }: Pick<CommandOutcome, "stdout">): string[] {
   return jsonLines(stdout).map(({ result, kind, name }) => [result, kind, name].join(" "));
+}
+
+export function assertExit(
+  { code, stdout, stderr }: CommandOutcome,
+  expected: number,
+  message = /(?:)/,
+): void {
+  assert.equal(code, expected, stdout + stderr);
+  assert.match(stderr, message);
 }

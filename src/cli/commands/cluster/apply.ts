@@ -26,6 +26,9 @@ export async function run(
   options: Options<typeof apply>,
 ): Promise<ExitCode> {
   const { check, "prune-acls": pruneAcls } = options;
+  if (options["bootstrap-controller"] !== undefined) {
+    throw usageProblem("this command needs brokers", "use -b in place of --bootstrap-controller");
+  }
   if (options.export) {
     if (check || pruneAcls)
       throw usageProblem("--export cannot be used with --check or --prune-acls");
