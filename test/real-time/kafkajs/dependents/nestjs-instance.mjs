@@ -2,6 +2,7 @@
 // It reports each join of a group and each answered round of requests to its parent.
 import "reflect-metadata";
 import assert from "node:assert/strict";
+import { setTimeout as pause } from "node:timers/promises";
 import { Controller, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
 import { ClientKafka, MessagePattern, Transport } from "@nestjs/microservices";
@@ -10,6 +11,8 @@ import manifest from "kafkajs/package.json" with { type: "json" };
 import { firstValueFrom } from "rxjs";
 
 const REQUESTS_PER_ROUND = 10;
+/** Limits the rate of requests, so that a starting instance gets its share of two cores. */
+const ROUND_MS_MIN = 50;
 const [bootstrap, name] = process.argv.slice(2);
 
 // NestJS exposes its consumers only after their first join.
@@ -56,11 +59,13 @@ const stop = new AbortController();
 process.once("message", () => stop.abort());
 for (let round = 0; !stop.signal.aborted; round++) {
   const ids = Array.from({ length: REQUESTS_PER_ROUND }, (_, index) => `${name}/${round}/${index}`);
+  const roundOver = pause(ROUND_MS_MIN);
   const answers = await Promise.all(ids.map((id) => firstValueFrom(client.send("echo", { id }))));
   assert.deepEqual(
     answers.map(({ answerTo }) => answerTo),
     ids,
   );
   process.send({ kind: "round", ids });
+  await roundOver;
 }
 await Promise.all([client.close(), server.close()]);
