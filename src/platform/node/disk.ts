@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
-import { MoldauError } from "../../core/errors.ts";
+import { MoldauError, messageOf } from "../../core/errors.ts";
 import {
   DiskError,
   parentOf,
@@ -198,7 +198,11 @@ function loadLocks(): FsNativeExtensions {
   try {
     binary = require(`fs-native-extensions/${place}`) as LockBinary;
   } catch {
-    return require("fs-native-extensions") as FsNativeExtensions;
+    try {
+      return require("fs-native-extensions") as FsNativeExtensions;
+    } catch (thrown) {
+      throw lockAddonError(thrown);
+    }
   }
   return {
     tryLock(fd) {
@@ -214,8 +218,20 @@ function loadLocks(): FsNativeExtensions {
   };
 }
 
-function lockFile(path: string): DiskLock | undefined {
-  const { tryLock, unlock } = loadLocks();
+/** This is no `DiskError`, because neither the disk nor its permissions are at fault. */
+function lockAddonError(cause: unknown): MoldauError {
+  // The following lines list every path that was searched.
+  const [reason] = messageOf(cause).split("\n");
+  const system = `${process.platform}-${process.arch}`;
+  return new MoldauError(`the addon that locks files cannot be loaded on ${system}: ${reason}`, {
+    code: "LOCK_ADDON_UNAVAILABLE",
+    cause,
+    remedy:
+      "Install Moldau again with the .node files of the package fs-native-extensions, which exist for Linux with glibc (not Alpine), macOS and Windows, on x64 and arm64.",
+  });
+}
+
+function lockFile(path: string, { tryLock, unlock }: FsNativeExtensions): DiskLock | undefined {
   const fd = fs.openSync(path, openFlags.write, 0o644);
   if (!tryLock(fd)) {
     fs.closeSync(fd);
@@ -303,7 +319,8 @@ const posixDisk: Disk = {
   setPermissions: (path, mode) => guarded("chmod", path, () => fs.chmodSync(path, mode)),
   lock(path) {
     refuseOtherRuntimes();
-    return guarded("lock", path, () => lockFile(path));
+    const locks = loadLocks();
+    return guarded("lock", path, () => lockFile(path, locks));
   },
   space(path) {
     const stats = guarded("statfs", path, () => fs.statfsSync(path));

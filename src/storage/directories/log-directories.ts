@@ -1,6 +1,7 @@
 import type { Uuid } from "../../core/uuid.ts";
 import { messageOf } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
+import { diskProblemOf } from "../../platform/disk-problem.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { randomUuid } from "../../platform/random.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -192,6 +193,16 @@ function unreadable(path: string, cause: unknown): LogDirectoryError {
   return new LogDirectoryError(path, `cannot be used: ${messageOf(cause)}`, {
     code: "LOG_DIRECTORY_UNREADABLE",
     cause,
-    remedy: `Make the directory and its ${META_PROPERTIES_FILE} readable and writable.`,
+    remedy: remedyForUnreadable(cause),
   });
+}
+
+function remedyForUnreadable(cause: unknown): string {
+  if (cause instanceof DiskError && (cause.kind === "exists" || cause.kind === "not-found")) {
+    return "Choose a path that is a directory, or where one can be created.";
+  }
+  return (
+    diskProblemOf(cause)?.remedy ??
+    `Correct ${META_PROPERTIES_FILE}, or restore it from a backup of this directory.`
+  );
 }

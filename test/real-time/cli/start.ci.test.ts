@@ -103,6 +103,16 @@ test("dev deletes its data", async () => {
   assert.equal(fs.existsSync(data), false);
 });
 
+test("a lock addon that cannot be loaded is not blamed on permissions", async () => {
+  const env = { NODE_OPTIONS: "--no-addons" };
+  const { code, stderr } = await moldau(["dev", "--port", "0"], { env });
+  assert.equal(code, 1);
+  assert.match(
+    stderr,
+    /^MLD1005 the addon that locks files .*\n {2}fix: .*fs-native-extensions.*Linux with glibc.*\n$/,
+  );
+});
+
 test("the log can be text, with Kafka's lines unchanged", async () => {
   const data = join(folder, "seven");
   const args = ["start", "--port", "0", "--data", data, "--log-format", "text"];
