@@ -134,8 +134,12 @@ test("connectors are listed, paused, resumed, restarted, changed and deleted", a
   const kept = await connectCluster.call("GET", ["connectors", "lines", "config"]);
   const { topic, "database.password": password } = kept as Record<string, string>;
   assert.deepEqual([topic, password], ["other-lines", "secret"]);
-  appendFileSync(file, "two\n");
-  await eventually(nodeClock, "it writes to the other topic", () => detail("lines"), {
+  // The worker replaces the task after its response, so the old task may still take some lines.
+  const appendLine = (): Promise<ConnectorDetail> => {
+    appendFileSync(file, "more\n");
+    return detail("lines");
+  };
+  await eventually(nodeClock, "it writes to the other topic", appendLine, {
     holds: ({ topics }) => topics.includes("other-lines"),
   });
 
