@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Broker, type BrokerOptions, untilStarted, waitUntilReady } from "./broker.ts";
 import { Missing, root } from "./cache.ts";
@@ -21,6 +21,15 @@ export interface MoldauCommand {
 /** The sources, or what `MOLDAU_BIN` names: a built or packed Moldau. */
 function moldauBin(): string {
   return process.env.MOLDAU_BIN ?? join(root, "src", "cli", "bin.ts");
+}
+
+/** Writes an executable `moldau` into a new directory below `folder`, and returns that directory for the PATH. */
+export function writeMoldauCommand(folder: string): string {
+  const directory = join(folder, "bin");
+  mkdirSync(directory, { recursive: true });
+  const script = `#!/bin/sh\nexec "${process.execPath}" "${moldauBin()}" "$@"\n`;
+  writeFileSync(join(directory, "moldau"), script, { mode: 0o755 });
+  return directory;
 }
 
 export async function prepareMoldau(options: MoldauOptions): Promise<MoldauCommand> {

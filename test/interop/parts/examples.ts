@@ -4,6 +4,7 @@ import { eventually } from "../../../src/platform/simulated/eventually.fixture.t
 import { python, root } from "../cache.ts";
 import type { Context, Part } from "../part.ts";
 import { run, start } from "../processes.ts";
+import { testPytestFixture } from "./pytest-fixture.ts";
 
 const folder = join(root, "examples", "python");
 
@@ -52,9 +53,10 @@ async function quickStart(context: Context): Promise<void> {
 
 export const examplesPart: Part = {
   name: "examples",
-  about: "examples/python, the programs of docs/develop/other-clients.md",
+  about: "examples/python, the programs and the pytest fixture of docs/develop/other-clients.md",
   async run(context) {
     await python();
     await context.report.test("examples", "producer.py and consumer.py", () => quickStart(context));
+    await testPytestFixture(context);
   },
 };

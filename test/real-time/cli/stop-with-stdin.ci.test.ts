@@ -6,6 +6,7 @@ import { after, test, type TestContext } from "node:test";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { environment, scratchFolder } from "../../cli/moldau.fixture.ts";
+import { isRunning } from "../systems/running.fixture.ts";
 import { bin, outcomeOf, readyIn } from "./process.fixture.ts";
 
 const scratch = scratchFolder();
@@ -26,15 +27,6 @@ function startDev(t: TestContext, args: readonly string[]) {
   const ended = outcomeOf(child);
   const dataLeft = () => fs.readdirSync(temporary).filter((name) => name.startsWith("moldau-dev-"));
   return { child, ended, readyFile, dataLeft, ready: () => readyIn(readyFile, ended) };
-}
-
-/** An orphan that has exited remains a zombie if the first process of a container does not collect it. */
-function isRunning(pid: number): boolean {
-  try {
-    return !/^State:\s+Z/m.test(fs.readFileSync(`/proc/${pid}/status`, "utf8"));
-  } catch {
-    return false;
-  }
 }
 
 for (const brokers of ["--brokers=1", "--brokers=2"]) {
