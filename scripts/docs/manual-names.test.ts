@@ -12,12 +12,17 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   "AWS's login module": "awsProfileName awsRoleArn awsRoleSessionName",
   benchmarks: "--save",
   "Confluent's registry": "findTags validateRules metadata.sensitive",
+  Debezium:
+    "plugin.name topic.prefix heartbeat.action.query topic.creation.default.partitions topic.creation.default.replication.factor topic.creation.default.cleanup.policy",
   Deno: "--allow-net --allow-env --allow-read --allow-ffi",
   "Docker, Helm and Kubernetes":
     "--cap-drop --no-hooks --cascade nativeSidecar volumeBindingMode auth.users",
   esbuild: "--banner",
   Jest: "useFakeTimers doNotFake nextTick queueMicrotask",
+  "Kafka Connect":
+    "plugin.path key.converter offset.flush.interval.ms offset.storage.file.filename config.storage.replication.factor offset.storage.replication.factor",
   kafkajs: "resolveOffset fromBeginning",
+  MirrorMaker: "config.properties.exclude replication.policy.class offset.lag.max",
   Node: "--jitless --max-old-space-size --max-semi-space-size createRequire process.exit",
   OpenSSL: "emailAddress",
   Testcontainers: "withWaitStrategy forLogMessage asCompatibleSubstituteFor",

@@ -1,12 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { untilStarted } from "../broker.ts";
-import { here, javaConnectClassPath } from "../cache.ts";
-import { QUICK_JVM } from "../jvm.ts";
+import { javaConnectClassPath } from "../cache.ts";
+import { startConnectProgram } from "../connect-programs.ts";
 import { runNodeTests } from "../node-tests.ts";
-import type { Part } from "../part.ts";
+import type { Context, Part } from "../part.ts";
 import { reservePort } from "../../real-time/ports.fixture.ts";
-import { start } from "../processes.ts";
+import { testMirrorMaker } from "./mirror-maker.ts";
 
 const name = "connect";
 const files = ["test/real-time/browser/connectors.interop.test.ts"];
@@ -31,31 +31,36 @@ function workerSettings(bootstrap: string, url: string): string {
   ].join("\n");
 }
 
+async function testWorker({ broker, report, scratch }: Context): Promise<void> {
+  const classPath = await javaConnectClassPath();
+  const url = `http://127.0.0.1:${await reservePort()}`;
+  const settings = join(scratch, "connect.properties");
+  writeFileSync(settings, workerSettings(broker.bootstrap, url));
+  const worker = startConnectProgram("cli.ConnectDistributed", [settings], {
+    classPath,
+    cwd: scratch,
+  });
+  try {
+    await untilStarted(worker, async () => {
+      const response = await fetch(`${url}/connectors`).catch(() => undefined);
+      return response?.ok;
+    });
+    await runNodeTests(report, name, {
+      files,
+      env: { MOLDAU_TEST_CONNECT: url, MOLDAU_TEST_CONNECT_BOOTSTRAP: broker.bootstrap },
+      timeoutMs: TESTS_MAX_MS,
+    });
+  } finally {
+    await worker.stop("SIGTERM", 10_000);
+  }
+}
+
 export const connectPart: Part = {
   name,
-  about: "Kafka Connect's worker on the broker, and its connectors in the console",
+  about: "Kafka Connect's worker, its connectors in the console, and a move with MirrorMaker 2",
   files,
-  async run({ broker, report, scratch }) {
-    const classPath = await javaConnectClassPath();
-    const url = `http://127.0.0.1:${await reservePort()}`;
-    const settings = join(scratch, "connect.properties");
-    writeFileSync(settings, workerSettings(broker.bootstrap, url));
-    const logging = `-Dlog4j2.configurationFile=${join(here, "java", "tools", "log4j2.properties")}`;
-    const main = "org.apache.kafka.connect.cli.ConnectDistributed";
-    const args = [...QUICK_JVM, "-Xmx256M", logging, "-cp", classPath, main, settings];
-    const worker = start("java", args, join(scratch, "connect.log"));
-    try {
-      await untilStarted(worker, async () => {
-        const response = await fetch(`${url}/connectors`).catch(() => undefined);
-        return response?.ok;
-      });
-      await runNodeTests(report, name, {
-        files,
-        env: { MOLDAU_TEST_CONNECT: url, MOLDAU_TEST_CONNECT_BOOTSTRAP: broker.bootstrap },
-        timeoutMs: TESTS_MAX_MS,
-      });
-    } finally {
-      await worker.stop("SIGTERM", 10_000);
-    }
+  async run(context) {
+    await testWorker(context);
+    await testMirrorMaker(context);
   },
 };

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { connect, json, topic, type Kafka } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
@@ -8,10 +9,17 @@ import { streams, type App, type Running, type Table } from "../../../src/stream
 import { reservePort } from "../../real-time/ports.fixture.ts";
 import { untilStarted } from "../broker.ts";
 import { here, jarsOf } from "../cache.ts";
-import { QUICK_JVM } from "../jvm.ts";
+import { startConnectProgram, writeDocumentedSettings } from "../connect-programs.ts";
 import type { Context, Part } from "../part.ts";
 import { startPostgres, type Postgres } from "../postgres.ts";
-import { start, type Running as Process } from "../processes.ts";
+import type { Running as Process } from "../processes.ts";
+import {
+  checkCrash,
+  checkIdleSlot,
+  checkLargeValues,
+  checkReader,
+  checkTombstones,
+} from "./debezium-problems.ts";
 
 const name = "debezium";
 const CATCH_UP_MS_MAX = 180_000;
@@ -20,7 +28,7 @@ const FIRST_ID = "1790000000000000000";
 
 const SNAPSHOT = `
   CREATE TABLE customers (id bigint PRIMARY KEY, city text NOT NULL);
-  CREATE TABLE profiles (id bigint PRIMARY KEY, tier int NOT NULL);
+  CREATE TABLE profiles (id bigint PRIMARY KEY, tier int NOT NULL, notes text);
   CREATE TABLE orders (id int PRIMARY KEY, customer bigint);
   INSERT INTO customers SELECT ${FIRST_ID} + n, 'Plzeň ' || n FROM generate_series(1, 60) n;
   INSERT INTO profiles SELECT ${FIRST_ID} + n, n % 4 FROM generate_series(11, 70) n;
@@ -48,7 +56,7 @@ interface Key {
 
 /** Each key also has its schema, whose name differs from table to table. */
 function captured<Row>(table: string) {
-  return topic(`debezium.public.${table}`, {
+  return topic(`shop.public.${table}`, {
     key: json<Key>({ bigint: true }),
     value: json<{ payload: { after: Row | null } }>({ bigint: true }),
     partitions: 3,
@@ -81,32 +89,22 @@ function declareJoin(app: App, repartition: boolean): Table<Key, string> {
 
 async function startDebezium({ broker, scratch }: Context, { port }: Postgres): Promise<Process> {
   const classPath = await jarsOf(name, join(here, "java", name, "pom.xml"));
-  const writeSettings = (file: string, lines: readonly string[]): string => {
-    writeFileSync(join(scratch, file), lines.join("\n"));
-    return join(scratch, file);
-  };
-  const worker = writeSettings("worker.properties", [
-    `bootstrap.servers=${broker.bootstrap}`,
-    `listeners=http://127.0.0.1:${await reservePort()}`,
-    "key.converter=org.apache.kafka.connect.json.JsonConverter",
-    "value.converter=org.apache.kafka.connect.json.JsonConverter",
-    `offset.storage.file.filename=${join(scratch, "offsets")}`,
-    "plugin.discovery=service_load",
-  ]);
-  const connector = writeSettings("connector.properties", [
-    "name=shop",
-    "connector.class=io.debezium.connector.postgresql.PostgresConnector",
-    "database.hostname=127.0.0.1",
-    `database.port=${port}`,
-    "database.user=postgres",
-    "database.dbname=postgres",
-    "plugin.name=pgoutput",
-    "topic.prefix=debezium",
-  ]);
-  const logging = `-Dlog4j2.configurationFile=${join(here, "java", "tools", "log4j2.properties")}`;
-  const main = "org.apache.kafka.connect.cli.ConnectStandalone";
-  const args = [...QUICK_JVM, "-Xmx256M", logging, "-cp", classPath, main, worker, connector];
-  return start("java", args, join(scratch, "debezium.log"));
+  mkdirSync(join(scratch, "plugins"), { recursive: true });
+  const worker = writeDocumentedSettings(scratch, "debezium-worker", {
+    "localhost:9092": broker.bootstrap,
+    // The second line saves a slow search of the class path for plugins.
+    ":8083": `:${await reservePort()}\nplugin.discovery=service_load`,
+  });
+  const connector = writeDocumentedSettings(scratch, "debezium-connector", { "=5432": `=${port}` });
+  return startConnectProgram("cli.ConnectStandalone", [worker, connector], {
+    classPath,
+    cwd: scratch,
+  });
+}
+
+async function hasAllTopics(kafka: Kafka): Promise<boolean> {
+  const names = (await kafka.admin.listTopics()).map((listed) => listed.name);
+  return [customers, profiles, orders].every((table) => names.includes(table.name));
 }
 
 async function readRows(running: Running, table: Table<Key, string>): Promise<string[]> {
@@ -146,19 +144,29 @@ async function expectRefusal(kafka: Kafka): Promise<void> {
 
 export const debeziumPart: Part = {
   name,
-  about: "a stream program joins the tables that Debezium copies from PostgreSQL",
+  about: "the recipe for Debezium and PostgreSQL, and a stream program that joins the tables",
   async run(context) {
     const { broker, report, scratch } = context;
     await using postgres = await startPostgres(join(scratch, "postgres.log"));
     await using kafka = await connect(broker.bootstrap);
-    for (const table of [customers, profiles, orders]) await kafka.admin.ensure(table);
     await postgres.query(SNAPSHOT);
-    const debezium = await startDebezium(context, postgres);
+    // ALTER SYSTEM cannot share a transaction with other statements.
+    for (const line of markedBlock("debezium-sql").split("\n")) await postgres.query(line);
+    let debezium = await startDebezium(context, postgres);
+    const crash = async (meanwhile: () => Promise<unknown>): Promise<void> => {
+      await debezium.stop("SIGKILL");
+      await meanwhile();
+      debezium = await startDebezium(context, postgres);
+    };
     try {
-      await untilStarted(
-        debezium,
-        async () => (await postgres.query("SELECT 1 FROM pg_replication_slots WHERE active"))[0],
-      );
+      await untilStarted(debezium, () => hasAllTopics(kafka));
+      await report.test(name, "the topics are compacted and have three partitions", async () => {
+        for (const table of [customers, profiles, orders]) {
+          const settings = await kafka.admin.describeConfigs({ type: "topic", name: table.name });
+          assert.partialDeepStrictEqual(settings, [{ name: "cleanup.policy", value: "compact" }]);
+          assert.equal((await kafka.admin.describeTopic(table.name)).partitions.length, 3);
+        }
+      });
       await report.test(name, "the join of a snapshot equals PostgreSQL's", () =>
         compareJoins(kafka, postgres, 300),
       );
@@ -167,6 +175,17 @@ export const debeziumPart: Part = {
       await report.test(name, "the join follows updates, deletions and a new key schema", () =>
         compareJoins(kafka, postgres, 317),
       );
+      const capture = { kafka, postgres, scratch };
+      for (const [behaviour, check] of Object.entries({
+        "a delete and a new primary key each give an event and a tombstone": checkTombstones,
+        "an update has an unchanged large value only with REPLICA IDENTITY FULL": checkLargeValues,
+        "the slot releases the log while only other tables change": checkIdleSlot,
+        "a crash loses no change, and repeated ones keep their position": () =>
+          checkCrash(capture, crash),
+        "the reader of the manual gets the rows of the table": checkReader,
+      })) {
+        await report.test(name, behaviour, () => check(capture));
+      }
     } finally {
       await debezium.stop("SIGTERM", 10_000);
     }
