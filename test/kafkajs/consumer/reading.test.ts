@@ -123,6 +123,32 @@ test("resolving the last record also resolves the markers behind it, and aborted
   assert.deepEqual(shown, [[["2"], "0", "3", "0"]]);
 });
 
+test("eachMessage commits the markers behind the last record, with and without listeners for batches", async () => {
+  for (const names of [[], ["END_BATCH_PROCESS"]] as const) {
+    await using scene = await startScene();
+    const producer = scene.kafka("p").producer({ createPartitioner, transactionalId: "t" });
+    await producer.connect();
+    const consumer = scene.consumer();
+    watchEvents(consumer, ...names);
+    const seen: string[] = [];
+    await scene.run(consumer, { eachMessage: handler(({ message }) => seen.push(message.offset)) });
+    for (const [end, offset] of [
+      ["abort", 2],
+      ["commit", 4],
+    ] as const) {
+      const transaction = await producer.transaction();
+      await transaction.send({ topic: TOPIC, messages: [{ value: end }] });
+      await transaction[end]();
+      await scene.until(
+        "the marker is committed",
+        async () => (await scene.committed())[0] === offset,
+      );
+    }
+    await producer.disconnect();
+    assert.deepEqual(seen, ["2"]);
+  }
+});
+
 test("unresolved records come again without the wait of a Fetch", async () => {
   await using scene = await startScene();
   await scene.produce(3);

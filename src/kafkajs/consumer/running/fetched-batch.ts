@@ -1,5 +1,6 @@
 import type { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
+import type { FetchedChunk } from "../../../client/consumer/state/fetched-chunk.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import type { RecordBatchView } from "../../../records/record-batch.ts";
 import type { BatchSummary } from "../events.ts";
@@ -12,88 +13,118 @@ const RECORD_OVERHEAD_BYTES = 100;
 
 type BatchContext = ReturnType<typeof contextOf>;
 
-/** The records of one partition that a handler gets. They become messages only when they are needed. */
+/**
+ * The records of one partition's oldest response, for one handler. They leave the buffer one at a time if possible:
+ * thousands of live messages survive garbage collections, and V8 then grows its young generation by about 50 MB.
+ */
 export class FetchedBatch {
-  readonly partition: AssignedPartition;
-  readonly records: ConsumerRecord[] = [];
   /** The position before the batch. */
   readonly from: number;
-  /** The position after the batch and the transaction markers behind it. */
-  readonly end: number;
-  readonly #firstOffset: number;
+  /** The position after the records taken so far. After the last one it includes the markers behind it. */
+  end: number;
+  readonly #buffer: ConsumerCore["buffer"];
+  readonly #partition: AssignedPartition;
+  readonly #chunk: FetchedChunk;
   readonly #highWatermark: number;
-  /** The header of each record's batch in the log; `undefined` in the formats before 2. */
-  readonly #contexts: (BatchContext | undefined)[] = [];
+  #freeBytes: number;
+  #size = 0;
+  #firstRecord = Infinity;
+  #lastRecord = -1;
+  #header: RecordBatchView | undefined;
+  /** `undefined` in the formats before 2. */
+  #context: BatchContext | undefined;
+  /** The messages that {@link takeAll} took, and how many of them {@link next} has returned. */
+  #taken: KafkaMessage[] | undefined;
+  #returned = 0;
 
-  /** Takes the records of the partition's oldest response out of the buffer. */
   constructor({ buffer, options }: ConsumerCore, partition: AssignedPartition) {
-    this.partition = partition;
-    this.from = partition.position;
+    this.#buffer = buffer;
+    this.#partition = partition;
+    this.#chunk = partition.chunks[0]!;
+    this.#chunk.firstSkipped = Infinity;
     this.#highWatermark = partition.highWatermark;
-    const chunk = partition.chunks[0]!;
-    chunk.firstSkipped = Infinity;
-    let header: RecordBatchView | undefined;
-    let context: BatchContext | undefined;
-    let freeBytes = Math.max(BATCH_BYTES_MAX, options.fetchPartitionMaxBytes * 16);
-    while (freeBytes > 0) {
-      const record = buffer.takeFrom(partition, false);
-      if (record === undefined) break;
-      if (chunk.batch !== header) {
-        header = chunk.batch;
-        context = header === undefined ? undefined : contextOf(header);
-        freeBytes -= chunk.batchBytes;
-      }
-      this.records.push(record);
-      this.#contexts.push(context);
-      freeBytes -= RECORD_OVERHEAD_BYTES + (header === undefined ? record.sizeBytes : 0);
-    }
+    this.#freeBytes = Math.max(BATCH_BYTES_MAX, options.fetchPartitionMaxBytes * 16);
+    this.from = partition.position;
     this.end = partition.position;
-    this.#firstOffset = Math.min(chunk.firstSkipped, this.records[0]?.offset ?? this.end - 1);
+  }
+
+  /** The next message, or `undefined` at the end of the batch. */
+  next(): KafkaMessage | undefined {
+    return this.#taken === undefined ? this.#take() : this.#taken[this.#returned++];
+  }
+
+  /** Takes all records at once. Call it before {@link next}. */
+  takeAll(): KafkaMessage[] {
+    if (this.#taken !== undefined) return this.#taken;
+    const taken: KafkaMessage[] = [];
+    for (let message = this.#take(); message !== undefined; message = this.#take())
+      taken.push(message);
+    this.#taken = taken;
+    return taken;
   }
 
   /** The offset to read after this one. The last record also stands for the transaction markers behind it. */
   offsetAfter(offset: number): number {
-    return offset === this.records.at(-1)?.offset ? this.end : offset + 1;
+    return offset === this.#lastRecord ? this.end : offset + 1;
   }
 
-  /** A plain object with own properties, because libraries copy messages by spreading. */
-  message(index: number): KafkaMessage {
-    const record = this.records[index]!;
-    const batchContext = this.#contexts[index];
-    if (batchContext === undefined) return legacyMessage(record);
-    const message = {
-      magicByte: 2,
-      attributes: 0,
-      timestamp: String(record.timestamp),
-      offset: String(record.offset),
-      key: record.keyBytes,
-      value: record.valueBytes,
-      headers: headersOf(record),
-      isControlRecord: false,
-      batchContext,
-    };
-    return message;
-  }
-
+  /** Describes the records taken so far. */
   summary(): BatchSummary {
-    const { topic, partition } = this.partition;
+    const { topic, partition } = this.#partition;
+    const firstOffset = Math.min(this.#chunk.firstSkipped, this.#firstRecord, this.end - 1);
     return {
       topic,
       partition,
       highWatermark: String(this.#highWatermark),
       offsetLag: String(this.#highWatermark - this.end),
-      offsetLagLow: String(this.#highWatermark - 1 - this.#firstOffset),
-      batchSize: this.records.length,
-      firstOffset: String(this.#firstOffset),
+      offsetLagLow: String(this.#highWatermark - 1 - firstOffset),
+      batchSize: this.#size,
+      firstOffset: String(firstOffset),
       lastOffset: String(this.end - 1),
     };
   }
 
   /** The `batch` of `eachBatch`. */
   forProgram(): Batch {
-    const messages = this.records.map((_, index) => this.message(index));
+    const messages = this.takeAll();
     return new ProgramBatch(this.summary(), messages, this.from);
   }
+
+  #take(): KafkaMessage | undefined {
+    const partition = this.#partition;
+    const chunk = this.#chunk;
+    // The client drops the response if the partition is lost or its log was truncated.
+    if (this.#freeBytes <= 0 || partition.chunks[0] !== chunk) return undefined;
+    const record = this.#buffer.takeFrom(partition, false);
+    this.end = partition.position;
+    if (record === undefined) return undefined;
+    if (chunk.batch !== this.#header) {
+      this.#header = chunk.batch;
+      this.#context = chunk.batch === undefined ? undefined : contextOf(chunk.batch);
+      this.#freeBytes -= chunk.batchBytes;
+    }
+    this.#lastRecord = record.offset;
+    if (this.#size++ === 0) this.#firstRecord = record.offset;
+    const context = this.#context;
+    this.#freeBytes -= RECORD_OVERHEAD_BYTES + (context === undefined ? record.sizeBytes : 0);
+    return context === undefined ? legacyMessage(record) : messageOf(record, context);
+  }
+}
+
+/** A plain object with own properties, because libraries copy messages by spreading. */
+function messageOf(record: ConsumerRecord, batchContext: BatchContext): KafkaMessage {
+  const message = {
+    magicByte: 2,
+    attributes: 0,
+    timestamp: String(record.timestamp),
+    offset: String(record.offset),
+    key: record.keyBytes,
+    value: record.valueBytes,
+    headers: headersOf(record),
+    isControlRecord: false,
+    batchContext,
+  };
+  return message;
 }
 
 class ProgramBatch implements Batch {

@@ -34,7 +34,6 @@ export class HandlerCall {
   #wasInterrupted = false;
   #turnBeganMs: number;
 
-  /** Takes the batch out of the buffer. */
   constructor(run: RunContext, ledger: OffsetLedger, partition: AssignedPartition) {
     this.#run = run;
     this.#ledger = ledger;
@@ -49,8 +48,6 @@ export class HandlerCall {
     const { core } = this.#run;
     const partition = this.#partition;
     const { generation } = partition;
-    // Nothing could be read, and the client fetches the damaged bytes again.
-    if (this.#batch.end === this.#batch.from) return;
     try {
       await this.#handle();
     } finally {
@@ -71,10 +68,18 @@ export class HandlerCall {
     const { eachMessage, eachBatch } = settings;
     const batch = this.#batch;
     const beganMs = this.#nowMs();
-    owner.instrumentation.emit(events.START_BATCH_PROCESS, batch.summary());
+    const { instrumentation } = owner;
+    const isWatched =
+      instrumentation.has(events.START_BATCH_PROCESS) ||
+      instrumentation.has(events.END_BATCH_PROCESS);
+    const isWhole = isWatched || eachMessage === undefined;
+    const isEmpty = isWhole && batch.takeAll().length === 0;
+    // Nothing could be read, and the client fetches the damaged bytes again.
+    if (isEmpty && batch.end === batch.from) return;
+    if (isWatched) instrumentation.emit(events.START_BATCH_PROCESS, batch.summary());
     const call: { run: RunContext | undefined } = { run: this.#run };
     try {
-      if (batch.records.length === 0) this.#ledger.resolve(this.#progress, batch.end);
+      if (isEmpty) this.#ledger.resolve(this.#progress, batch.end);
       else if (eachMessage) await currentCall.run(call, () => this.#eachMessage(eachMessage));
       else if (eachBatch) await currentCall.run(call, () => this.#eachBatch(eachBatch));
     } finally {
@@ -82,7 +87,7 @@ export class HandlerCall {
       call.run = undefined;
     }
     const duration = Math.round(this.#nowMs() - beganMs);
-    owner.instrumentation.emit(events.END_BATCH_PROCESS, { ...batch.summary(), duration });
+    if (isWatched) instrumentation.emit(events.END_BATCH_PROCESS, { ...batch.summary(), duration });
   }
 
   async #eachMessage(handler: EachMessageHandler): Promise<void> {
@@ -93,21 +98,23 @@ export class HandlerCall {
     const ledger = this.#ledger;
     const heartbeat = this.#heartbeat;
     const pause = this.#pause;
-    for (let index = 0; index < batch.records.length; index++) {
+    for (let message = batch.next(); message !== undefined; message = batch.next()) {
       if (!controls.isRunning || assigned.isRevoked || assigned.isGone) return;
       if (controls.seeks.has(name) || controls.pauses.has(assigned)) return;
-      const { offset } = batch.records[index]!;
+      // The handler may change the message.
+      const offset = Number(message.offset);
       try {
-        await handler({ topic, partition, message: batch.message(index), heartbeat, pause });
+        await handler({ topic, partition, message, heartbeat, pause });
       } catch (thrown) {
         this.#logFailure("eachMessage", offset, thrown);
         throw thrown;
       }
-      ledger.resolve(this.#progress, batch.offsetAfter(offset));
+      ledger.resolve(this.#progress, offset + 1);
       const nowMs = this.#nowMs();
       if (settings.autoCommit && ledger.isDue(nowMs)) await ledger.autoCommit();
       if (nowMs - this.#turnBeganMs >= TURN_MS) await this.#endTurn();
     }
+    ledger.resolve(this.#progress, batch.end);
   }
 
   async #eachBatch(handler: EachBatchHandler): Promise<void> {
@@ -140,7 +147,7 @@ export class HandlerCall {
         isStale: () => this.#interruptIf(partition.isGone || controls.seeks.has(partition.name)),
       });
     } catch (thrown) {
-      this.#logFailure("eachBatch", batch.records[0]!.offset, thrown);
+      this.#logFailure("eachBatch", Number(batch.summary().firstOffset), thrown);
       throw thrown;
     }
     // A handler that was advised to end may have left records out, and resolving them would lose them.
