@@ -17,7 +17,7 @@ import {
   type OptionsOf,
 } from "./arguments.ts";
 import type { AdminCall, Call, Run } from "./call.ts";
-import { describeGroups } from "./groups.ts";
+import { describeGroups, findCoordinators } from "./groups.ts";
 import { partitionsOf } from "./metadata.ts";
 import { offsetRanges } from "./topic-offsets.ts";
 import type { CommittedOffsets, SeekEntry } from "./types.ts";
@@ -55,6 +55,7 @@ async function committedOffsets(
   names: readonly string[],
 ): Promise<CommittedOffsets[]> {
   const { cluster, deadline } = call;
+  await findCoordinators(call, [groupId]);
   const topics = await Promise.all(
     names.map(async (name) => ({ name, partitionIndexes: await partitionsOf(call, name) })),
   );

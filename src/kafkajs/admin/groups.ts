@@ -2,6 +2,7 @@ import * as client from "../../client/admin/groups.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import { brokerIds, byCoordinator, callOptions } from "../../client/admin/requests/routes.ts";
 import { resultOf } from "../../client/admin/requests/settle.ts";
+import { KafkaError } from "../../client/errors.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -11,7 +12,7 @@ import {
 } from "../../protocol/messages/describe-groups.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
 import { apiCall } from "../../wire/api-call.ts";
-import { KafkaJSDeleteGroupsError } from "../errors/errors.ts";
+import { KafkaJSDeleteGroupsError, KafkaJSGroupCoordinatorNotFound } from "../errors/errors.ts";
 import { checkArray, checkString } from "./arguments.ts";
 import { asDeclared, refusalOf, type Call, type Run } from "./call.ts";
 import type {
@@ -34,6 +35,21 @@ export function checkGroupIds(groupIds: readonly string[]): void {
   for (const groupId of groupIds) checkString(groupId, "Each group id");
 }
 
+/** Finds the coordinators of all groups, so that a call changes nothing if the user may not see one of them. */
+export async function findCoordinators(
+  { cluster, deadline }: Call,
+  groupIds: readonly string[],
+): Promise<void> {
+  try {
+    await deadline.retry(() =>
+      Promise.all(groupIds.map((groupId) => cluster.coordinatorNodeOf(groupId, deadline))),
+    );
+  } catch (thrown) {
+    if (!(thrown instanceof KafkaError) || thrown.errorCode === undefined) throw thrown;
+    throw new KafkaJSGroupCoordinatorNotFound(`No coordinator was found: ${thrown.message}`);
+  }
+}
+
 export function listGroups(run: Run): Promise<{ groups: GroupOverview[] }> {
   return run(async ({ cluster, deadline }) => {
     // A broker that joined since the last metadata may coordinate groups too.
@@ -48,6 +64,7 @@ export async function describeGroups(
   { cluster, deadline }: Call,
   groupIds: readonly string[],
 ): Promise<GroupDescriptions> {
+  await findCoordinators({ cluster, deadline }, groupIds);
   const settled = await byCoordinator<string, GroupDescription>({
     cluster,
     deadline,
@@ -86,6 +103,7 @@ function descriptionOf(group: ElementOf<DescribeGroupsResponse["groups"]>): Grou
 export async function deleteGroups(run: Run, groupIds: string[]): Promise<DeleteGroupsResult[]> {
   checkGroupIds(groupIds);
   return run(async ({ cluster, deadline }) => {
+    await findCoordinators({ cluster, deadline }, groupIds);
     const outcomes = await client.deleteGroups(cluster, groupIds, callOptions(deadline));
     const failures = outcomes.flatMap(({ name, error }) => {
       if (error === undefined) return [];

@@ -3,11 +3,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as kafkajs from "kafkajs";
+import type { Kafka as Client } from "../../../src/client/index.ts";
 import * as dropIn from "../../../src/kafkajs/index.ts";
 import { testBroker } from "../../../src/testing/index.ts";
 
 const { AclOperationTypes, AclPermissionTypes, AclResourceTypes, ResourcePatternTypes } = dropIn;
 const { TOPIC, BROKER } = dropIn.ConfigResourceTypes;
+
+/** The user `guest` may see the topic `orders` and manage the group `open`, and nothing else. */
+const guestAcls = [
+  { resourceType: "topic", resourceName: "orders", operation: "describe" },
+  { resourceType: "group", resourceName: "open", operation: "all" },
+] as const;
 
 /** Calls a method of the admin and records how it ends. Arguments have no type, because some are wrong on purpose. */
 type Step = (method: keyof dropIn.Admin, ...values: unknown[]) => Promise<void>;
@@ -16,6 +23,8 @@ interface Scene {
   readonly step: Step;
   /** The real kafkajs, which writes records and joins groups. */
   readonly others: kafkajs.Kafka;
+  /** Moldau's client, with all permissions. */
+  readonly client: Client;
 }
 
 /** An error without its wording. */
@@ -49,11 +58,12 @@ function normalized(value: unknown, port: string): unknown {
 async function record(
   library: typeof kafkajs | typeof dropIn,
   play: (scene: Scene) => Promise<void>,
+  username: string,
 ) {
   await using broker = await testBroker({
     network: "tcp",
     clusterId: "q1Sh-9_ISia_zwGINzRvyQ",
-    users: { root: "secret" },
+    users: { root: "secret", guest: { password: "secret", acls: guestAcls } },
     settings: { "group.initial.rebalance.delay.ms": 0 },
   });
   const config = {
@@ -64,10 +74,11 @@ async function record(
   };
   const others = new kafkajs.Kafka(config);
   // The first lookup of a coordinator creates the topic of the offsets, which takes more retries than the steps get.
-  await (
-    await broker.connect({ sasl: { ...config.sasl, mechanism: "PLAIN" } })
-  ).admin.groupOffsets("x");
-  const admin = new library.Kafka(config).admin({ retry: { retries: 1, initialRetryTime: 1 } });
+  const client = await broker.connect({ sasl: { ...config.sasl, mechanism: "PLAIN" } });
+  await client.admin.groupOffsets("x");
+  const admin = new library.Kafka({ ...config, sasl: { ...config.sasl, username } }).admin({
+    retry: { retries: 1, initialRetryTime: 1 },
+  });
   const outcomes: object[] = [];
   const port = broker.bootstrap.split(":")[1]!;
   const step: Step = async (method, ...values) => {
@@ -81,16 +92,19 @@ async function record(
   };
   try {
     await admin.connect();
-    await play({ step, others });
+    await play({ step, others, client });
   } finally {
     await admin.disconnect();
   }
   return outcomes;
 }
 
-function compare(name: string, play: (scene: Scene) => Promise<void>): void {
+function compare(name: string, play: (scene: Scene) => Promise<void>, user = "root"): void {
   test(`the drop-in's admin agrees with kafkajs on ${name}`, async () => {
-    const [expected, actual] = await Promise.all([record(kafkajs, play), record(dropIn, play)]);
+    const [expected, actual] = await Promise.all([
+      record(kafkajs, play, user),
+      record(dropIn, play, user),
+    ]);
     assert.ok(expected.length > 0, "the scene must make calls");
     for (const [index, outcome] of expected.entries()) assert.deepEqual(actual[index], outcome);
   });
@@ -303,6 +317,37 @@ compare("ACLs", async ({ step }) => {
   await step("deleteAcls", { filters: [{ ...anyAcl, principal: "User:billing" }, prefixed] });
   await step("describeAcls", anyAcl);
 });
+
+compare(
+  "calls without permission",
+  async ({ step, client }) => {
+    const [topic, partitions] = ["orders", [{ partition: 0, offset: "0" }]];
+    await client.admin.createTopics([{ name: topic }, { name: "hidden" }]);
+    await client.admin.alterGroupOffsets("open", [{ topic, partition: 0, offset: 0 }]);
+    await step("listTopics");
+    await step("fetchTopicMetadata", { topics: ["hidden"] });
+    await step("fetchTopicOffsets", "hidden");
+    await step("createTopics", { topics: [{ topic: "new" }] });
+    await step("createPartitions", { topicPartitions: [{ topic, count: 2 }] });
+    await step("deleteTopics", { topics: [topic] });
+    await step("fetchTopicOffsets", topic);
+    await step("deleteTopicRecords", { topic, partitions });
+    await step("describeConfigs", { resources: [{ type: TOPIC, name: topic }] });
+    await step("alterConfigs", { resources: [{ type: TOPIC, name: topic, configEntries: [] }] });
+    await step("createAcls", { acl: [acl] });
+    await step("describeAcls", anyAcl);
+    await step("deleteAcls", { filters: [anyAcl] });
+    const partitionAssignment = [{ partition: 0, replicas: [1] }];
+    await step("alterPartitionReassignments", { topics: [{ topic, partitionAssignment }] });
+    await step("listPartitionReassignments", {});
+    await step("describeGroups", ["closed"]);
+    await step("fetchOffsets", { groupId: "closed" });
+    await step("setOffsets", { groupId: "closed", topic, partitions });
+    await step("deleteGroups", ["open", "closed"]);
+    await step("listGroups");
+  },
+  "guest",
+);
 
 compare("wrong arguments", async ({ step }) => {
   const twice = [{ topic: "a" }, { topic: "a" }];
