@@ -39,6 +39,9 @@ const NOT_SETTINGS: ReadonlySet<string> = new Set([
   "KAFKA_JMX_HOSTNAME",
   // The image maps this one to jmx.port, which nothing reads.
   "KAFKA_JMX_PORT",
+  // These two declare topics, as in the image wurstmeister/kafka.
+  "KAFKA_CREATE_TOPICS",
+  "KAFKA_CREATE_TOPICS_SEPARATOR",
 ]);
 
 const PREFIX = "KAFKA_";

@@ -15,6 +15,9 @@ import { topicSettingsByName } from "./settings/topic-settings.ts";
 import { BINDING_SETTING } from "./tiering/plugin-settings.ts";
 import { isPluginSetting } from "./tiering/tiering-checks.ts";
 
+/** Begins the names of the dynamic defaults in which nodes record the ACLs that they have applied at a start. */
+export const APPLIED_ACLS_PREFIX = "moldau.applied.acls.";
+
 const NEEDS_RESTART = "it needs a restart with another configuration";
 const NO_POLICIES =
   "policies are Java classes, which Moldau does not load, so that nothing would be refused";
@@ -83,7 +86,7 @@ function brokerChange(config: BrokerConfig, name: string, text: string): string 
   if (isProviderSetting(name) || refersTo(providerNames(config.text(PROVIDERS)), text)) {
     return refusal(name, "config providers work only in the settings with which a node starts");
   }
-  if (name === BINDING_SETTING) return undefined;
+  if (name === BINDING_SETTING || name.startsWith(APPLIED_ACLS_PREFIX)) return undefined;
   if (isPluginSetting(config, name)) return refusal(name, NEEDS_RESTART);
   const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
   if (declared === undefined) {

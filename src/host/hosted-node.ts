@@ -35,6 +35,8 @@ export async function hostNode(options: NodeOptions): Promise<HostedNode> {
 export class HostedNode {
   readonly node: RunningNode;
   readonly config: BrokerConfig;
+  /** Aborted with the error of the node if it fails. */
+  readonly failed: AbortSignal;
   readonly #logger: Logger;
   readonly #failure: Promise<never>;
   readonly #services: Service[] = [];
@@ -46,6 +48,9 @@ export class HostedNode {
     this.config = config;
     this.#logger = logger;
     this.#failure = failure;
+    const controller = new AbortController();
+    this.failed = controller.signal;
+    failure.catch((error: unknown) => controller.abort(error));
   }
 
   /** The addresses for clients; none on a node that is only a controller. */

@@ -1,7 +1,7 @@
 import { isWrongLogin } from "../console/sessions/wrong-login.ts";
 import type { HostPlatform } from "../platform/host-platform.ts";
 import type { Disk } from "../platform/disk.ts";
-import { registryServer } from "../registry/registry-server.ts";
+import { registryServer, type RegistryMeans } from "../registry/registry-server.ts";
 import { SchemaThreads } from "../registry/work/schema-threads.ts";
 import type { Logger } from "../logging/logger.ts";
 import { handshakeLog, renewRegularly } from "./certificate-renewal.ts";
@@ -28,10 +28,21 @@ export interface RegistryHost extends OwnRegistry {
   close(): Promise<void>;
 }
 
+/** The threads in which the registry of a node parses schemas, and the file in which it remembers ids. */
+export function registryMeansOf({
+  platform,
+  data,
+}: Pick<RegistryHostOptions, "platform" | "data">): RegistryMeans {
+  return {
+    runner: platform.threads && new SchemaThreads(platform.threads, platform.clock),
+    idFile: data && { disk: data.disk, path: `${data.directory}/${ID_FILE}` },
+  };
+}
+
 /** Listens for a schema registry. Rejects with `NetworkError` if the port cannot be used. */
 export async function hostRegistry(options: RegistryHostOptions): Promise<RegistryHost> {
-  const { platform, host, port, logger, connect, logIn, tls, data } = options;
-  const { threads, clock } = platform;
+  const { platform, host, port, logger, connect, logIn, tls } = options;
+  const { clock } = platform;
   const needsLogin = logIn !== undefined;
   let certificate = await tls?.();
   const registry = registryServer(
@@ -45,10 +56,7 @@ export async function hostRegistry(options: RegistryHostOptions): Promise<Regist
         return kafka;
       },
     },
-    {
-      runner: threads && new SchemaThreads(threads, clock),
-      idFile: data && { disk: data.disk, path: `${data.directory}/${ID_FILE}` },
-    },
+    registryMeansOf(options),
   );
   const listener = await platform.httpServer.listen({
     host,

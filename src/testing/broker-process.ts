@@ -31,6 +31,8 @@ export interface BrokerProcessOptions {
   readonly clusterId: string | undefined;
   readonly isUnprotected: boolean;
   readonly replaceRoute: (route: Route) => Route;
+  /** Called at each start, before the node serves requests. */
+  readonly onOpen: (node: RunningNode) => void;
   /** Called when the broker ends by itself. */
   readonly onDeath: (error: Error) => void;
 }
@@ -77,6 +79,7 @@ export class BrokerProcess {
       logger,
       protectionOverride: this.#options.isUnprotected ? "once" : undefined,
       replaceRoute: this.#options.replaceRoute,
+      onOpen: this.#options.onOpen,
       onFatal: (error) => this.#died(life, error),
       ...(clusterId === undefined ? {} : { clusterId }),
     });

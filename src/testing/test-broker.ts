@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { ClientPlatform } from "../client/cluster/cluster.ts";
 import { clusterOptions } from "../client/cluster/cluster-options.ts";
 import { Kafka } from "../client/kafka.ts";
-import type { Named, TypeOf } from "../client/options/kind.ts";
+import { kind, type Kind, type Named, type TypeOf } from "../client/options/kind.ts";
 import { anyOf, duration, flag, oneOf, settings, text, whole } from "../client/options/kinds.ts";
 import { declareOptions, without } from "../client/options/options.ts";
 import type { TopicLike } from "../client/producer/records/producer-record.ts";
@@ -25,6 +25,7 @@ import { Faults } from "./faults.ts";
 import { OBSERVER_CLIENT_ID, PlannedAnswers } from "./planned-answers.ts";
 import { RealTime } from "./real-time.ts";
 import { TcpGateway } from "./tcp-gateway.ts";
+import type { TestDeclaration } from "./test-declaration.ts";
 import { TestMachine } from "./test-machine.ts";
 import { BROKER_HOST, BROKER_PORT, CONTROLLER, testNodeConfig } from "./test-node-config.ts";
 import type { TestRegistry, TestRegistryHost } from "./test-registry.ts";
@@ -35,6 +36,15 @@ import { VirtualTime } from "./virtual-time.ts";
 
 const PORT_MAX = 65_535;
 const BROKERS_MAX = 9;
+
+const fileUrl: Kind<URL> = kind("a URL", (value, path) =>
+  value instanceof URL && value.protocol === "file:"
+    ? undefined
+    : {
+        message: `${path} is not the URL of a file`,
+        remedy: `Give ${path} a path or a file: URL.`,
+      },
+);
 
 export const testBrokerOptions = declareOptions({
   /**
@@ -82,6 +92,12 @@ export const testBrokerOptions = declareOptions({
    * `{ shop: { password: "secret", acls: [{ resourceType: "topic", resourceName: "orders", operation: "write" }] } }`.
    */
   users: usersOption,
+  /**
+   * A file for `moldau apply`, as a path or a `file:` URL. Its topics, schemas and ACLs exist when `testBroker`
+   * resolves. Topics get at most as many replicas as there are brokers, schemas turn `schemaRegistry` on, and ACLs
+   * need `users`; without them they are skipped.
+   */
+  apply: anyOf(text(), fileUrl),
   /** Level of {@link TestBroker.log}. Default `info`. */
   logLevel: oneOf(...LOG_LEVELS).or("info"),
   /** Seed of random ids, and of the data that survives a power failure. Default: a random one. */
@@ -125,7 +141,7 @@ const SEED_MAX = 2 ** 32;
  * Starts a broker in this process: `await using broker = await testBroker()`. It accepts requests when the promise
  * resolves. {@link TestBroker.close} closes everything that it has opened.
  *
- * @throws ConfigError for invalid settings
+ * @throws ConfigError for invalid settings; `MoldauError` for a mistake in the file of `apply`
  */
 export async function testBroker(options?: TestBrokerOptions): Promise<TestBroker> {
   const given = testBrokerOptions.read(options);
@@ -141,18 +157,24 @@ export async function testBroker(options?: TestBrokerOptions): Promise<TestBroke
       remedy: 'Add users: { name: "password" }, or use schemaRegistry: true.',
     });
   }
+  const declared =
+    given.apply === undefined
+      ? undefined
+      : await (await import("./test-declaration.ts")).TestDeclaration.read(given.apply);
+  const needsRegistry = given.schemaRegistry !== false || declared?.needsRegistry === true;
   // The registry and the libraries of the formats are loaded only for tests that use them.
-  const registries =
-    given.schemaRegistry === false ? undefined : await import("./test-registry.ts");
+  const registries = needsRegistry ? await import("./test-registry.ts") : undefined;
   await registries?.loadFormats();
   let broker: TestBroker | undefined;
   const parts = new Parts(given, () => broker?.isProgramAtWork === true);
+  parts.reserved = declared?.topicNames ?? parts.reserved;
   try {
     for (const { gateway } of parts.brokers) await gateway?.open();
     broker = new TestBroker(given, parts);
     // Brokers wait for their controller.
     await Promise.all([parts.controller?.start(), broker.faults.start()]);
     await prepare(broker, given, registries?.TestRegistryHost);
+    if (declared !== undefined) await apply(broker, declared);
     return broker;
   } catch (thrown) {
     await parts.close();
@@ -171,6 +193,8 @@ class Parts {
   readonly controller: TestMachine | undefined;
   readonly users: TestUsers | undefined;
   registry: TestRegistryHost | undefined;
+  /** The declared topics, until they are created. Clients over TCP may connect before that. */
+  reserved: ReadonlySet<string> = new Set();
   readonly #newDirectory: string | undefined;
 
   constructor(options: GivenOptions, isAtWork: () => boolean) {
@@ -264,6 +288,9 @@ let prepare: (
   Registry: typeof TestRegistryHost | undefined,
 ) => Promise<void>;
 
+/** Creates the topics, schemas and ACLs of the option `apply`. */
+let apply: (broker: TestBroker, declared: TestDeclaration) => Promise<void>;
+
 let partsOf: (broker: TestBroker) => Parts;
 
 /** The buckets of a broker, with their faults. `moldau/testing` does not export this. */
@@ -281,6 +308,7 @@ export class TestBroker implements AsyncDisposable {
   static {
     partsOf = (broker) => broker.#parts;
     prepare = (broker, options, Registry) => broker.#prepare(options, Registry);
+    apply = (broker, declared) => broker.#apply(declared);
   }
 
   /** Faults of network, disk and responses, and control of the broker's process. */
@@ -329,6 +357,9 @@ export class TestBroker implements AsyncDisposable {
         onStart: () => {
           this.#mayDie = false;
           this.#death = undefined;
+        },
+        onOpen: (node) => {
+          node.broker.topicCreator.reserved = parts.reserved;
         },
         onDeath: (error) => {
           if (!this.#mayDie) this.#death = error;
@@ -467,6 +498,21 @@ export class TestBroker implements AsyncDisposable {
       connect: (sasl) => this.#connect({ clientId: OBSERVER_CLIENT_ID, sasl }, true),
     });
     await parts.registry.start();
+  }
+
+  async #apply(declared: TestDeclaration): Promise<void> {
+    const parts = this.#parts;
+    const nodes = parts.brokers.flatMap(({ node }) => node ?? []);
+    await declared.createIn({
+      nodes,
+      time: parts.time,
+      logger: this.#logger,
+      registry: parts.registry?.ownClient(),
+      connect: () =>
+        this.#connect({ clientId: OBSERVER_CLIENT_ID, sasl: parts.users?.ownLogin }, true),
+    });
+    parts.reserved = new Set();
+    for (const { broker } of nodes) broker.topicCreator.reserved = parts.reserved;
   }
 
   #logged(line: string): void {

@@ -6,7 +6,7 @@ import type { SimNetwork } from "../platform/simulated/network.ts";
 import type { SimObjectStore } from "../platform/simulated/object-store.ts";
 import type { SimRandom } from "../platform/simulated/random.ts";
 import type { Logger } from "../logging/logger.ts";
-import { BrokerProcess } from "./broker-process.ts";
+import { BrokerProcess, type BrokerProcessOptions } from "./broker-process.ts";
 import { DirectoryDisk } from "./directory-disk.ts";
 import type { FaultyBroker } from "./faults.ts";
 import type { TcpGateway } from "./tcp-gateway.ts";
@@ -31,6 +31,7 @@ export interface TestProcessOptions {
   readonly isUnprotected: boolean;
   readonly replaceRoute: (route: Route) => Route;
   readonly onStart: () => void;
+  readonly onOpen: BrokerProcessOptions["onOpen"];
   readonly onDeath: (error: Error) => void;
 }
 

@@ -122,6 +122,11 @@ export class TestRegistryHost implements TestRegistry {
     };
   }
 
+  /** A client with all permissions, which no fault affects. */
+  ownClient(): RegistryClient {
+    return new RegistryClient({ url: ORIGIN }, this.httpFor("kit"));
+  }
+
   register(
     subject: string,
     schema: string | object,
@@ -129,7 +134,7 @@ export class TestRegistryHost implements TestRegistry {
   ): Promise<number> {
     const { type = "AVRO", references = [] } = options;
     const text = typeof schema === "string" ? schema : JSON.stringify(schema);
-    const client = new RegistryClient({ url: ORIGIN }, this.httpFor("kit"));
+    const client = this.ownClient();
     return this.#options.time.passDuring(() =>
       client.register(subject, { schemaType: type, schema: text, references }),
     );

@@ -86,6 +86,14 @@ zones:
   # Before Kubernetes 1.35: the zone of each node's volume, in the order of the pods.
   names: []
 
+# Topics, schemas and ACLs that the nodes create if they are missing, before they become ready.
+# A change of these values restarts the nodes one by one.
+apply:
+  # The text of a file for `moldau apply`, as from --set-file apply.file=topics.yaml.
+  file: ""
+  # The texts of the schema files that it names, by their file names. They need --schema-registry in extraArgs.
+  schemas: {}
+
 # A bash script that runs after each installation and upgrade, for example to create topics and
 # ACLs with /etc/moldau/admin. It must be safe to run repeatedly, and twice at the same time.
 setupScript: ""

@@ -49,6 +49,8 @@ export class TopicCreator {
   readonly #creating = new Map<string, Promise<void>>();
   readonly #failures = new Map<string, string>();
   readonly #warned = new Set<InternalReplicationSetting>();
+  /** Topics that are not created on first use, because the node is about to create them as its operator has declared. */
+  reserved: ReadonlySet<string> = new Set();
 
   constructor(broker: TopicCreatorHost) {
     this.#broker = broker;
@@ -70,6 +72,7 @@ export class TopicCreator {
     const pending: Promise<void>[] = [];
     const missing: CreatableTopic[] = [];
     for (const topic of topics) {
+      if (this.reserved.has(topic.name)) continue;
       const underWay = this.#creating.get(topic.name);
       if (underWay === undefined) missing.push(topic);
       else pending.push(underWay);

@@ -40,6 +40,8 @@ const connection: Page = {
         ["MOLDAU_PASSWORD", "the password of the user"],
         ["MOLDAU_TIER", "same as --tier of moldau start"],
         ["MOLDAU_MONITOR", "same as --monitor of moldau start"],
+        ["MOLDAU_APPLY", "same as --apply of moldau start"],
+        ["MOLDAU_SCHEMA_REGISTRY", "same as --schema-registry of moldau start"],
         ["MOLDAU_CONSOLE_URL", "same as --console-url and --public-url"],
         ["MOLDAU_CONSOLE_LOGIN", "same as --console-login and --login"],
         ["MOLDAU_CONSOLE_ALLOW_HTTP", "true: same as --console-allow-http and --allow-http"],

@@ -31,6 +31,11 @@ const nodeOptions = {
     about: "keep older records and a backup in s3://bucket/prefix, or in a folder",
   }),
   set: texts({ short: "s", takes: "name=value", about: "a setting, by its name in Kafka" }),
+  apply: text({
+    takes: "file",
+    about: "create the missing topics, schemas and ACLs of a file for moldau apply",
+    completes: "files",
+  }),
   "secure-folder": text({
     takes: "folder",
     about: "the files of moldau secure (default: the folder DATA-secure beside the data)",
@@ -134,5 +139,8 @@ export const dev = command({
       about: "stop when standard input closes, as when the test that started it is killed",
     }),
   },
-  examples: [["moldau dev --port 0", "a broker for experiments, at any free port"]],
+  examples: [
+    ["moldau dev --port 0", "a broker for experiments, at any free port"],
+    ["moldau dev --apply kafka.yaml", "a broker with the topics and schemas of a project"],
+  ],
 });

@@ -12,6 +12,7 @@ import { readNodeConfiguration } from "./node-configuration.ts";
 import { factsOf } from "./node-facts.ts";
 import { makeLogger } from "./node-logger.ts";
 import { startOwnNode } from "./own-node.ts";
+import { readStartDeclaration } from "./start-declaration.ts";
 
 /**
  * One node of `moldau start --brokers`, in a process of its own. It stops when the starting process says so or ends; a
@@ -45,7 +46,10 @@ export async function runClusterNode(
     removesDisconnected: options.development,
   };
   const { monitor } = options;
-  const started = await startOwnNode(terminal, { ...own, monitor }).catch((thrown: unknown) => {
+  const starting = readStartDeclaration(terminal, options, configuration.loaded.config).then(
+    (declared) => startOwnNode(terminal, { ...own, monitor, declared }),
+  );
+  const started = await starting.catch((thrown: unknown) => {
     const { code, message, remedy } = problemOf(thrown);
     tell({ kind: "failed", code, message, remedy });
     return undefined;

@@ -1,4 +1,5 @@
 import { hostNode, type HostedNode } from "../../host/hosted-node.ts";
+import type { NodeMonitor } from "../../host/monitor/node-monitor.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { RunningNode } from "../../server/node.ts";
 import type { ProtectionOverride } from "../../server/security/protection-guard.ts";
@@ -6,6 +7,7 @@ import type { SecureFolder } from "../secure/secure-folder.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { NodeFacts } from "./banner.ts";
 import type { NodeConfiguration } from "./node-configuration.ts";
+import type { StartDeclaration } from "./start-declaration.ts";
 import { monitorAddress, startMonitor } from "./start-monitor.ts";
 import { startProblem } from "./start-problem.ts";
 import { compileEarlierWhenBusy } from "./v8-options.ts";
@@ -22,6 +24,7 @@ export interface OwnNodeOptions {
   readonly protectionOverride: ProtectionOverride | undefined;
   /** Groups remove a member soon after its connections close, as under `moldau dev`. */
   readonly removesDisconnected: boolean;
+  readonly declared: StartDeclaration | undefined;
 }
 
 export interface OwnNode {
@@ -30,7 +33,8 @@ export interface OwnNode {
 }
 
 /**
- * Opens the monitoring port and starts the node of this process; `undefined` if the signal comes before it is ready.
+ * Opens the monitoring port, starts the node of this process, and creates what is declared; `undefined` if the signal
+ * comes before the node is ready.
  * @throws Problem that says why the node cannot start
  */
 export async function startOwnNode(
@@ -41,7 +45,7 @@ export async function startOwnNode(
   const port = address && (await startMonitor({ platform, logger: options.logger, ...address }));
   let hosted: HostedNode | undefined;
   try {
-    hosted = await startWithUsers(platform, options, (node) => port?.monitor.watch(node));
+    hosted = await startDeclared(platform, options, port?.monitor);
   } finally {
     if (hosted === undefined) await port?.close();
   }
@@ -51,6 +55,37 @@ export async function startOwnNode(
   port.monitor.started();
   hosted.closeLast(port);
   return { hosted, facts: { monitor: port.url } };
+}
+
+async function startDeclared(
+  platform: Terminal["platform"],
+  options: OwnNodeOptions,
+  monitor: NodeMonitor | undefined,
+): Promise<HostedNode | undefined> {
+  const { declared, logger, signal } = options;
+  const hosted = await startWithUsers(platform, options, (node) => {
+    monitor?.watch(node);
+    // An early client would otherwise give these topics the default number of partitions.
+    node.broker.topicCreator.reserved = new Set(
+      declared?.declaration.topics.map(({ name }) => name),
+    );
+  });
+  if (hosted === undefined || declared === undefined) return hosted;
+  try {
+    const { applyAtStart } = await import("./apply-at-start.ts");
+    const onWait = (reason: string): void => monitor?.waits(reason);
+    await applyAtStart(hosted, declared, { platform, logger, signal, onWait });
+  } catch (thrown) {
+    // The original failure is reported, not one from closing.
+    await hosted.close().catch(() => undefined);
+    throw thrown;
+  }
+  if (signal.aborted) {
+    await hosted.close();
+    return undefined;
+  }
+  hosted.node.broker.topicCreator.reserved = new Set();
+  return hosted;
 }
 
 async function startWithUsers(

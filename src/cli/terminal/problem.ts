@@ -87,6 +87,7 @@ const known: Readonly<Record<string, Known>> = {
   BACKUP_NOT_WHOLE: { code: "MLD1040" },
   BACKUP_COPY_REFUSED: { code: "MLD1041" },
   BACKUP_OVERTAKEN: { code: "MLD1042" },
+  APPLY_FAILED: { code: "MLD1043" },
   PROTECTION_LOST: { code: "MLD1026" },
   NODE_FOLDERS_FOREIGN: { code: "MLD1027" },
   ALREADY_FORMATTED: { code: "MLD1011" },

@@ -3,13 +3,11 @@ import type { RunningNode } from "../../server/node.ts";
 import { NodeMetrics } from "./metrics/node-metrics.ts";
 import { Readiness } from "./readiness.ts";
 
-const STARTING = "the node is starting";
-
 /** The readiness and the metrics of one node, from before its start until after its stop. */
 export class NodeMonitor {
   readonly #metrics: NodeMetrics;
   #readiness: Readiness | undefined;
-  #hasStarted = false;
+  #whyStarting: string | undefined = "the node is starting";
   #scraping: Promise<readonly Uint8Array[]> | undefined;
 
   constructor(platform: HostPlatform) {
@@ -22,14 +20,19 @@ export class NodeMonitor {
     this.#metrics.watch(node);
   }
 
+  /** The host's own part of the start waits for this reason. */
+  waits(reason: string): void {
+    this.#whyStarting = reason;
+  }
+
   /** The host has done its own part of the start, such as storing the first users. */
   started(): void {
-    this.#hasStarted = true;
+    this.#whyStarting = undefined;
   }
 
   /** Why the node is not ready; `undefined` if it is. */
   whyNotReady(): string | undefined {
-    return this.#readiness?.whyNot() ?? (this.#hasStarted ? undefined : STARTING);
+    return this.#readiness?.whyNot() ?? this.#whyStarting;
   }
 
   /** The metrics in Prometheus' text format, in pieces. Scrapes at the same time share the work. */

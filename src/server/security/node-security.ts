@@ -10,6 +10,7 @@ import {
 import { nodeListeners, protocolOfListener } from "../../config/listeners.ts";
 import { assert } from "../../core/assert.ts";
 import { MoldauError } from "../../core/errors.ts";
+import type { TlsOptions } from "../../platform/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { OAuthTokenSource } from "../../security/sasl/oauth-token.ts";
 import { oidcTokenSource } from "../../security/sasl/oidc.ts";
@@ -29,37 +30,45 @@ export async function nodeSecurityOf(
   platform: Platform,
   config: BrokerConfig,
 ): Promise<NodeSecurity> {
-  const { interBroker, controllerNames } = nodeListeners(config);
+  const { controllerNames } = nodeListeners(config);
   const [controller = "CONTROLLER"] = controllerNames;
+  const mechanism = config.get("sasl.mechanism.controller.protocol");
+  const securityOf = (credentials: NodeCredentials | undefined): ConnectionSecurity | undefined =>
+    credentials && new ConnectionSecurity(credentials, platform);
   return {
-    brokers: await securityOf(
-      platform,
-      config,
-      interBroker,
-      config.get("sasl.mechanism.inter.broker.protocol"),
-    ),
-    controllers: await securityOf(
-      platform,
-      config,
-      controller,
-      config.get("sasl.mechanism.controller.protocol"),
-    ),
+    brokers: securityOf(await brokerCredentialsOf(platform, config)),
+    controllers: securityOf(await credentialsOf(platform, config, controller, mechanism)),
   };
 }
 
-async function securityOf(
+/** The certificates and the login of a node on one listener. */
+export interface NodeCredentials {
+  readonly tls: TlsOptions | undefined;
+  readonly sasl: SaslOptions | undefined;
+}
+
+/** The credentials of this node for brokers; `undefined` for plaintext. Throws as {@link nodeSecurityOf} does. */
+export function brokerCredentialsOf(
+  platform: Platform,
+  config: BrokerConfig,
+): Promise<NodeCredentials | undefined> {
+  const mechanism = config.get("sasl.mechanism.inter.broker.protocol");
+  return credentialsOf(platform, config, nodeListeners(config).interBroker, mechanism);
+}
+
+async function credentialsOf(
   platform: Platform,
   config: BrokerConfig,
   listener: string,
   mechanism: string,
-): Promise<ConnectionSecurity | undefined> {
+): Promise<NodeCredentials | undefined> {
   const protocol = protocolOfListener(config, listener);
   if (protocol === "PLAINTEXT") return undefined;
   const tls = usesTls({ protocol })
     ? await clientTlsOf({ ...platform, config, listener })
     : undefined;
   const sasl = usesSasl({ protocol }) ? loginOf(platform, config, listener, mechanism) : undefined;
-  return new ConnectionSecurity({ tls, sasl }, platform);
+  return { tls, sasl };
 }
 
 /** The login of this node at others, from the JAAS entry of the mechanism. */

@@ -106,10 +106,10 @@ let starts = 0;
 /** Runs `moldau start` (or `dev`) and resolves once it is ready. */
 export async function startBroker(
   args: readonly string[],
-  options: ProcessOptions & { readonly folder: string },
+  options: ProcessOptions & { readonly folder: string; readonly bin?: string },
 ): Promise<BrokerProcess> {
   const readyFile = join(options.folder, `ready-${process.pid}-${starts++}.json`);
-  const child = spawn(process.execPath, [bin, ...args, "--ready-file", readyFile], {
+  const child = spawn(process.execPath, [options.bin ?? bin, ...args, "--ready-file", readyFile], {
     env: environment(options.env),
     cwd: options.folder,
     stdio: ["ignore", "pipe", "pipe"],

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test, type TestContext } from "node:test";
+import { ORDER_SCHEMA, SCHEMAS, TOPICS } from "../../apply/start-files.fixture.ts";
 import { installedCopy, jarsOf, pythonWith } from "../../interop/cache.ts";
 import { QUICK_JVM } from "../../interop/jvm.ts";
 import { buildImage, IMAGE } from "./built-image.fixture.ts";
@@ -66,6 +67,34 @@ for (const [name, args] of Object.entries({
     assert.equal(await podman("exec", container, ...list), "orders");
   });
 }
+
+test("the image creates the topics of a file and of KAFKA_CREATE_TOPICS before it reports its start", async (t) => {
+  fs.mkdirSync(host.at("kafka"));
+  fs.writeFileSync(
+    host.at("kafka", "kafka.yaml"),
+    TOPICS.replace("replicas: 3", "replicas: 1") + SCHEMAS,
+  );
+  fs.writeFileSync(host.at("kafka", "order.avsc"), ORDER_SCHEMA);
+  const container = await runBroker(t, [
+    ...READ_ONLY,
+    `--volume=${host.at("kafka")}:/mnt/kafka:ro`,
+    "--env=MOLDAU_APPLY=/mnt/kafka/kafka.yaml",
+    "--env=MOLDAU_SCHEMA_REGISTRY=0.0.0.0:8081",
+    "--env=KAFKA_CREATE_TOPICS=news:2:1;prices:3:1:compact,delete",
+    "--env=KAFKA_CREATE_TOPICS_SEPARATOR=;",
+    IMAGE,
+    "/etc/confluent/docker/run",
+  ]);
+  const log = await started(container, 1);
+  assert.match(log, /created the schema of orders-value.*Kafka Server started/s);
+  assert.doesNotMatch(log, /create\.topics/);
+  const listed = await host.output([...KCAT.slice(0, -2), "-L"]);
+  for (const [name, partitions] of Object.entries({ orders: 6, news: 2, prices: 3 })) {
+    assert.match(listed, new RegExp(`topic "${name}" with ${partitions} partitions`));
+  }
+  const check = ["apply", "/mnt/kafka/kafka.yaml", "--check", "--registry=http://localhost:8081"];
+  await assert.doesNotReject(podman("exec", container, "moldau", ...check));
+});
 
 /** The files that the TLS example of docker/README.md names. */
 async function makeSecrets(): Promise<void> {

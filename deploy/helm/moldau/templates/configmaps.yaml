@@ -18,6 +18,7 @@ data:
   server.properties: {{ include "moldau.properties" . | toJson }}
   # The next upgrade finds the removed users by this list.
   users: {{ include "moldau.users" . | quote }}
+  replicas: {{ .Values.replicas | toJson | quote }}
   uses-global-registry: {{ include "moldau.usesGlobalRegistry" . | quote }}
   {{- with .Values.setupScript }}
   setup-script: {{ replace "\r\n" "\n" . | toJson }}
@@ -30,3 +31,11 @@ data:
     {{- /* Git for Windows checks files out with CRLF. */}}
     {{- $.Files.Get $path | replace "\r" "" | trim | nindent 4 }}
   {{- end }}
+{{- with (.Values.apply).file }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "moldau.metadata" (list $ "-apply") | nindent 2 }}
+data: {{ merge (dict "apply.yaml" .) ($.Values.apply.schemas | default dict) | toJson }}
+{{- end }}

@@ -1,4 +1,5 @@
 {{- $readAtStart := list (include "moldau.properties" .) (.Files.Get "scripts/node" | replace "\r" "") (pick .Values.external "type" "host" "hosts" "firstNodePort" "port") }}
+{{- if (.Values.apply).file }}{{ $readAtStart = append $readAtStart .Values.apply }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -77,6 +78,9 @@ spec:
             - { name: EXTERNAL, value: {{ quote .Values.external.enabled }} }
             - { name: RECOVERED, value: {{ quote .Values.recovery.recovered }} }
             - { name: MOLDAU_MONITOR, value: "0.0.0.0:9404" }
+            {{- if (.Values.apply).file }}
+            - { name: MOLDAU_APPLY, value: /mnt/apply/apply.yaml }
+            {{- end }}
             {{- if (.Values.zones).enabled }}
             - { name: ZONES_ENABLED, value: "true" }
             {{- with .Values.zones.names }}
@@ -110,11 +114,18 @@ spec:
           resources: {{ toJson .Values.resources }}
           {{- include "moldau.container" . | nindent 10 }}
             - { name: data, mountPath: /var/lib/kafka/data }
+            {{- if (.Values.apply).file }}
+            - { name: apply, mountPath: /mnt/apply, readOnly: true }
+            {{- end }}
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
       volumes:
         {{- include "moldau.volumes" (dict "root" . "passwords" "moldau-node") | nindent 8 }}
+        {{- if (.Values.apply).file }}
+        - name: apply
+          configMap: { name: {{ include "moldau.name" . }}-apply }
+        {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}

@@ -23,6 +23,7 @@ import { FreePorts } from "../../../host/cluster/free-ports.ts";
 import { nodeEntryOf, processAgeMs } from "../../start/node-facts.ts";
 import { NodeProcess, type NodeProcessOptions } from "../../start/node-process.ts";
 import { openHttpServers } from "../../start/http-servers.ts";
+import { BROKERS_VARIABLE, NO_DECLARATION } from "../../start/start-declaration.ts";
 import { monitorAddress, monitorFlagOfNode } from "../../start/start-monitor.ts";
 
 const RACKS = 3;
@@ -121,7 +122,11 @@ function clusterFacts(nodes: readonly NodeFacts[]): NodeFacts {
   };
 }
 
-type ProcessPlan = NodePlan & Pick<NodeProcessOptions, "args" | "env">;
+type ProcessPlan = NodePlan &
+  Pick<NodeProcessOptions, "args" | "env"> & {
+    /** The variables for the first start. A node that starts again in a running cluster creates nothing. */
+    readonly firstEnv: NodeProcessOptions["env"];
+  };
 type Processes = LocalCluster<ProcessPlan, NodeFacts>;
 
 interface Reporting {
@@ -153,6 +158,7 @@ function processesOf(
     launch(node, onEnd) {
       const started = new NodeProcess({
         ...node,
+        env: processes.has(node.id) ? node.env : node.firstEnv,
         onLine: (line, stream) => print(node.id, line, stream),
         onEnd,
       });
@@ -184,6 +190,11 @@ function plansOf(
   { config, listeners }: { readonly config: BrokerConfig; readonly listeners: NodesListeners },
 ): ProcessPlan[] {
   const env = { ...terminal.env, CLUSTER_ID: clusterId };
+  const firstEnv = {
+    ...env,
+    ...(options.apply === undefined ? {} : { MOLDAU_APPLY: options.apply }),
+    [BROKERS_VARIABLE]: String(nodes.length),
+  };
   const forPeople = terminal.stdout.isTTY === true;
   const secureFolder = options["secure-folder"];
   const monitor = monitorAddress(options.monitor, terminal.env);
@@ -211,7 +222,13 @@ function plansOf(
       "--log-level",
       options["log-level"] ?? (forPeople ? "warn" : "info"),
     ];
-    return { id: node.id, isController: node.isController, args, env };
+    return {
+      id: node.id,
+      isController: node.isController,
+      args,
+      firstEnv,
+      env: { ...env, ...NO_DECLARATION },
+    };
   });
 }
 

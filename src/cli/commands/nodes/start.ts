@@ -24,6 +24,7 @@ import { withDevSettings } from "../../start/dev-settings.ts";
 import { givenSettings } from "../../start/node-configuration.ts";
 import { Ending, endSoon } from "../../start/ending.ts";
 import { startOwnNode } from "../../start/own-node.ts";
+import { readStartDeclaration, withNeededRegistry } from "../../start/start-declaration.ts";
 import { factsOf } from "../../start/node-facts.ts";
 import { logFormat, makeLogger } from "../../start/node-logger.ts";
 import { openHttpServers, type HttpServers } from "../../start/http-servers.ts";
@@ -61,14 +62,16 @@ export async function runDev(
 async function startAndServe(
   terminal: Terminal,
   file: string | undefined,
-  options: Options<typeof start>,
+  given: Options<typeof start>,
   temporary: string | undefined,
   input?: Readable,
 ): Promise<ExitCode> {
-  checkConsoleOptions(terminal, options);
+  checkConsoleOptions(terminal, given);
   const forPeople = terminal.stdout.isTTY === true;
-  const { configuration, secured } = readSecuredConfiguration(terminal, file, options);
+  const { configuration, secured } = readSecuredConfiguration(terminal, file, given);
   const { loaded, environment } = configuration;
+  const declared = await readStartDeclaration(terminal, given, loaded.config);
+  const options = withNeededRegistry(withRegistryOf(terminal, given), declared, loaded.config);
   const clientConfig = secured === undefined ? {} : { clientConfig: adminConfig(secured) };
   const cluster = clusterToStart(terminal.platform.disk, loaded.config, options);
   if (cluster !== undefined) {
@@ -92,6 +95,7 @@ async function startAndServe(
     secured,
     protectionOverride: protectionOverrideOf(terminal, options),
     removesDisconnected: options.development,
+    declared,
   });
   if (own === undefined) {
     logger.info("stopped before it was ready");
@@ -107,6 +111,13 @@ async function startAndServe(
   const readyFile = options["ready-file"];
   if (readyFile !== undefined) fs.rmSync(readyFile, { force: true });
   return ExitCode.ok;
+}
+
+/** `MOLDAU_SCHEMA_REGISTRY` stands for the flag, which the scripts of the image cannot pass. */
+function withRegistryOf({ env }: Terminal, options: Options<typeof start>): Options<typeof start> {
+  const address =
+    options["schema-registry"] ?? (env["MOLDAU_SCHEMA_REGISTRY"]?.trim() || undefined);
+  return { ...options, "schema-registry": address };
 }
 
 /** The console and the schema registry of a single node. */

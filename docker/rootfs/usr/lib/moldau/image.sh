@@ -7,10 +7,11 @@ root="${MOLDAU_ROOT:-}"
 # A cluster id that the apache/kafka image uses when CLUSTER_ID is not given.
 default_cluster_id="5L6g3nShT-eMCtK--X86sw"
 
-# Variables with the prefix that are not settings, as in the apache/kafka image.
+# Variables with the prefix that are not settings: those of the apache/kafka image, and two that declare topics.
 not_settings=" KAFKA_VERSION KAFKA_HEAP_OPTS KAFKA_LOG4J_OPTS KAFKA_OPTS KAFKA_JMX_OPTS \
 KAFKA_JVM_PERFORMANCE_OPTS KAFKA_GC_LOG_OPTS KAFKA_LOG4J_ROOT_LOGLEVEL KAFKA_LOG4J_LOGGERS \
-KAFKA_TOOLS_LOG4J_LOGLEVEL KAFKA_JMX_HOSTNAME KAFKA_JMX_PORT "
+KAFKA_TOOLS_LOG4J_LOGLEVEL KAFKA_JMX_HOSTNAME KAFKA_JMX_PORT \
+KAFKA_CREATE_TOPICS KAFKA_CREATE_TOPICS_SEPARATOR "
 
 # Compose files for bitnami/kafka write settings as KAFKA_CFG_NAME, and keep data below /bitnami.
 take_bitnami_variables() {

@@ -1,0 +1,49 @@
+import { isWholeCluster } from "../../config/listeners.ts";
+import { createMissing } from "../../host/apply/create-missing.ts";
+import { fitDeclaration } from "../../host/apply/fit-declaration.ts";
+import { openNodeTarget } from "../../host/apply/node-target.ts";
+import type { HostedNode } from "../../host/hosted-node.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { HostPlatform } from "../../platform/host-platform.ts";
+import type { StartDeclaration } from "./start-declaration.ts";
+
+export interface ApplyAtStart {
+  readonly platform: HostPlatform;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+  /** Gets the reason why the node is not ready yet. */
+  readonly onWait: (reason: string) => void;
+}
+
+/** Creates what is declared and missing. Throws if the cluster refuses that, or if the node fails meanwhile. */
+export async function applyAtStart(
+  hosted: HostedNode,
+  declared: StartDeclaration,
+  { platform, logger: nodeLogger, signal, onWait }: ApplyAtStart,
+): Promise<void> {
+  const { node, config } = hosted;
+  const logger = nodeLogger.child({ module: "apply" });
+  if (!config.get("process.roles").includes("broker")) {
+    logger.warn("a node that is only a controller creates no declared topics, schemas or ACLs", {
+      remedy: "Give the declarations to the brokers.",
+    });
+    return;
+  }
+  const brokers = declared.brokers ?? (isWholeCluster(config) ? 1 : undefined);
+  const cluster = { brokers: brokers ?? 1, hasAuthorizer: node.authorizer !== undefined };
+  const declaration = declared.isDevelopment
+    ? fitDeclaration(declared.declaration, cluster, logger)
+    : declared.declaration;
+  const needsRegistry = declaration.subjects.length > 0;
+  await createMissing({
+    node,
+    clock: platform.clock,
+    declaration,
+    brokers,
+    logger,
+    signal: AbortSignal.any([signal, hosted.failed]),
+    onWait,
+    open: () => openNodeTarget({ platform, node, logger, needsRegistry }),
+  });
+  hosted.failed.throwIfAborted();
+}
