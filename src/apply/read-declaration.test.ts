@@ -98,6 +98,13 @@ test("a mistake in the structure is refused with its line", async () => {
   ]);
 });
 
+test("an error of syntax quotes its line, with the characters that cannot be seen", async () => {
+  await assert.rejects(read(topic("partitions:\u00a06\n    replicas: 1")), {
+    message: /^k\.yaml:3: " {4}partitions:\\u00a06" is not valid YAML/,
+  });
+  await assert.rejects(read("```yaml\ntopics:\n  a:\n```"), { remedy: /Markdown/ });
+});
+
 test("invalid, internal and colliding names of topics are refused", async () => {
   await assertRefused([
     ...["a b", "..", "ä", "a*", "x".repeat(250)].map(

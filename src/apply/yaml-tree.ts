@@ -29,8 +29,10 @@ const STANDARD_TAG = /^tag:yaml\.org,2002:(?:str|map|seq)$/;
 /** Parses one document. `name` is the name of the file, for messages. */
 export function parseTree(text: string, name: string): Tree {
   const lineCounter = new LineCounter();
-  const whereAt = (offset: number): string => `${name}:${lineCounter.linePos(offset).line || 1}`;
-  const documents = parseAllDocuments(splitLines(text).join("\n"), {
+  const lines = splitLines(text);
+  const lineAt = (offset: number): number => lineCounter.linePos(offset).line || 1;
+  const whereAt = (offset: number): string => `${name}:${lineAt(offset)}`;
+  const documents = parseAllDocuments(lines.join("\n"), {
     // The default schema rounds numbers beyond 2^53, and reads a topic named `1.10` as 1.1.
     schema: "failsafe",
     // The library needs quadratic time to find repeated keys.
@@ -40,7 +42,10 @@ export function parseTree(text: string, name: string): Tree {
   });
   const trees = documents.map(({ errors, contents, range }) => {
     const [error] = errors;
-    if (error !== undefined) throw problemAt(whereAt(error.pos[0]), ...explanationOf(error));
+    if (error !== undefined) {
+      const [offset] = error.pos;
+      throw problemAt(whereAt(offset), ...explanationOf(error, lines[lineAt(offset) - 1] ?? ""));
+    }
     return new TreeBuilder(whereAt).build(contents, whereAt(range[0]), 0);
   });
   const [first, second] = trees.filter(({ kind }) => kind !== "empty");
@@ -51,10 +56,16 @@ export function parseTree(text: string, name: string): Tree {
   return first ?? { kind: "empty", where: `${name}:1` };
 }
 
-function explanationOf({ code, message }: YAMLError): [message: string, remedy?: string] {
+/** Quotes the line, because the cause can be a character that an editor does not show. */
+function explanationOf(
+  { code, message }: YAMLError,
+  line: string,
+): [message: string, remedy?: string] {
   if (code === "RESOURCE_EXHAUSTION") return [`values are nested deeper than ${DEPTH_MAX} levels`];
-  if (code === "BAD_ALIAS") return ["this is not valid YAML", 'put a * in quotes: "*"'];
-  return [`this is not valid YAML: ${message.slice(0, 200)}`];
+  const invalid = `${quoted(line)} is not valid YAML`;
+  if (code === "BAD_ALIAS") return [invalid, 'put a * in quotes: "*"'];
+  if (line.startsWith("```")) return [invalid, "remove the lines of the Markdown code block"];
+  return [`${invalid}: ${message.slice(0, 200)}`];
 }
 
 /** Resolves aliases and merge keys in one pass. The library searches the whole document for each alias. */
