@@ -1,12 +1,14 @@
 // The error classes of kafkajs, with its hierarchy, names and fields. Programs test them with `instanceof` and `name`.
 
+import type { PartitionMetadata } from "../producer/types.ts";
+
 /** The options of {@link KafkaJSError}. */
 export interface KafkaJSErrorMetadata {
-  retriable?: boolean | undefined;
+  retriable?: boolean;
   cause?: unknown;
   topic?: string;
   partitionId?: number;
-  metadata?: object;
+  metadata?: PartitionMetadata;
 }
 
 export interface KafkaJSOffsetOutOfRangeMetadata {
@@ -39,7 +41,7 @@ export interface KafkaJSTopicMetadataNotLoadedMetadata {
 
 export interface KafkaJSStaleTopicMetadataAssignmentMetadata {
   topic: string;
-  unknownPartitions: object[];
+  unknownPartitions: PartitionMetadata[];
 }
 
 export interface KafkaJSServerDoesNotSupportApiKeyMetadata {
@@ -111,7 +113,7 @@ export class KafkaJSProtocolError extends KafkaJSError {
 
   constructor(reason: Reason, options: KafkaJSErrorMetadata = {}) {
     const { type, code, retriable } = fieldsOf(reason);
-    super(reason, { retriable: options.retriable ?? retriable, cause: options.cause });
+    super(reason, { retriable: options.retriable ?? retriable ?? true, cause: options.cause });
     Object.assign(this, { type, code });
   }
 }
