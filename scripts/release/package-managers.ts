@@ -25,6 +25,7 @@ interface PackageManager {
   readonly program: string;
   /** The last word in the mark of its override in the manual. */
   readonly override: "npm" | "pnpm" | "yarn";
+  readonly lockFile: string;
   /** The arguments that install exactly what the lock file says. */
   readonly fromLockFile: readonly string[];
   /** Whether programs must start through it, because it makes no `node_modules`. */
@@ -32,23 +33,32 @@ interface PackageManager {
 }
 
 const managers: readonly PackageManager[] = [
-  { name: "npm", program: "npm", override: "npm", fromLockFile: ["ci"] },
+  {
+    name: "npm",
+    program: "npm",
+    override: "npm",
+    lockFile: "package-lock.json",
+    fromLockFile: ["ci"],
+  },
   {
     name: "pnpm",
     program: tool(`${pnpmPackage}/pnpm`),
     override: "pnpm",
+    lockFile: "pnpm-lock.yaml",
     fromLockFile: ["install", "--frozen-lockfile"],
   },
   {
     name: "yarn 1",
     program: tool("yarn/bin/yarn.js"),
     override: "yarn",
+    lockFile: "yarn.lock",
     fromLockFile: ["install", "--frozen-lockfile"],
   },
   {
     name: "yarn 4",
     program: tool("@yarnpkg/cli-dist/bin/yarn.js"),
     override: "yarn",
+    lockFile: "yarn.lock",
     fromLockFile: ["install", "--immutable"],
     hasOwnLoader: true,
   },
@@ -190,6 +200,7 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
     fs.writeFileSync(join(project, ".yarnrc"), `registry "${registry.url}"\n`);
     undoEdits(project);
     await install(["install"], "kafkajs 2.2.4");
+    const lockBefore = fs.readFileSync(join(project, manager.lockFile));
 
     copyPackedFiles(tarball, scratch);
     succeeded(
@@ -202,6 +213,7 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
     await install(manager.fromLockFile, "moldau-kafkajs 2.3.0");
 
     undoEdits(project);
+    fs.writeFileSync(join(project, manager.lockFile), lockBefore);
     await install(["install"], "kafkajs 2.2.4");
     if (!requests.includes("/kafkajs"))
       return "the package manager did not use the test's registry";
