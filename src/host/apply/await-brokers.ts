@@ -1,10 +1,10 @@
 import type { Declaration } from "../../apply/declaration.ts";
+import { SCHEMAS_TOPIC } from "../../client/admin/names/internal-topics.ts";
 import { quorumVotersOf } from "../../config/listeners.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { largest } from "../../core/lists.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { sleep } from "../../platform/waiting.ts";
-import { SCHEMAS_TOPIC } from "../../registry/registry-records.ts";
 import type { RunningNode } from "../../server/node.ts";
 
 const CHECK_MS = 20;

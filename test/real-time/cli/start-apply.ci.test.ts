@@ -1,5 +1,6 @@
 /** `--apply` and `KAFKA_CREATE_TOPICS`, in real processes. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -8,11 +9,27 @@ import { connect } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { ACLS, project, SCHEMAS, shapeOf, TOPICS } from "../../apply/start-files.fixture.ts";
+import { environment, jsonLines } from "../../cli/moldau.fixture.ts";
 import { reservePort } from "../ports.fixture.ts";
-import { moldau, moldauOnMachine, root, startBroker } from "./process.fixture.ts";
+import {
+  bin,
+  moldau,
+  moldauOnMachine,
+  outcomeOf,
+  root,
+  startBroker,
+  type Ready,
+} from "./process.fixture.ts";
 
 const ANY_PORT = ["--port", "0", "--console", "off"];
 const ONE_REPLICA = TOPICS.replace("replicas: 3", "replicas: 1");
+
+/** The response of `/readyz`; empty until the port is open. */
+const readinessAt = (port: number): Promise<string> =>
+  fetch(`http://127.0.0.1:${port}/readyz`).then(
+    (response) => response.text(),
+    () => "",
+  );
 
 for (const brokers of [1, 2]) {
   test(`dev fits a file for production to its cluster (brokers: ${brokers})`, async (t) => {
@@ -84,13 +101,8 @@ test("until its topics exist, a node is not ready and does not create them on fi
     MOLDAU_APPLY_BROKERS: "2",
   }).finally(() => (isAnnounced = true));
   t.after(async () => (await starting).stop());
-  const readiness = (): Promise<string> =>
-    fetch(`http://127.0.0.1:${port + 2}/readyz`).then(
-      (response) => response.text(),
-      () => "",
-    );
   await eventually(nodeClock, "the node waits for the second broker", async () =>
-    (await readiness()).includes("1 of 2 brokers have registered"),
+    (await readinessAt(port + 2)).includes("1 of 2 brokers have registered"),
   );
   await using kafka = await connect(`127.0.0.1:${port}`);
   await kafka.cluster.metadataOf(["orders", "undeclared"], { create: true });
@@ -105,8 +117,44 @@ test("until its topics exist, a node is not ready and does not create them on fi
   });
   await starting;
   assert.equal(await shapeOf(kafka.admin, "orders"), "6x2");
-  await eventually(nodeClock, "the node is ready", async () => (await readiness()) === "ok\n");
+  await eventually(
+    nodeClock,
+    "the node is ready",
+    async () => (await readinessAt(port + 2)) === "ok\n",
+  );
   assert.equal((await second.stop()).code, 0);
+});
+
+test("a signal stops a node that waits for other brokers", async (t) => {
+  const { folder } = project(t, TOPICS);
+  const port = await reservePort(1);
+  const args = ["start", ...ANY_PORT, "--apply=kafka.yaml", `--monitor=${port}`];
+  const env = environment({ MOLDAU_APPLY_BROKERS: "3" });
+  const child = spawn(process.execPath, [bin, ...args], { cwd: folder, env });
+  t.after(() => child.kill());
+  const ended = outcomeOf(child);
+  await eventually(nodeClock, "the node waits for brokers", async () =>
+    (await readinessAt(port)).includes("1 of 3 brokers"),
+  );
+  child.kill("SIGTERM");
+  const { code, stdout } = await ended;
+  assert.deepEqual([code, jsonLines(stdout).at(-1)?.["msg"]], [0, "stopped before it was ready"]);
+});
+
+test("a node that --brokers restarts does not create a deleted topic again", async (t) => {
+  const { folder } = project(t, TOPICS);
+  const args = ["dev", ...ANY_PORT, "--brokers=2", "--apply=kafka.yaml"];
+  const env = { KAFKA_CREATE_TOPICS: "prices:1:1" };
+  await using cluster = await startBroker(args, { folder, env });
+  await using kafka = await connect(cluster.ready.bootstrap);
+  for (const name of ["orders", "prices"]) await kafka.admin.deleteTopic(name);
+  const { pid } = cluster.ready.nodes?.[1] ?? assert.fail("the cluster must have two nodes");
+  process.kill(pid, "SIGTERM");
+  await eventually(nodeClock, "the node is back", () => {
+    const { nodes }: Ready = JSON.parse(fs.readFileSync(cluster.readyFile, "utf8"));
+    return nodes?.[1]?.pid !== pid;
+  });
+  assert.deepEqual(await kafka.admin.listTopics(), []);
 });
 
 test("a node creates topics although nothing listens at its advertised port, as in a container", async (t) => {
@@ -148,8 +196,8 @@ test("a start without declarations loads neither the YAML parser nor the code th
     registerHooks({ load(url, context, next) { console.error(url); return next(url, context); } });`,
   );
   const env = { NODE_OPTIONS: `--import=${pathToFileURL(hook).href}` };
-  const bin = join(root, "src", "cli", "bin.ts");
-  await using broker = await startBroker(["dev", ...ANY_PORT], { folder, env, bin });
+  const sources = join(root, "src", "cli", "bin.ts");
+  await using broker = await startBroker(["dev", ...ANY_PORT], { folder, env, bin: sources });
   const { stderr } = await broker.stop();
   assert.match(stderr, /start-declaration\.ts/);
   assert.doesNotMatch(stderr, /node_modules\/yaml\/|src\/(?:host\/)?apply\//);
