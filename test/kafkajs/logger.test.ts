@@ -4,7 +4,7 @@ import kafkajs from "kafkajs";
 import { Kafka, logLevel, type LogEntry } from "../../src/kafkajs/index.ts";
 
 /** The levels that the creator gets and the entries that it writes, for calls on all kinds of loggers. */
-function logOf(Library: typeof Kafka | typeof kafkajs.Kafka, initial: logLevel): unknown[] {
+function logOf(Library: typeof Kafka, initial: logLevel): unknown[] {
   const seen: unknown[] = [];
   const logCreator = (level: logLevel) => {
     seen.push(level);
