@@ -7,8 +7,8 @@ export interface Order {
 
 @Controller()
 export class OrdersController {
-  /** Answers each record of the topic `orders.total` in the topic `orders.total.reply`. */
-  @MessagePattern("orders.total")
+  /** Answers each record of the topic `order-total` in the topic `order-total.reply`. */
+  @MessagePattern("order-total")
   total(@Payload() order: Order): { cents: number } {
     return { cents: order.items.reduce((sum, { cents, count }) => sum + cents * count, 0) };
   }

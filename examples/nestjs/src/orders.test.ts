@@ -13,13 +13,13 @@ test("the service answers an order with its total", async () => {
     subscribe: { fromBeginning: true },
   });
   try {
-    client.subscribeToResponseOf("orders.total");
+    client.subscribeToResponseOf("order-total");
     await client.connect();
     const items = [
       { cents: 250, count: 2 },
       { cents: 99, count: 1 },
     ];
-    assert.deepEqual(await firstValueFrom(client.send("orders.total", { items })), { cents: 599 });
+    assert.deepEqual(await firstValueFrom(client.send("order-total", { items })), { cents: 599 });
   } finally {
     await client.close();
     await service.close();
