@@ -26,9 +26,9 @@ step("a new cluster becomes ready with its topic, its schema and its ACLs", asyn
   await shell(`podman exec -i kafka-2 moldau produce orders first -b kafka:9092 \
     --tls --ca /mnt/tls/ca.crt --user shop --password-file - < password`);
   const password = await plane.secret("kafka-passwords", "admin");
+  const node = "kafka-0.kafka-nodes.streaming.svc.cluster.local";
   const check = `podman exec -e 'MOLDAU_PASSWORD=${password}' kafka-2 moldau apply /mnt/apply/apply.yaml --check \
-    -b kafka:9092 --user admin --tls --ca /mnt/tls/ca.crt \
-    --registry https://kafka-0.kafka-nodes.streaming.svc.cluster.local:8081`;
+    -b ${node}:9092 --registry https://${node}:8081 --user admin --tls --ca /mnt/tls/ca.crt`;
   await assert.doesNotReject(shell(check));
 });
 
