@@ -138,7 +138,8 @@ async function suite({ bootstrap }) {
     equal(await admin.createTopics({ topics: [{ topic }] }), false, "a second creation");
   });
   const roundTrip = async (topic, options) => {
-    await create(topic);
+    // The timestamps of the samples are older than the default retention.
+    await create(topic, 1, [{ name: "retention.ms", value: "-1" }]);
     const records = Array.from({ length: 300 }, (_, i) => sample(i));
     const result = await produce(topic, records.map(asMessage), options);
     if (options.acks !== 0) equal(result.baseOffset, "0", "base offset");

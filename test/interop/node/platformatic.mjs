@@ -130,7 +130,8 @@ async function suite({ bootstrap }) {
     );
   });
   const roundTrip = async (topic, options) => {
-    await create(topic);
+    // The timestamps of the samples are older than the default retention.
+    await create(topic, 1, [{ name: "retention.ms", value: "-1" }]);
     const records = Array.from({ length: 300 }, (_, i) => sample(i));
     await produce(topic, records, options);
     const messages = await read(topic, 300);
