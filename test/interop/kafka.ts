@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { singleNodeSettings } from "../recordings/surroundings.fixture.ts";
 import { type Broker, type BrokerOptions, waitUntilReady } from "./broker.ts";
-import { classArchive, here, javaClassPath } from "./cache.ts";
+import { classArchive, here, javaClassPath, olderKafkaClassPath } from "./cache.ts";
 import { QUICK_JVM } from "./jvm.ts";
 import { reservePort } from "../real-time/ports.fixture.ts";
 import { run, start } from "./processes.ts";
@@ -141,4 +141,10 @@ export async function quickKafkaJvm(): Promise<readonly string[]> {
 /** Starts Apache Kafka with little work for the processors. Benchmarks use {@link startKafka}. */
 export async function startKafkaForTest(options: KafkaOptions): Promise<Broker> {
   return startKafka({ ...options, jvm: ["-Xmx1G", ...(await quickKafkaJvm())] });
+}
+
+/** Starts Apache Kafka 3.9, the oldest version that the suite tries. */
+export async function startOlderKafka(options: BrokerOptions): Promise<Broker> {
+  const jvm = ["-Xmx1G", ...QUICK_JVM, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"];
+  return startKafka({ ...options, jvm, classPath: await olderKafkaClassPath("3.9.1") });
 }

@@ -20,6 +20,7 @@ import { compactionPart } from "./parts/compaction.ts";
 import { connectPart } from "./parts/connect.ts";
 import { crossReadingPart, crossReadingPartOf } from "./parts/cross-reading.ts";
 import { differentialPart } from "./parts/differential.ts";
+import { dropInPart } from "./parts/drop-in.ts";
 import { examplesPart } from "./parts/examples.ts";
 import { controllerToolsPart } from "./parts/controller-tools.ts";
 import { flinkPart } from "./parts/flink.ts";
@@ -91,6 +92,7 @@ export const coreParts: readonly (Part | PartWithOwnBrokers)[] = [
 export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   examplesPart,
   ...[aiokafka, franzGo, kafkajs, platformatic].map(clientPart),
+  dropInPart(kafkajs),
   mixedGroupPart([javaProgram, confluentKafka, franzGo, aiokafka]),
   ownMemberPart([
     { assignor: "range", clients: [moldauClient, javaProgram, confluentKafka] },

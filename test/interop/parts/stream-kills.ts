@@ -10,9 +10,7 @@ import { whyNotAtRest } from "../../../src/simulator/stream-program/at-rest.ts";
 import { ROUND_MS, ShopInput } from "../../../src/simulator/stream-program/shop-input.ts";
 import { ShopResults } from "../../../src/simulator/stream-program/shop-results.ts";
 import type { Broker, BrokerOptions } from "../broker.ts";
-import { olderKafkaClassPath } from "../cache.ts";
-import { QUICK_JVM } from "../jvm.ts";
-import { startKafka, startKafkaForTest } from "../kafka.ts";
+import { startKafkaForTest, startOlderKafka } from "../kafka.ts";
 import { startMoldau } from "../moldau.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
 import { instanceIdOf, ShopProcesses, type ShopProcess } from "../shop-processes.ts";
@@ -173,11 +171,6 @@ function partOf({ name, product, kills, start }: Target): PartWithOwnBrokers {
       await broker.kill();
     },
   };
-}
-
-async function startOlderKafka(options: BrokerOptions): Promise<Broker> {
-  const jvm = ["-Xmx1G", ...QUICK_JVM, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"];
-  return startKafka({ ...options, jvm, classPath: await olderKafkaClassPath("3.9.1") });
 }
 
 export const streamKillsParts = [
