@@ -4,7 +4,9 @@ import * as fs from "node:fs";
 import { parse } from "yaml";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { CHART } from "./control-plane.fixture.ts";
-import { host, plane, recipe, shell, step } from "./running-cluster.fixture.ts";
+import { host, plane, recipe, shell, step, useCluster } from "./running-cluster.fixture.ts";
+
+useCluster();
 
 const admin = (command: string): Promise<string> =>
   shell(`kubectl exec kafka-0 -- /etc/moldau/admin ${command}`);

@@ -4,7 +4,9 @@ import * as fs from "node:fs";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { bin } from "../cli/process.fixture.ts";
 import { CHART, MACHINE } from "./control-plane.fixture.ts";
-import { host, recipe, shell, step } from "./running-cluster.fixture.ts";
+import { host, recipe, shell, step, useCluster } from "./running-cluster.fixture.ts";
+
+useCluster();
 
 const CERTIFICATE = "--cert shop.crt --cert-key shop.key";
 

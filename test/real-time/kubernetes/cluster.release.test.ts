@@ -6,7 +6,9 @@ import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { bin } from "../cli/process.fixture.ts";
 import { until } from "../docker/container-host.fixture.ts";
 import { CHART, MACHINE } from "./control-plane.fixture.ts";
-import { host, plane, pods, recipe, shell, step } from "./running-cluster.fixture.ts";
+import { host, plane, pods, recipe, shell, step, useCluster } from "./running-cluster.fixture.ts";
+
+useCluster();
 
 const RECORD_EVERY_MS = 50;
 

@@ -6,7 +6,9 @@ import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { IMAGE } from "../docker/built-image.fixture.ts";
 import { MACHINE } from "./control-plane.fixture.ts";
 import { writeParentChart } from "./parent-chart.fixture.ts";
-import { host, plane, pods, shell, step } from "./running-cluster.fixture.ts";
+import { host, plane, pods, shell, step, useCluster } from "./running-cluster.fixture.ts";
+
+useCluster();
 
 /** Without racks, a third of the partitions with two replicas would be only in the east. */
 const ZONES = ["east", "east", "west"];

@@ -13,19 +13,23 @@ export let host: ContainerHost;
 export let plane: ControlPlane;
 export let pods: PodRunner;
 
-before(async () => {
-  host = await ContainerHost.open();
-  plane = new ControlPlane(host);
-  await Promise.all([buildImage(), plane.start()]);
-  await plane.startControllers();
-  pods = new PodRunner(plane);
-});
-after(async () => {
-  await pods?.close();
-  await host.close();
-});
-
 let hasFailed = false;
+
+/** Each test file calls this, because files share a process, in which this module is evaluated only once. */
+export function useCluster(): void {
+  before(async () => {
+    hasFailed = false;
+    host = await ContainerHost.open();
+    plane = new ControlPlane(host);
+    await Promise.all([buildImage(), plane.start()]);
+    await plane.startControllers();
+    pods = new PodRunner(plane);
+  });
+  after(async () => {
+    await pods?.close();
+    await host.close();
+  });
+}
 
 /** A test that builds on the earlier ones. If it fails, it shows the logs of the pods. */
 export function step(name: string, body: () => Promise<void>): void {
