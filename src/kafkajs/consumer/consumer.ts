@@ -25,9 +25,6 @@ import type {
   TopicPartitionOffsetAndMetadata,
 } from "./types.ts";
 
-/** How long `stop` waits for the handler that has called it. After that the handler probably waits for `stop`. */
-const OWN_HANDLER_MS = 1_000;
-
 /**
  * Creates a consumer. It is a plain object whose methods need no `this`, because programs take them apart and tracing
  * libraries replace them.
@@ -148,12 +145,12 @@ class ConsumerLife {
 
   stop(): Promise<void> {
     this.#cancelRestart();
-    return this.#withoutDeadlock(this.#stop());
+    return this.#stop();
   }
 
   disconnect(): Promise<void> {
     this.#cancelRestart();
-    return this.#withoutDeadlock(this.#disconnect());
+    return this.#disconnect();
   }
 
   #start(settings: RunSettings): Promise<void> {
@@ -195,18 +192,6 @@ class ConsumerLife {
   async #disconnect(): Promise<void> {
     await this.#stop();
     await this.owner.disconnect();
-  }
-
-  /** Stopping waits for the handlers, so a handler must not wait for all of it. Stopping continues in the background. */
-  #withoutDeadlock(stopping: Promise<void>): Promise<void> {
-    const isInHandler = this.current?.watchOwnHandler();
-    if (isInHandler?.() !== true) return stopping;
-    return new Promise((resolve, reject) => {
-      const timer = this.#context.platform.clock.setTimer(OWN_HANDLER_MS, () => {
-        if (isInHandler()) resolve();
-      });
-      stopping.then(resolve, reject).finally(() => timer.cancel());
-    });
   }
 
   #cancelRestart(): void {

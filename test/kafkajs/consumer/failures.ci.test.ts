@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsumerCrashEvent, EachBatchPayload } from "../../../src/kafkajs/index.ts";
+import type {
+  ConsumerCrashEvent,
+  EachBatchPayload,
+  EachMessageHandler,
+} from "../../../src/kafkajs/index.ts";
 import { handler, startScene, TOPIC, watchEvents } from "./scene.fixture.ts";
 
 test("the error of a handler decides about retries and the restart, and only earlier records are committed", async () => {
@@ -83,18 +87,41 @@ test("a consumer that starts at the end does not skip the record at which it cra
   assert.deepEqual(seen, ["2", "2"]);
 });
 
-test("a handler can wait for stop or disconnect, and no later record is committed", async () => {
+test("stop and disconnect from a handler resolve after its commit, and the consumer can then run again", async () => {
   for (const method of ["stop", "disconnect"] as const) {
     await using scene = await startScene();
-    await scene.produce(4);
+    await scene.produce(3);
     const consumer = scene.consumer();
-    const events = watchEvents(consumer, "STOP");
-    await scene.run(consumer, {
-      eachMessage: handler(({ message }) => message.offset === "1" && consumer[method]()),
-    });
-    await scene.until("the consumer stops", () => events.length > 0);
-    assert.deepEqual(await scene.committed(), [2]);
+    const seen: string[] = [];
+    const restarted = Promise.withResolvers<number[]>();
+    const restart = async (): Promise<number[]> => {
+      await consumer[method]();
+      const committed = await scene.committed();
+      await scene.run(consumer, { eachMessage });
+      return committed;
+    };
+    const eachMessage: EachMessageHandler = async ({ message }) => {
+      if (seen.push(message.offset) > 1) return;
+      restarted.resolve(restart());
+      await scene.pass(5000);
+    };
+    await scene.run(consumer, { eachMessage });
+    assert.deepEqual(await restarted.promise, [1]);
+    await scene.until("all records arrive", () => seen.length >= 3);
+    assert.deepEqual([seen, scene.warnings], [["0", "1", "2"], []]);
   }
+});
+
+test("a handler that waits for stop is reported in the log", async () => {
+  await using scene = await startScene();
+  await scene.produce(1);
+  const consumer = scene.consumer();
+  const events = watchEvents(consumer, "STOP");
+  await scene.run(consumer, {
+    eachMessage: () => Promise.race([consumer.stop(), scene.pass(15_000)]),
+  });
+  await scene.until("the consumer stops", () => events.length > 0);
+  assert.match(scene.warnings.join(), /If a handler awaits stop or disconnect/);
 });
 
 test("stop from outside waits for a slow handler", async () => {

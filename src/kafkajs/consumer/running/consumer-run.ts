@@ -3,7 +3,6 @@ import { untilAborted } from "../../../platform/waiting.ts";
 import type { PartitionChoice, Position } from "../arguments.ts";
 import type { TopicPartitions } from "../../admin/types.ts";
 import { GroupSession, partitionsByTopic, type SessionOptions } from "./group-session.ts";
-import { watchOwnHandler } from "./handler-calls.ts";
 import { Pauses } from "./pauses.ts";
 import type { RunControls } from "./run-context.ts";
 
@@ -26,11 +25,6 @@ export class ConsumerRun implements RunControls {
 
   constructor(options: ConsumerRunOptions) {
     this.#options = options;
-  }
-
-  /** Returns a function that says whether the caller was started by a handler that is still running. */
-  watchOwnHandler(): () => boolean {
-    return this.#session === undefined ? () => false : watchOwnHandler(this.#session.run);
   }
 
   /** Resolves when the consumer has joined its group, was stopped, or has crashed. */

@@ -10,6 +10,8 @@ import type { RunContext } from "./run-context.ts";
 
 /** How often a consumer without work reports to its membership that it is alive. */
 const POLLED_MS = 1_000;
+/** How long `stop` waits for handlers before it logs that. */
+const SLOW_STOP_MS = 10_000;
 
 /** The `type` of the errors after which kafkajs joins its group again, instead of counting a failure. */
 const rejoinTypes: ReadonlySet<unknown> = new Set([
@@ -55,12 +57,22 @@ export class Dispatcher {
     }
   }
 
-  /** Resolves when the running handlers have ended. */
+  /**
+   * Resolves when the running handlers have ended. A handler that waits for this never ends. It cannot be told from a
+   * slow handler, whose work would be lost if this resolved early, so the wait is only logged.
+   */
   async stop(): Promise<void> {
-    const { core } = this.#run;
+    const { core, logger, member } = this.#run;
     this.#stopping.abort();
     core.wakeLoop();
+    const timer = core.cluster.platform.clock.setTimer(SLOW_STOP_MS, () =>
+      logger.error(
+        "The consumer cannot stop until its handlers return. If a handler awaits stop or disconnect, both wait forever: remove that await",
+        { groupId: member.metadata.group, partitions: [...this.#busy.keys()] },
+      ),
+    );
     while (!this.isIdle) await core.waitForChange();
+    timer.cancel();
   }
 
   /** Resolves when the handlers of these partitions have ended, or at the deadline. */

@@ -1,4 +1,3 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { yieldToEventLoop } from "../../../platform/waiting.ts";
@@ -13,15 +12,6 @@ import type { RunContext } from "./run-context.ts";
 
 /** How long handlers that never wait may run before the event loop gets a turn, which heartbeats need. */
 const TURN_MS = 10;
-
-/** The batch whose handler has started the running code. */
-const currentCall = new AsyncLocalStorage<{ run: RunContext | undefined }>();
-
-/** Returns a function that says whether the caller was started by a handler of this run that is still running. */
-export function watchOwnHandler(run: RunContext): () => boolean {
-  const call = currentCall.getStore();
-  return () => call?.run === run;
-}
 
 /** Gives one batch to the program's handler, and resolves and commits its offsets. */
 export class HandlerCall {
@@ -77,15 +67,9 @@ export class HandlerCall {
     // Nothing could be read, and the client fetches the damaged bytes again.
     if (isEmpty && batch.end === batch.from) return;
     if (isWatched) instrumentation.emit(events.START_BATCH_PROCESS, batch.summary());
-    const call: { run: RunContext | undefined } = { run: this.#run };
-    try {
-      if (isEmpty) this.#ledger.resolve(this.#progress, batch.end);
-      else if (eachMessage) await currentCall.run(call, () => this.#eachMessage(eachMessage));
-      else if (eachBatch) await currentCall.run(call, () => this.#eachBatch(eachBatch));
-    } finally {
-      // Timers and connections that the handler has opened keep the store.
-      call.run = undefined;
-    }
+    if (isEmpty) this.#ledger.resolve(this.#progress, batch.end);
+    else if (eachMessage) await this.#eachMessage(eachMessage);
+    else if (eachBatch) await this.#eachBatch(eachBatch);
     const duration = Math.round(this.#nowMs() - beganMs);
     if (isWatched) instrumentation.emit(events.END_BATCH_PROCESS, { ...batch.summary(), duration });
   }
