@@ -163,6 +163,7 @@ class ConsumerLife {
       settings,
       assigners: this.#assigners,
       topics: this.#topics,
+      targetTopics: this.cluster.targetTopics,
       prepare: async () => {
         await this.#subscribing;
         await this.cluster.refreshMetadataIfNecessary();

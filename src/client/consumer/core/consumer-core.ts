@@ -365,7 +365,9 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     const { isPaused } = partition;
     this.remove([partition]);
     this.add([{ topic, partition: index }], "earliest");
-    this.assigned(partition).isPaused = isPaused;
+    const added = this.assigned(partition);
+    added.isPaused = isPaused;
+    added.isRecreated = true;
   }
 
   #onMissing(topic: string): void {

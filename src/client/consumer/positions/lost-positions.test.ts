@@ -107,6 +107,7 @@ for (const [leaderEpoch, endOffset, policy, state, goesOnAt] of [
     assert.equal(partition.chunks.length, isKnown && endOffset >= 30 ? 1 : 0);
     const warning = { topic: "t", partition: 0, offset: 20, goesOnAt };
     assert.deepEqual(scene.logged(TRUNCATED), goesOnAt === undefined ? [] : [warning]);
+    assert.deepEqual(scene.resets, goesOnAt === undefined ? [] : [partition.position]);
     if (state !== "LOG_TRUNCATED") {
       return assert.equal(partition.fetchOffset, endOffset >= 30 ? 30 : partition.position);
     }

@@ -66,6 +66,11 @@ export class PositionScene implements ReadingContext {
   readonly leaderLookups: string[] = [];
   readonly lines: unknown[][];
   fetcherWakes = 0;
+  /** The positions that were reported as resets. */
+  readonly resets: number[] = [];
+  readonly rules = {
+    onReset: ({ position }: AssignedPartition) => void this.resets.push(position),
+  };
 
   private constructor(
     cluster: Cluster,

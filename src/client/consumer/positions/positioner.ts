@@ -134,7 +134,9 @@ export class Positioner {
     );
     for (const [place, group] of byPlace) {
       for (const [partition, found] of await this.#find(group, place)) {
-        if (isStill(partition, "start")) this.#begin(partition, found.offset, NO_EPOCH);
+        if (!isStill(partition, "start")) continue;
+        this.#begin(partition, found.offset, NO_EPOCH);
+        if (partition.isRecreated) this.#context.rules?.onReset?.(partition);
       }
     }
     return ready.some(({ wanted }) => wanted === undefined);
@@ -299,6 +301,7 @@ export class Positioner {
       const details = { topic, partition: index, offset: fetchOffset, goesOnAt: offset };
       logger.warn("offset is not in the log", details);
       this.#begin(partition, offset, NO_EPOCH);
+      this.#context.rules?.onReset?.(partition);
     }
     return found.size > 0;
   }
@@ -382,9 +385,11 @@ export class Positioner {
       offset,
       goesOnAt,
     });
-    if (isKnown) this.#begin(partition, answer.endOffset, answer.epoch);
-    else partition.wanted = { kind: "reset", offset };
-    if (isKnown) partition.leaderEpoch = leaderEpoch;
+    if (isKnown) {
+      this.#begin(partition, answer.endOffset, answer.epoch);
+      partition.leaderEpoch = leaderEpoch;
+      this.#context.rules?.onReset?.(partition);
+    } else partition.wanted = { kind: "reset", offset };
     return true;
   }
 

@@ -65,6 +65,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   isRevoked = false;
   /** Whether it was revoked, or the consumer closed. */
   isGone = false;
+  /** Whether it replaces a partition whose topic was deleted and created again. */
+  isRecreated = false;
   /** Whether the program moved the position while the member was out of the group. */
   isMovedAway = false;
   /** An error that loops get after the buffered records. */

@@ -13,6 +13,8 @@ export interface ReadingRules {
    * no longer held. Then no waiting Fetch delays records that have to be read again.
    */
   readonly fetchesInRounds?: boolean;
+  /** The position was moved because the log does not have it: it was out of range, truncated, or of a deleted topic. */
+  onReset?(partition: AssignedPartition): void;
   /** A Fetch begins. The result is called when it has ended, with the error if it failed. */
   onFetch?(nodeId: number): (error?: unknown) => void;
 }

@@ -37,7 +37,8 @@ export interface AssignerClusterOptions {
 export class AssignerCluster implements Cluster {
   readonly #owner: ClientOwner;
   readonly #options: AssignerClusterOptions;
-  readonly #topics = new Set<string>();
+  /** The topics that existed when they were added. */
+  readonly targetTopics = new Set<string>();
 
   constructor(owner: ClientOwner, options: AssignerClusterOptions) {
     this.#owner = owner;
@@ -117,14 +118,14 @@ export class AssignerCluster implements Cluster {
         await deadline.wait(CREATION_PAUSE_MS);
         deadline.check(error);
       }
-      for (const topic of topics) this.#topics.add(topic);
+      for (const topic of topics) this.targetTopics.add(topic);
     });
   }
 
   refreshMetadata(): Promise<void> {
     const create = this.#options.createsTopics;
     return this.#owner.call(async ({ cluster }, bounds) => {
-      await cluster.metadataOf([...this.#topics], { ...bounds, create });
+      await cluster.metadataOf([...this.targetTopics], { ...bounds, create });
     });
   }
 
@@ -132,7 +133,8 @@ export class AssignerCluster implements Cluster {
   async refreshMetadataIfNecessary(): Promise<void> {
     const cluster = this.#owner.current?.cluster;
     const isKnown = (topic: string): boolean => cluster?.knownTopic(topic) !== undefined;
-    if (cluster === undefined || ![...this.#topics].every(isKnown)) await this.refreshMetadata();
+    if (cluster === undefined || ![...this.targetTopics].every(isKnown))
+      await this.refreshMetadata();
   }
 
   getNodeIds(): number[] {

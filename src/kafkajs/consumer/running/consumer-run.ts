@@ -1,6 +1,10 @@
+import { KafkaError } from "../../../client/errors.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { untilAborted } from "../../../platform/waiting.ts";
+import { isWorthRetrying } from "../../connection/retry.ts";
+import { KafkaJSNonRetriableError } from "../../errors/errors.ts";
 import type { PartitionChoice, Position } from "../arguments.ts";
+import { findCoordinators } from "../../admin/groups.ts";
 import type { TopicPartitions } from "../../admin/types.ts";
 import { GroupSession, partitionsByTopic, type SessionOptions } from "./group-session.ts";
 import { Pauses } from "./pauses.ts";
@@ -33,9 +37,11 @@ export class ConsumerRun implements RunControls {
     this.#joining = joining.catch(() => undefined);
     try {
       const { dispatcher } = await joining;
-      dispatcher.dispatch().catch((thrown: unknown) => this.#crash(thrown));
+      dispatcher
+        .dispatch()
+        .catch((thrown: unknown) => this.#crash(readingError(this.#errorOf(thrown))));
     } catch (thrown) {
-      await this.#crash(thrown);
+      await this.#crash(this.#errorOf(thrown));
     }
   }
 
@@ -88,13 +94,25 @@ export class ConsumerRun implements RunControls {
     signal.throwIfAborted();
     const session = new GroupSession(cluster, this.#options, this);
     this.#session = session;
-    await session.join(signal);
+    try {
+      await session.join(signal);
+    } catch (thrown) {
+      // kafkajs has another error class if even the search for the coordinator is refused.
+      if (thrown instanceof KafkaError && thrown.code === "GROUP_AUTHORIZATION_FAILED") {
+        const deadline = cluster.deadline({ signal });
+        await findCoordinators({ cluster, deadline }, [this.#options.consumer.groupId]);
+      }
+      throw thrown;
+    }
     return session;
   }
 
-  async #crash(thrown: unknown): Promise<void> {
-    const { owner, onCrash } = this.#options;
-    if (this.isRunning) await onCrash((this.#session ?? owner).errorOf(thrown));
+  #errorOf(thrown: unknown): Error {
+    return (this.#session ?? this.#options.owner).errorOf(thrown);
+  }
+
+  async #crash(error: Error): Promise<void> {
+    if (this.isRunning) await this.#options.onCrash(error);
   }
 
   #updateAll(): void {
@@ -102,4 +120,17 @@ export class ConsumerRun implements RunControls {
     for (const partition of session?.run.core.partitions.values() ?? [])
       session?.dispatcher.update(partition);
   }
+}
+
+/** The names of the errors that kafkajs does not wrap when they end a running consumer. */
+const finalNames: ReadonlySet<string> = new Set([
+  "KafkaJSNonRetriableError",
+  "KafkaJSNumberOfRetriesExceeded",
+  "KafkaJSNotImplemented",
+]);
+
+/** After the first join, kafkajs reports an error that no retry can help as the `cause` of another one. */
+function readingError(error: Error): Error {
+  if (isWorthRetrying(error) || finalNames.has(error.name)) return error;
+  return new KafkaJSNonRetriableError(error, { cause: error.cause ?? error });
 }

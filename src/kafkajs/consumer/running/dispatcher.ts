@@ -30,6 +30,8 @@ export class Dispatcher {
    * again is another object, and must not get a second handler.
    */
   readonly #busy = new Map<string, AssignedPartition>();
+  /** The partitions that the client has reset, until the ledger knows of it. */
+  readonly #reset = new WeakSet<AssignedPartition>();
   /** The first error since the last retry. Partitions finish their fetched batch, and then stay held until the retry. */
   #failure: Error | undefined;
   /** As in kafkajs, only joining the group resets this count. */
@@ -88,11 +90,17 @@ export class Dispatcher {
     this.#retryCount = 0;
   }
 
-  /** Applies the program's pauses and seeks to a partition. A busy one gets them when its handler has ended. */
+  onReset(partition: AssignedPartition): void {
+    this.#reset.add(partition);
+    this.update(partition);
+  }
+
+  /** Applies resets and the program's pauses and seeks to a partition. A busy one gets them when its handler has ended. */
   update(partition: AssignedPartition): void {
     const { core, controls } = this.#run;
     const { name } = partition;
     if (this.#busy.has(name) || partition.isRevoked) return;
+    if (this.#reset.delete(partition)) this.#ledger.reset(partition);
     const isPaused = controls.pauses.has(partition);
     if (isPaused && !partition.isPaused) core.pause(partition);
     if (!isPaused && partition.isPaused) core.resume(partition);

@@ -23,6 +23,7 @@ import { events } from "../events.ts";
 import type { TopicPartitions } from "../../admin/types.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { FetchEvents } from "./fetch-events.ts";
+import { MissingTopics } from "./missing-topics.ts";
 import { OffsetLedger, STOPPING_TIMEOUT_MS } from "./offset-ledger.ts";
 import type { RunContext, RunControls } from "./run-context.ts";
 
@@ -44,6 +45,8 @@ export interface SessionOptions {
   readonly assigners: readonly Assigner[];
   /** The subscribed topics, each with `fromBeginning`. */
   readonly topics: ReadonlyMap<string, boolean>;
+  /** The topics that must exist. A topic whose `subscribe` was rejected is not among them. */
+  readonly targetTopics: ReadonlySet<string>;
 }
 
 /** The membership of one run. It connects the client's member and fetcher with the assigners, handlers and events. */
@@ -54,6 +57,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
   readonly #options: SessionOptions;
   readonly #topics: readonly string[];
   readonly #fetchEvents: FetchEvents;
+  readonly #missingTopics: MissingTopics;
   /** The member id of the last generation, until the member joins again. */
   #joinedAs: string | undefined;
   #joinBeganMs: number;
@@ -88,6 +92,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
     this.run = { owner, logger, settings, controls, core, member };
     this.ledger = new OffsetLedger(this.run);
     this.dispatcher = new Dispatcher(this.run, this.ledger);
+    this.#missingTopics = new MissingTopics(this.run, options.targetTopics, consumer.createsTopics);
   }
 
   #createCore(cluster: Cluster): ConsumerCore {
@@ -117,6 +122,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
     return new ConsumerCore(cluster, selection, options, cluster.metrics.addConsumer(group), {
       startOf: (topic) => (topics.get(topic) === true ? "earliest" : "latest"),
       fetchesInRounds: true,
+      onReset: (partition) => this.dispatcher.onReset(partition),
       onFetch: (nodeId) => this.#fetchEvents.begin(nodeId),
     });
   }
@@ -297,6 +303,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
   onHeartbeat({ group: groupId, memberId, generationId: groupGenerationId }: GroupMetadata): void {
     this.run.owner.instrumentation.emit(events.HEARTBEAT, { groupId, memberId, groupGenerationId });
     this.ledger.catchUp();
+    this.#missingTopics.check();
   }
 
   #nowMs(): number {

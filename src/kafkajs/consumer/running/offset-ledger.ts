@@ -31,6 +31,8 @@ export interface Progress {
 export class OffsetLedger {
   readonly #run: RunContext;
   readonly #progress = new WeakMap<AssignedPartition, Progress>();
+  /** Without `autoCommit`: the offsets that must replace committed offsets beyond the end of their logs. */
+  readonly #corrections = new Map<AssignedPartition, number>();
   #tail: Promise<unknown> = Promise.resolve();
   #lastCommitMs: number;
   /** The number of resolved offsets that are not committed. */
@@ -76,12 +78,25 @@ export class OffsetLedger {
     this.#inBackground(this.#commitAutomatically(offsetsOf, false));
   }
 
+  /**
+   * The client has moved a position that the log does not have. A commit beyond the end of the log must not stay, even
+   * without `autoCommit`: once the log has grown, it would be valid, and the next owner would skip the records before it.
+   */
+  reset(partition: AssignedPartition): void {
+    const { position, committedOffset } = partition;
+    this.moved(partition, position);
+    if (this.#run.settings.autoCommit || committedOffset <= position) return;
+    this.#corrections.set(partition, position);
+    this.#inBackground(this.#commitCorrections());
+  }
+
   /** Offsets were committed, by this consumer or in a transaction. */
   stored(offsets: readonly Position[]): void {
     for (const { topic, partition, offset } of offsets) {
       const assigned = this.#run.core.find(topic, partition);
       if (assigned === undefined) continue;
       assigned.committedOffset = offset;
+      this.#corrections.delete(assigned);
       const progress = this.#progress.get(assigned);
       if (progress === undefined) continue;
       progress.committed = offset;
@@ -108,7 +123,10 @@ export class OffsetLedger {
 
   /** Repeats an automatic commit that has failed, because no further batch may come. */
   catchUp(): void {
-    if (this.#isBehind) this.#inBackground(this.autoCommit());
+    if (!this.#isBehind) return;
+    this.#isBehind = false;
+    this.#inBackground(this.autoCommit());
+    this.#inBackground(this.#commitCorrections());
   }
 
   /** Commits for the program: the given offsets, or else the resolved ones. Rejects with an error of kafkajs. */
@@ -125,6 +143,7 @@ export class OffsetLedger {
   /** The last commit before the consumer gives up partitions. Also waits for the commits that are under way. */
   async handOver(partitions: readonly AssignedPartition[], isRebalance: boolean): Promise<void> {
     if (isRebalance) await this.#commitStarts(partitions);
+    await this.#commitCorrections();
     const isOwed = (partition: AssignedPartition): boolean =>
       this.#run.settings.autoCommit && this.#progress.get(partition)?.isDirty === true;
     await this.#commitAutomatically(() => this.#news(partitions.filter(isOwed)), true);
@@ -155,6 +174,17 @@ export class OffsetLedger {
     const startOf = (partition: AssignedPartition): Position[] =>
       this.#positionOf(partition, this.#progress.get(partition)?.committed ?? partition.position);
     await this.#commitAutomatically(() => partitions.filter(lacksStart).flatMap(startOf), false);
+  }
+
+  async #commitCorrections(): Promise<void> {
+    const corrections = this.#corrections;
+    if (corrections.size === 0) return;
+    const offsetsOf = (): Position[] => {
+      for (const partition of corrections.keys())
+        if (partition.isGone) corrections.delete(partition);
+      return [...corrections].flatMap(([partition, offset]) => this.#positionOf(partition, offset));
+    };
+    await this.#commitAutomatically(offsetsOf, false);
   }
 
   #progressOf(partition: AssignedPartition, from: number): Progress {
