@@ -83,6 +83,8 @@ export interface ConnectionEnd {
   readonly reason: WireError;
   /** False if this side closed the connection on purpose. */
   readonly isLost: boolean;
+  /** Whether the connection ended because a request got no response in time. */
+  readonly isTimeout: boolean;
 }
 
 /** A request that was sent. */
@@ -600,11 +602,14 @@ export class BrokerConnection {
       this.#onTimer();
       return;
     }
-    this.#end(new WireError("CONNECTION_CLOSED", `the connection was closed: ${message}`));
+    this.#end(
+      new WireError("CONNECTION_CLOSED", `the connection was closed: ${message}`),
+      "timeout",
+    );
   }
 
-  /** Ends the connection; the first reason counts. `by` is undefined after a failure. */
-  #end(reason: WireError, by?: "client" | "peer"): void {
+  /** Ends the connection; the first reason counts. `by` is undefined after other failures. */
+  #end(reason: WireError, by?: "client" | "peer" | "timeout"): void {
     if (this.#closedBy !== undefined) return;
     this.#closedBy = reason;
     this.#receiver.stop();
@@ -623,7 +628,8 @@ export class BrokerConnection {
     this.#postsUnderWay = 0;
     this.#resolvePosted();
     this.#failAll(failed, reason, by === "peer");
-    if (this.#isReady) this.#options.onClosed?.(this, { reason, isLost: by !== "client" });
+    const end = { reason, isLost: by !== "client", isTimeout: by === "timeout" };
+    if (this.#isReady) this.#options.onClosed?.(this, end);
   }
 
   /** A peer that closed the connection at the first request may use another security protocol. */

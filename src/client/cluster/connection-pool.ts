@@ -48,6 +48,11 @@ export class Endpoint {
   failures = 0;
   /** When the next attempt may start, by the monotonic clock. */
   retryAtMs = 0;
+  /**
+   * Whether a request or an attempt to connect has timed out since the last connection was opened. The broker's other
+   * connections still look open then, but each request on them would take another timeout.
+   */
+  isSilent = false;
   /** The API versions of the broker. */
   versions: BrokerVersions | undefined;
 
@@ -106,7 +111,7 @@ export class ConnectionPool {
     return this.#nodes.get(nodeId);
   }
 
-  /** The known brokers in random order, those that failed recently last. */
+  /** The known brokers in random order. Those that failed recently come later, and silent ones last. */
   candidates(): Endpoint[] {
     return this.#inOrder([...this.#nodes.values()]);
   }
@@ -124,16 +129,18 @@ export class ConnectionPool {
       [endpoints[i], endpoints[j]] = [endpoints[j]!, endpoints[i]!];
     }
     const waitMs = ({ retryAtMs }: Endpoint): number => Math.max(0, retryAtMs - nowMs);
-    return endpoints.sort((a, b) => waitMs(a) - waitMs(b));
+    return endpoints.sort(
+      (a, b) => Number(a.isSilent) - Number(b.isSilent) || waitMs(a) - waitMs(b),
+    );
   }
 
-  /** The open shared connection with the fewest requests in flight. */
+  /** The open shared connection with the fewest requests in flight, among the brokers that are not silent. */
   leastLoaded(): BrokerConnection | undefined {
     let best: BrokerConnection | undefined;
     for (const endpoints of [this.#nodes, this.#bootstrap]) {
       for (const endpoint of endpoints.values()) {
         const connection = endpoint.open(SHARED_CHANNEL);
-        if (connection === undefined) continue;
+        if (connection === undefined || endpoint.isSilent) continue;
         if (best === undefined || connection.inFlight < best.inFlight) best = connection;
       }
       if (best !== undefined) return best;
@@ -252,10 +259,12 @@ export class ConnectionPool {
       this.#diagnostics.opened(connection, startedMs);
       endpoint.failures = 0;
       endpoint.retryAtMs = 0;
+      endpoint.isSilent = false;
       endpoint.versions = connection.brokerVersions;
       return connection;
     } catch (thrown) {
       this.#diagnostics.notOpened(address, { nodeId, startedMs, error: thrown });
+      if (clock.monotonicMs() - startedMs >= timeoutMs) endpoint.isSilent = true;
       this.#failed(endpoint);
       throw thrown;
     }
@@ -291,7 +300,7 @@ export class ConnectionPool {
   #onClosed(
     connection: BrokerConnection,
     channel: string,
-    { reason, isLost }: ConnectionEnd,
+    { reason, isLost, isTimeout }: ConnectionEnd,
   ): void {
     this.#diagnostics.closed(connection, reason);
     const endpoint =
@@ -299,6 +308,7 @@ export class ConnectionPool {
     if (endpoint?.channels.get(channel)?.connection === connection) {
       endpoint.channels.delete(channel);
       if (isLost) this.#failed(endpoint);
+      if (isTimeout) endpoint.isSilent = true;
     }
     if (isLost) this.#options.onLost(connection.nodeId);
   }

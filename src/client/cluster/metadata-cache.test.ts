@@ -153,11 +153,12 @@ test("one outdated partition does not affect the others, and a leader hint updat
 test("partitions led by a removed broker are outdated, others are not", () => {
   const cache = new MetadataCache();
   const topics = [
-    topic("one", [partition(0, 1, 0)], ids[0]),
+    topic("one", [partition(0, 1, 0), partition(1, 2, 0)], ids[0]),
     topic("two", [partition(0, 2, 0)], ids[1]),
   ];
   cache.learn(answer(topics, [1, 2]));
   cache.markAllStale(1);
+  assert.deepEqual([cache.knownLeaderOf("one", 0), cache.knownLeaderOf("one", 1)], [undefined, 2]);
   assert.deepEqual(cache.staleTopicNames(), ["one"]);
   assert.equal(cache.freshTopic("one"), undefined);
   assert.equal(cache.knownLeaderOf("two", 0), 2);

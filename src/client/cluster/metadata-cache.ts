@@ -152,10 +152,13 @@ export class MetadataCache {
     else known.stalePartitions.add(partition);
   }
 
-  /** Marks all topics as outdated; with a node id only those of which it leads partitions. */
+  /** Marks all topics as outdated; with a node id only its partitions and those without a leader. */
   markAllStale(nodeId?: number): void {
     for (const known of this.#topics.values()) {
-      if (nodeId === undefined || leads(nodeId, known.metadata)) known.isStale = true;
+      if (nodeId === undefined) known.isStale = true;
+      for (const { partitionIndex, leaderId } of known.metadata.partitions) {
+        if (leaderId === nodeId || leaderId < 0) known.stalePartitions.add(partitionIndex);
+      }
     }
   }
 
@@ -203,10 +206,6 @@ function partitionIn(
   const found = topic?.partitions[partition];
   if (found === undefined || found.partitionIndex === partition) return found;
   return topic?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
-}
-
-function leads(nodeId: number, { partitions }: TopicMetadata): boolean {
-  return partitions.some(({ leaderId }) => leaderId === nodeId || leaderId < 0);
 }
 
 /** The new metadata, with those cached partitions that have newer leaders. */
