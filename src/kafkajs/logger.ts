@@ -44,7 +44,8 @@ function writeToConsole({ namespace, level, label, log }: LogEntry): void {
 /** The level that `KAFKAJS_LOG_LEVEL` names. It takes precedence over the program's. */
 function levelFromEnvironment(): logLevel | undefined {
   const name = environmentVariable("KAFKAJS_LOG_LEVEL")?.toUpperCase();
-  return Object.entries(logLevel).find(([label]) => label === name)?.[1];
+  const level = Object.entries(logLevel).find(([label]) => label === name)?.[1];
+  return typeof level === "number" ? level : undefined;
 }
 
 /** Creates the root logger of a `Kafka`. */

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import type * as Theirs from "kafkajs";
-import type * as Ours from "../../src/kafkajs/index.ts";
+import * as Ours from "../../src/kafkajs/index.ts";
 
 /** Compiles only if `A` is assignable to `B`, and `B` to `A`. The third parameter avoids a circular constraint. */
 type Same<A extends B, B extends C, C = A> = [A, B, C];
@@ -283,6 +283,38 @@ export interface ComparedTypes {
 
 /** The class itself, with its constructor. */
 export type ComparedClass = Same<typeof Ours.Kafka, typeof Theirs.Kafka>;
+
+/** The enumerations with their members and their index of names. */
+export type ComparedEnumerations = [
+  Same<typeof Ours.logLevel, typeof Theirs.logLevel>,
+  Same<typeof Ours.CompressionTypes, typeof Theirs.CompressionTypes>,
+  Same<typeof Ours.ConfigResourceTypes, typeof Theirs.ConfigResourceTypes>,
+  Same<typeof Ours.ConfigSource, typeof Theirs.ConfigSource>,
+  Same<typeof Ours.AclResourceTypes, typeof Theirs.AclResourceTypes>,
+  Same<typeof Ours.AclOperationTypes, typeof Theirs.AclOperationTypes>,
+  Same<typeof Ours.AclPermissionTypes, typeof Theirs.AclPermissionTypes>,
+  Same<typeof Ours.ResourcePatternTypes, typeof Theirs.ResourcePatternTypes>,
+];
+
+test("the enumerations compile as enums, and are the plain objects of kafkajs", () => {
+  const level: Ours.logLevel = Number("4");
+  const codec: Ours.CompressionTypes.GZIP = Ours.CompressionTypes.GZIP;
+  const name: string | undefined = Ours.logLevel[level];
+  assert.deepEqual([codec, name], [1, undefined]);
+  const theirs = createRequire(import.meta.url)("kafkajs") as typeof Theirs;
+  for (const key of [
+    "logLevel",
+    "CompressionTypes",
+    "ConfigResourceTypes",
+    "ConfigSource",
+    "AclResourceTypes",
+    "AclOperationTypes",
+    "AclPermissionTypes",
+    "ResourcePatternTypes",
+  ] as const) {
+    assert.deepEqual(Ours.default[key], theirs[key], key);
+  }
+});
 
 test("each name that the types of kafkajs export is compared above", () => {
   const theirs = readFileSync(

@@ -112,7 +112,7 @@ function filterOf(filter: AclFilter) {
 function checkNumbers(acl: AclFilter): void {
   for (const [field, name, values] of numberFields) {
     const value = acl[field];
-    if (value !== values.UNKNOWN && Object.values<number>(values).includes(value)) continue;
+    if (value !== values.UNKNOWN && Object.values<unknown>(values).includes(value)) continue;
     throw invalid(field, `one of ${name} other than UNKNOWN`, value);
   }
 }
