@@ -265,3 +265,15 @@ test("REQUEST reports a send without acknowledgement, and metadataMaxAge sets th
   await broker.clock.advance(5000);
   assert.equal(requests.filter(({ apiName }) => apiName === "Metadata").length, 5);
 });
+
+test("connect fails after the pauses of retry if a broker closes each connection at its first request", async () => {
+  await using closing = await testBroker({ clock: "virtual" });
+  closing.faults.loseAnswer("Metadata", { times: Infinity });
+  await using withLogins = await testBroker({ clock: "virtual", users: { ada: "secret" } });
+  for (const broker of [closing, withLogins]) {
+    await using admin = adminOf(broker);
+    const startMs = broker.clock.nowMs();
+    await assert.rejects(admin.connect(), { name: "KafkaJSNumberOfRetriesExceeded" });
+    assert.ok(broker.clock.nowMs() - startMs < 10_000, "no attempt must wait for a timeout");
+  }
+});

@@ -187,7 +187,8 @@ export class Cluster {
     let isHinted = false;
     for (let attempts = 1; ; attempts++) {
       try {
-        await this.metadataOf([], { timeoutMs: deadline.remainingMs(), signal });
+        if (this.#hooks.connectsOnce === true) await this.#askEachAddress(deadline);
+        else await this.metadataOf([], { timeoutMs: deadline.remainingMs(), signal });
         return;
       } catch (thrown) {
         const triedMs = clock.monotonicMs() - beganMs;
@@ -200,6 +201,18 @@ export class Cluster {
         isHinted = true;
         const forSeconds = Math.ceil((untilMs - triedMs) / 1000);
         this.logger.warn(`${thrown.message}; trying again for ${forSeconds} s`);
+      }
+    }
+  }
+
+  /** Requests the first metadata, with at most as many attempts as there are bootstrap addresses. */
+  async #askEachAddress(deadline: Deadline): Promise<void> {
+    for (let left = this.#pool.bootstrapCandidates().length; ; left--) {
+      try {
+        await deadline.within(this.#refresher.ask([]));
+        return;
+      } catch (thrown) {
+        if (left <= 1 || !isRetriableError(thrown) || deadline.remainingMs() === 0) throw thrown;
       }
     }
   }

@@ -4,6 +4,8 @@ import type { ClientPlatform } from "./cluster-options.ts";
 
 /** How a library above the client, such as the drop-in for kafkajs, takes part in its connections. */
 export interface ConnectionHooks {
+  /** Whether `connect` leaves retries to its caller, also if a broker closes the connection after it has accepted it. */
+  readonly connectsOnce?: boolean;
   readonly login?: LoginRules | undefined;
   /** Gets the result of every request. */
   readonly observer?: Omit<RequestObserver, "sent"> | undefined;

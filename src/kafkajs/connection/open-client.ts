@@ -36,6 +36,7 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
   const { connectionMs, loginMs, renewalMarginMs, requestMs } = timeoutsOf(config);
   const { sasl, dialogue } = loginOf(config.sasl, logger);
   const hooks: ConnectionHooks = {
+    connectsOnce: true,
     login: { dialogue, timeoutMs: loginMs, renewalMarginMs },
     observer: requestEvents({ instrumentation, events, clientId, clock: platform.clock, logger }),
     bootstrap: () =>
