@@ -2,6 +2,7 @@ import { setMaxListeners } from "node:events";
 import { KafkaError } from "../../client/errors.ts";
 import type { TransactionalProducer } from "../../client/producer/transactional-producer.ts";
 import { messageOf } from "../../core/errors.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Client, ClientOwner } from "../connection/client-owner.ts";
 import { pauseMs } from "../connection/retry.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
@@ -69,6 +70,11 @@ export class Session {
     const isOfTransaction = (): boolean =>
       cause.code === "TRANSACTION_ABORTED" || cause.code === "TRANSACTION_ABORTABLE";
     while (isOfTransaction() && cause.cause instanceof KafkaError) cause = cause.cause;
+    // The coordinator has aborted the transaction after its timeout. The older protocol of kafkajs has another code for that.
+    if (cause.errorCode === ErrorCode.INVALID_TXN_STATE && cause.context.api === "EndTxn") {
+      const message = `${thrown.message}; it may have exceeded transactionTimeout`;
+      return protocolError(ErrorCode.INVALID_PRODUCER_EPOCH, message);
+    }
     if (cause !== thrown && cause.errorCode !== undefined) {
       return protocolError(cause.errorCode, thrown.message);
     }

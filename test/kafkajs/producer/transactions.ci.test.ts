@@ -128,7 +128,7 @@ for (const version of [1, 2]) {
       const transaction = await producer.transaction();
       await transaction.send(orders("lost"));
       await scene.broker.clock.advance(15_000);
-      await assert.rejects(transaction.commit(), { name: "KafkaJSProtocolError" });
+      assert.equal(await failureOf(transaction.commit()), FENCED);
       if (transaction.isActive()) await transaction.abort();
       await commit(producer, "a");
       assert.deepEqual(await scene.values(), ["a"]);
