@@ -1,5 +1,6 @@
 import { MoldauError } from "../core/errors.ts";
 import { pushAll, smallest } from "../core/lists.ts";
+import { inMicrotask } from "../core/ticks.ts";
 import { moldauVersion } from "../core/version.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import { TlsError, type Connection, type Network } from "../platform/network.ts";
@@ -477,7 +478,7 @@ export class BrokerConnection {
       return;
     }
     this.#outgoing = chunks;
-    queueMicrotask(this.#flush);
+    inMicrotask(this.#flush);
   }
 
   readonly #flush = (): void => {

@@ -1,3 +1,5 @@
+import { inMicrotask } from "../../core/ticks.ts";
+
 /**
  * Combines requests about single keys. While one request is under way, new keys wait for the next, so no caller gets a
  * response that is older than its call.
@@ -15,7 +17,7 @@ export class Coalesced<K, R> {
   join(keys: Iterable<K>): Promise<R> {
     if (this.#next === undefined) {
       this.#next = { keys: new Set(), answer: Promise.withResolvers<R>() };
-      if (!this.#isAsking) queueMicrotask(() => void this.#run());
+      if (!this.#isAsking) inMicrotask(() => void this.#run());
     }
     for (const key of keys) this.#next.keys.add(key);
     return this.#next.answer.promise;

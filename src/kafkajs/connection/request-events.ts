@@ -1,3 +1,4 @@
+import { inMicrotask } from "../../core/ticks.ts";
 import type { ConnectionHooks } from "../../client/cluster/connection-hooks.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { ApiKey } from "../../protocol/apis.ts";
@@ -42,8 +43,7 @@ export function requestEvents(options: RequestEventOptions): ConnectionHooks["ob
   };
   // Listeners run after the connection has finished with the response, because they may close it.
   const emit = (eventName: string, payload: object): void => {
-    if (instrumentation.has(eventName))
-      queueMicrotask(() => instrumentation.emit(eventName, payload));
+    if (instrumentation.has(eventName)) inMicrotask(() => instrumentation.emit(eventName, payload));
   };
   const completed = (request: object, durationMs: number, size: number): void => {
     const payload = { ...request, duration: Math.round(durationMs), size };

@@ -1,13 +1,20 @@
 import type { SetDelivery } from "../../client/producer/batches/record-set.ts";
 import type { RecordMetadata } from "./types.ts";
 
+/** A partition whose records have failed. */
+export interface FailedPartition {
+  readonly topic: string;
+  readonly partition: number;
+  readonly error: Error;
+}
+
 /** Collects the results of a call's partitions. Settles once all have one, with the first error if there is any. */
 export class CallResult {
+  readonly failures: FailedPartition[] = [];
   readonly #resolvers = Promise.withResolvers<RecordMetadata[]>();
   readonly #results: RecordMetadata[] = [];
   #expected = 0;
   #left: number;
-  #error: Error | undefined;
 
   constructor(partitionCount: number) {
     this.#left = partitionCount;
@@ -16,6 +23,11 @@ export class CallResult {
 
   get promise(): Promise<RecordMetadata[]> {
     return this.#resolvers.promise;
+  }
+
+  /** The results of the partitions that were written. */
+  get written(): RecordMetadata[] {
+    return Object.values(this.#results);
   }
 
   /** The delivery of the next partition. Results are in the order of these calls. */
@@ -34,7 +46,7 @@ export class CallResult {
         this.#count();
       },
       failed: (error) => {
-        this.#error ??= error;
+        this.failures.push({ topic: topicName, partition, error });
         this.#count();
       },
     };
@@ -42,7 +54,8 @@ export class CallResult {
 
   #count(): void {
     if (--this.#left > 0) return;
-    if (this.#error === undefined) this.#resolvers.resolve(this.#results);
-    else this.#resolvers.reject(this.#error);
+    const [first] = this.failures;
+    if (first === undefined) this.#resolvers.resolve(this.#results);
+    else this.#resolvers.reject(first.error);
   }
 }

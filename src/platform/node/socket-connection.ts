@@ -1,6 +1,7 @@
 import * as net from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { messageOf } from "../../core/errors.ts";
+import { inMicrotask } from "../../core/ticks.ts";
 import { NetworkError, type ConnectAddress, type Connection, type Receiver } from "../network.ts";
 import { plainAddress } from "./ip-address.ts";
 import { networkError } from "./network-error.ts";
@@ -99,7 +100,7 @@ export function connectSocket(
     };
     try {
       // `open` may call back before it has returned the socket.
-      const opened = open(() => queueMicrotask(onConnect));
+      const opened = open(() => inMicrotask(onConnect));
       opened.on("error", fail);
       socket = opened;
     } catch (thrown) {

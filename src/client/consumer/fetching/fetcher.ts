@@ -1,5 +1,6 @@
 import { messageOf } from "../../../core/errors.ts";
 import { ZERO_UUID } from "../../../core/uuid.ts";
+import { inMicrotask } from "../../../core/ticks.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { FetchResponse } from "../../../protocol/messages/fetch.ts";
 import { consumerFetchChannel, type ConsumerFetchTrace } from "../../diagnostics/channels.ts";
@@ -91,7 +92,7 @@ export class Fetcher {
   wake(): void {
     if (this.#isWoken || this.#context.closing.aborted) return;
     this.#isWoken = true;
-    queueMicrotask(() => {
+    inMicrotask(() => {
       this.#isWoken = false;
       this.#fetchAll();
     });

@@ -281,6 +281,11 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     }
   }
 
+  /** Whether the records came as {@link RecordSet}s. */
+  get hasSets(): boolean {
+    return this.#sets !== undefined;
+  }
+
   /** Settles all records as failed. */
   fail(error: Error): void {
     for (const delivery of this.deliveries) delivery.failed(error);

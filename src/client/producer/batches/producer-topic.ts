@@ -49,6 +49,8 @@ export class PartitionQueue implements PartitionLoad {
   notBeforeMs = 0;
   /** When the last batch was sent, by the monotonic clock. */
   #launchedMs = 0;
+  /** When the batches last moved up, because an earlier batch of the partition or of its broker was acknowledged. */
+  progressMs = -Infinity;
   /** Failures in a row. */
   failures = 0;
   /** Bytes of the last batch, as a guess for the next one. */

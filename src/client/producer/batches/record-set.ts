@@ -32,7 +32,8 @@ export interface SetSettings {
 
 /**
  * Records of one partition that are written together or not at all, as those of one `send` of kafkajs are. They stay in
- * one batch through all retries, and only the broker limits their size.
+ * one batch through all retries, and only the broker limits their size. No buffer limits the number of waiting sets, so
+ * their delivery timeout starts again whenever a batch ahead of them is acknowledged.
  */
 export interface RecordSet {
   readonly partition: number;

@@ -15,6 +15,8 @@ export class BrokerLink {
    * (KIP-219).
    */
   notBeforeMs = 0;
+  /** The time of the last acknowledgement, plus the throttling that came with it. */
+  progressMs = -Infinity;
   /** Partitions whose oldest batch is in the next request. */
   readonly chosen: PartitionQueue[] = [];
   chosenBytes = 0;

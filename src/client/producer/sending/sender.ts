@@ -1,3 +1,4 @@
+import { inMicrotask, inNextTick } from "../../../core/ticks.ts";
 import type { Clock, Timer } from "../../../platform/clock.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { ProduceResponse } from "../../../protocol/messages/produce.ts";
@@ -98,15 +99,15 @@ export class Sender {
     if (isUrgent) {
       if (this.#isUrgent) return;
       this.#isUrgent = true;
-      queueMicrotask(this.#pumpNow);
+      inMicrotask(this.#pumpNow);
     } else if (!this.#isScheduled) {
       this.#isScheduled = true;
-      queueMicrotask(this.#atEndOfTick);
+      inMicrotask(this.#atEndOfTick);
     }
   }
 
   /** Microtasks run first, so a program that continues after a promise can still add records. */
-  readonly #atEndOfTick = (): void => process.nextTick(this.#pumpNow);
+  readonly #atEndOfTick = (): void => inNextTick(this.#pumpNow);
 
   readonly #pumpNow = (): void => {
     this.#isUrgent = false;
@@ -143,6 +144,8 @@ export class Sender {
         continue;
       }
       const link = this.#linkOf(queue.leaderId);
+      // A partition that fails must not profit from the others of its broker.
+      if (queue.failures === 0) queue.progressMs = Math.max(queue.progressMs, link.progressMs);
       if (!this.#canTake(link, nowMs)) continue;
       if (this.#isDue(batch, link, nowMs)) link.choose(queue, options.requestBytesMax);
       else link.lingering.push(queue);
@@ -382,7 +385,10 @@ export class Sender {
       times.throttledUntilMs = Math.max(times.throttledUntilMs, nowMs + throttleTimeMs);
     }
     request.forEachAnswer(response, (batch, answer) => {
-      if (answer?.errorCode === ErrorCode.NONE) times.acknowledgedAtMs = nowMs;
+      if (answer?.errorCode === ErrorCode.NONE) {
+        times.acknowledgedAtMs = nowMs;
+        link.progressMs = nowMs + throttleTimeMs;
+      }
       batch.queue.removeInFlight(batch);
       this.#take(batch, answer, response.nodeEndpoints);
     });
@@ -419,7 +425,8 @@ export class Sender {
   #succeed(batch: QueuedBatch, baseOffset: number, appendTimeMs: number, startOffset = -1): void {
     const { accumulator, metrics } = this.#parts;
     const { queue } = batch;
-    traceWritten(batch, this.#clock.monotonicMs(), baseOffset);
+    queue.progressMs = this.#clock.monotonicMs();
+    traceWritten(batch, queue.progressMs, baseOffset);
     queue.acknowledged();
     queue.topic.missingSinceMs = undefined;
     if (!batch.isAbandoned) {
@@ -611,7 +618,9 @@ export class Sender {
   }
 
   #isLate(batch: QueuedBatch, nowMs: number): boolean {
-    return batch.createdMs + this.#parts.options.deliveryTimeoutMs <= nowMs;
+    const { createdMs, hasSets, queue } = batch;
+    const sinceMs = hasSets ? Math.max(createdMs, queue.progressMs) : createdMs;
+    return sinceMs + this.#parts.options.deliveryTimeoutMs <= nowMs;
   }
 
   get #expiryCheckMs(): number {
