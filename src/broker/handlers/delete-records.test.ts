@@ -65,3 +65,27 @@ test("records of an internal topic cannot be deleted; a partition that it lacks 
     { set: ["offsets.topic.num.partitions=1"] },
   );
 });
+
+test("only the last entry for a partition counts, also if its topic is repeated", async () => {
+  await SimulatedNode.run(async (node) => {
+    await node.createTopic("orders");
+    await node.produce("orders", batchOf(10));
+    const entry = (...offsets: number[]) => ({
+      name: "orders",
+      partitions: offsets.map((offset) => ({ partitionIndex: 0, offset })),
+    });
+    for (const [topics, start] of [
+      [[entry(8, 2)], 2],
+      [[entry(-1), entry(3)], 3],
+      [[entry(4, 99, 5)], 5],
+    ] as const) {
+      const request = { timeoutMs: 1000, topics };
+      const response = await node.send(deleteRecordsRequest, deleteRecordsResponse, 2, request);
+      assert.deepEqual(
+        response.topics.map(({ partitions }) => partitions.map((one) => one.lowWatermark)),
+        [[start]],
+      );
+      assert.equal(node.broker.replicas.partitionOf("orders", 0)!.log.logStartOffset, start);
+    }
+  });
+});

@@ -31,9 +31,9 @@ function handle(
   broker: Parts,
 ): Answer<DeleteRecordsResponseInput> {
   const waits: Promise<unknown>[] = [];
-  const topics = request.topics.map(({ name, partitions }) => {
+  const topics = Array.from(lastEntries(request), ([name, partitions]) => {
     const answers: PartitionAnswer[] = [];
-    for (const [index, wanted] of partitions.entries()) {
+    for (const [index, wanted] of [...partitions.values()].entries()) {
       const answer = deletePartitionRecords(broker, name, wanted, request.timeoutMs);
       if (answer instanceof Promise) waits.push(answer.then((done) => (answers[index] = done)));
       else answers[index] = answer;
@@ -41,6 +41,18 @@ function handle(
     return { name, partitions: answers };
   });
   return waits.length === 0 ? { topics } : Promise.all(waits).then(() => ({ topics }));
+}
+
+/** As in Kafka, only the last entry for a partition counts, so an earlier one with a larger offset deletes nothing. */
+function lastEntries({ topics }: DeleteRecordsRequest): Map<string, Map<number, Wanted>> {
+  const byTopic = new Map<string, Map<number, Wanted>>();
+  for (const { name, partitions } of topics) {
+    for (const wanted of partitions) {
+      const entries = byTopic.get(name) ?? new Map<number, Wanted>();
+      byTopic.set(name, entries.set(wanted.partitionIndex, wanted));
+    }
+  }
+  return byTopic;
 }
 
 function deletePartitionRecords(
