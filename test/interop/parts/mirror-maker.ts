@@ -171,6 +171,26 @@ async function resumeGroups({ target }: Move): Promise<void> {
   );
 }
 
+/** MirrorMaker has stopped, so the comparison of step 3 must not pass after the source has got more records. */
+async function noticeHiddenRecords({ source, shell }: Move): Promise<void> {
+  const compare = () => shell(markedBlock("mirror-compare"));
+  assert.equal(await compare(), "");
+  const leftOpen = source.transaction("shop", async (writer) => {
+    await writer.sendAll(TOPIC, [{ partition: 0, value: "open" }]);
+    await source.producer().sendAll(TOPIC, [{ partition: 0, value: "not copied" }]);
+    assert.equal(await compare(), "a transaction is open\n");
+    const aborted = Array.from({ length: 120 }, () => ({ partition: 0, value: "aborted" }));
+    await writer.sendAll(TOPIC, aborted);
+    throw new Error("the producer has stopped");
+  });
+  await assert.rejects(leftOpen, { message: "the producer has stopped" });
+  const isListed = async () => /^0 .* not copied\n$/.test(await compare());
+  await eventually(nodeClock, "the record before the aborted ones is listed", isListed, {
+    everyMs: 1000,
+    withinMs: COPY_MS_MAX,
+  });
+}
+
 function createShell(
   cwd: string,
   addresses: Readonly<Record<"source" | "target", string>>,
@@ -219,4 +239,5 @@ export async function testMirrorMaker(context: Context): Promise<void> {
   await test("each committed record keeps its partition, order and content", compareRecords);
   await test("settings of the topic are copied, and the source gets no new topic", compareSettings);
   await test("a group with lag skips no record, and one without repeats none", resumeGroups);
+  await test("open and aborted transactions hide no missing record", noticeHiddenRecords);
 }
