@@ -22,6 +22,7 @@ export async function main(
     return await runParsed(terminal, await parseCommandLine(argv));
   } catch (thrown) {
     const problem = problemOf(thrown);
+    if (problem.exitCode === ExitCode.interrupted) return problem.exitCode;
     const asJson = wantsJson(terminal, argv);
     if (asJson && argv[0] === "start") logProblem(terminal, problem);
     else printProblem(terminal, problem, asJson);
@@ -77,10 +78,16 @@ async function runParsed(terminal: Terminal, parsed: Parsed): Promise<ExitCode> 
   }
 }
 
-/** Whether problems are printed as JSON: if the output is, and for `start` without a terminal. */
+/** Whether problems are printed as JSON: if the output is, and for `start` if its log is. */
 function wantsJson(terminal: Terminal, argv: readonly string[]): boolean {
-  const at = argv.findIndex((arg) => /^(-o|--output)(=|$)/.test(arg));
-  const asked = at < 0 ? undefined : (argv[at]!.split("=")[1] ?? argv[at + 1]);
+  const logFormat = argv[0] === "start" ? valueIn(argv, /^--log-format(=|$)/) : undefined;
+  const asked = valueIn(argv, /^(-o|--output)(=|$)/) ?? logFormat;
   if (asked !== undefined) return asked === "json" || asked === "ndjson";
   return terminal.stdout.isTTY !== true && terminal.stderr.isTTY !== true && argv[0] === "start";
+}
+
+/** The value of an option, also in a command line that cannot be parsed. */
+function valueIn(argv: readonly string[], option: RegExp): string | undefined {
+  const at = argv.findIndex((arg) => option.test(arg));
+  return at < 0 ? undefined : (argv[at]!.split("=")[1] ?? argv[at + 1]);
 }

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
+import { PassThrough } from "node:stream";
 import { test } from "node:test";
+import { main } from "../../src/cli/main.ts";
+import { offlinePlatform } from "../../src/cli/terminal/terminal.fixture.ts";
 import { ACLS, project, SCHEMAS, TOPICS } from "../apply/start-files.fixture.ts";
 import { moldauHere } from "./moldau.fixture.ts";
 
@@ -36,4 +39,27 @@ test("dev does not turn on a registry that is switched off", async (t) => {
   const { file } = project(t, TOPICS + SCHEMAS);
   const { stderr } = await moldauHere(["dev", "--apply", file, "--schema-registry", "off"]);
   assert.match(stderr, /no schema registry/);
+});
+
+test("the error that ends a start has the format of the log", async (t) => {
+  const { file, folder } = project(t, MISSPELT);
+  const args = ["start", "--data", join(folder, "data"), "--apply", file];
+  for (const [flags, expected] of [
+    [[], /^\{.*"level":60/],
+    [["--log-format", "json"], /^\{.*"level":60/],
+    [["--log-format", "text"], /^MLD2001 /],
+    [["--log-format=text"], /^MLD2001 /],
+  ] as const) {
+    assert.match((await moldauHere([...args, ...flags])).stderr, expected);
+  }
+});
+
+test("Ctrl-C at the question of a command prints no error", async (t) => {
+  const { folder } = project(t, "");
+  const stdin = Object.assign(new PassThrough(), { isTTY: true, setRawMode: () => undefined });
+  const stderr = Object.assign(new PassThrough(), { isTTY: true });
+  const streams = { stdin, stdout: new PassThrough(), stderr, env: { XDG_CONFIG_HOME: folder } };
+  stdin.write("\u0003");
+  assert.equal(await main(streams, ["topic", "list", "--user", "ada"], offlinePlatform), 130);
+  assert.equal(String(stderr.read()), "Password of ada: \n");
 });

@@ -117,6 +117,7 @@ const output: Page = {
         ["4", "not authorised"],
         ["5", "partly done"],
         ["124", "timed out"],
+        ["130", "Ctrl-C or Ctrl-D at a question"],
       ],
     },
     {

@@ -9,5 +9,7 @@ export const ExitCode = {
   /** Some items succeeded, others failed. */
   partial: 5,
   timedOut: 124,
+  /** The user has pressed Ctrl-C or Ctrl-D at a question. */
+  interrupted: 130,
 } as const;
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];

@@ -47,9 +47,18 @@ test("a password is not shown while it is typed", async () => {
   assert.equal(await askSecret(terminal, "?? "), "ahead");
   assert.equal(shown(), "? \n?? \n");
   assert.deepEqual(raw, [true, false, true, false]);
-  const given = askSecret(terminal, "");
-  stdin.write("half\u0003");
-  assert.equal(await given, undefined);
+});
+
+test("Ctrl-C and Ctrl-D at any question end the command with the exit code 130", async () => {
+  for (const ask of [confirm, askSecret]) {
+    for (const keys of ["\u0003", "y\u0003", "\u0004"]) {
+      const { terminal, stdin, raw } = typist();
+      const asked = ask(terminal, "?");
+      stdin.write(keys);
+      await assert.rejects(asked, { exitCode: 130 });
+      assert.equal(raw.at(-1), false, "the terminal must be restored");
+    }
+  }
 });
 
 test("there are no questions in a pipe", async () => {

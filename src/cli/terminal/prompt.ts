@@ -1,5 +1,6 @@
-import { createInterface } from "node:readline/promises";
-import { usageProblem } from "./problem.ts";
+import { createInterface } from "node:readline";
+import { ExitCode } from "./exit-code.ts";
+import { Problem, usageProblem } from "./problem.ts";
 import type { Terminal } from "./terminal.ts";
 import { escapeMessage } from "./control-characters.ts";
 
@@ -8,18 +9,26 @@ export function canAsk(terminal: Terminal): boolean {
   return terminal.stdin.isTTY === true && terminal.stderr.isTTY === true;
 }
 
-/** Asks a yes-or-no question. Throws a usage problem where none can be asked. */
+/** Ctrl-C or Ctrl-D at a question ends the command without a message. */
+function interruption(): Problem {
+  return new Problem("MLD3006", "the question was cancelled", { exitCode: ExitCode.interrupted });
+}
+
+/** Asks a yes-or-no question. Throws a usage problem where none can be asked, and ends the command after Ctrl-C or Ctrl-D. */
 export async function confirm(terminal: Terminal, question: string): Promise<boolean> {
   if (!canAsk(terminal)) {
     throw usageProblem(`confirmation needed: ${question}`, "pass --yes to confirm");
   }
   const lines = createInterface({ input: terminal.stdin, output: terminal.stderr });
-  try {
-    const answer = await lines.question(`${escapeMessage(question)} [y/N] `);
-    return /^y(es)?$/i.test(answer.trim());
-  } finally {
-    lines.close();
-  }
+  const answer = await new Promise<string | undefined>((resolve) => {
+    // Both keys close the interface, and so does the end of the input.
+    lines.once("close", () => resolve(undefined));
+    lines.question(`${escapeMessage(question)} [y/N] `, resolve);
+  });
+  lines.close();
+  if (answer !== undefined) return /^y(es)?$/i.test(answer.trim());
+  terminal.stderr.write("\n");
+  throw interruption();
 }
 
 const ENTER = /[\r\n]/;
@@ -27,20 +36,21 @@ const CONTROL_C = "\u0003";
 const CONTROL_D = "\u0004";
 const BACKSPACES: ReadonlySet<string> = new Set(["\u007f", "\b"]);
 
-/** Asks for a password without showing it; `undefined` without a terminal, or after Ctrl-C or Ctrl-D. */
+/** Asks for a password without showing it; `undefined` without a terminal. Ctrl-C and Ctrl-D end the command. */
 export function askSecret(terminal: Terminal, question: string): Promise<string | undefined> {
   const { stdin, stderr } = terminal;
   if (!canAsk(terminal) || stdin.setRawMode === undefined) return Promise.resolve(undefined);
   stderr.write(question);
   stdin.setRawMode(true);
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     const answer: string[] = [];
     const finish = (result: string | undefined): void => {
       stdin.off("data", take);
       stdin.setRawMode?.(false);
       stdin.pause();
       stderr.write("\n");
-      resolve(result);
+      if (result === undefined) reject(interruption());
+      else resolve(result);
     };
     const take = (bytes: Buffer): void => {
       const keys = Array.from(bytes.toString("utf8"));
