@@ -86,6 +86,22 @@ test("every lower limit is a risk, also from an inherited value and to an unknow
   }
 });
 
+test("fewer in-sync replicas and rarer flushes are risks", () => {
+  assertRisks("min.insync.replicas", [
+    [["2"], "1", true],
+    [[null, "2"], "1", true],
+    [["2", "1"], null, true],
+    [["1"], "2", false],
+  ]);
+  for (const name of ["flush.ms", "flush.messages"]) {
+    assertRisks(name, [
+      [["1"], "100", true],
+      [["1"], null, true],
+      [["100"], "1", false],
+    ]);
+  }
+});
+
 test("a local limit of -2 is the topic's whole limit", () => {
   const risks = (before: string, after: string): number =>
     plan(

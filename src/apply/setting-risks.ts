@@ -1,4 +1,4 @@
-/** Finds the changes of a topic's settings after which brokers can delete records that they keep today. */
+/** Finds the changes of a topic's settings after which brokers can delete or lose records that they keep today. */
 import type { ConfigEntry } from "../client/admin/config-values.ts";
 import { isSameValue } from "../client/admin/ensure.ts";
 import { bytesText } from "../core/quantity-text.ts";
@@ -7,8 +7,9 @@ import { bytesText } from "../core/quantity-text.ts";
 type ValueOf = (name: string) => string | undefined;
 
 const DELETES = "records can be deleted at once";
+const UNFLUSHED = "a power failure can lose more acknowledged records";
 
-/** The limits whose lowering loses records, with the consequence. */
+/** The limits whose lowering loses records, with the consequence. For `flush.*`, raising them does. */
 const LIMITS: ReadonlyMap<string, string> = new Map([
   ["retention.ms", DELETES],
   ["retention.bytes", DELETES],
@@ -17,6 +18,9 @@ const LIMITS: ReadonlyMap<string, string> = new Map([
   ["delete.retention.ms", "slow consumers can miss the deletion of a key"],
   ["min.compaction.lag.ms", "older values of a key can be deleted sooner"],
   ["max.compaction.lag.ms", "older values of a key can be deleted sooner"],
+  ["min.insync.replicas", "the failure of fewer brokers can lose acknowledged records"],
+  ["flush.ms", UNFLUSHED],
+  ["flush.messages", UNFLUSHED],
 ]);
 
 /** The switches with their dangerous value and its consequence. */
@@ -64,10 +68,11 @@ export function settingRisks(
 
 function limitRisk(name: string, before: ValueOf, after: ValueOf): string | undefined {
   const [from, to] = [limitOf(name, before), limitOf(name, after)];
-  if (to >= from) return undefined;
+  const isFlush = name.startsWith("flush.");
+  if (isFlush ? to <= from || from === Infinity : to >= from) return undefined;
   const change = Number.isNaN(to)
-    ? `goes from ${limitText(name, from)} to the broker's default, which may be lower`
-    : `is lowered from ${limitText(name, from)} to ${limitText(name, to)}`;
+    ? `goes from ${limitText(name, from)} to the broker's default, which may be ${isFlush ? "higher" : "lower"}`
+    : `is ${isFlush ? "raised" : "lowered"} from ${limitText(name, from)} to ${limitText(name, to)}`;
   return `${change}, so ${LIMITS.get(name)}`;
 }
 
@@ -91,6 +96,7 @@ const TIME_UNITS = [
 function limitText(name: string, limit: number): string {
   if (!Number.isFinite(limit)) return Number.isNaN(limit) ? "an unknown value" : "unlimited";
   if (name.endsWith(".bytes")) return bytesText(limit);
+  if (!name.endsWith(".ms")) return String(limit);
   const [unit, unitMs] = TIME_UNITS.find(([, ms]) => limit >= ms) ?? ["millisecond", 1];
   const count = Number((limit / unitMs).toFixed(2));
   return `${count} ${unit}${count === 1 ? "" : "s"}`;
