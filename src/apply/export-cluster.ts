@@ -14,7 +14,7 @@ import { batchesOf } from "./batches.ts";
 import { exportSchemas } from "./export-schemas.ts";
 import { memoryFiles } from "./memory-files.ts";
 import type { Target } from "./observe.ts";
-import { aclKey, checkedHost, checkedPrincipal, checkedResource } from "./read-acls.ts";
+import { aclKey, checkedHost, checkedPrincipal, checkedResource, EXACT } from "./read-acls.ts";
 import { readDeclaration } from "./read-declaration.ts";
 
 /** The files that declare a cluster as it is. */
@@ -119,12 +119,23 @@ function rulesOf(all: readonly AclBinding[], omissions: string[]): Map<string, u
         resources: [],
         ...(host === "*" ? {} : { host }),
       };
-      rule.resources.push(resourceText(first));
+      rule.resources.push(written(resourceText(first), checkedResource));
       merged.set(key, rule);
     }
-    rules.set(principal, [...merged.values()]);
+    rules.set(written(principal, checkedPrincipal), [...merged.values()]);
   }
   return rules;
+}
+
+/** A principal or a resource, with the prefix for unusual names if it needs that. */
+function written(text: string, check: (text: string) => unknown): string {
+  try {
+    check(text);
+    return text.startsWith(EXACT) ? EXACT + text : text;
+  } catch (thrown) {
+    if (thrown instanceof ApplyProblem) return EXACT + text;
+    throw thrown;
+  }
 }
 
 /** Whether the words for an ACL are read as the same ACL. A literal name that ends in `*` would become a prefix. */
@@ -133,8 +144,8 @@ function hasWords(acl: AclBinding): boolean {
   try {
     const read = {
       ...acl,
-      ...checkedResource(resourceText(acl)),
-      principal: checkedPrincipal(acl.principal),
+      ...checkedResource(EXACT + resourceText(acl)),
+      principal: checkedPrincipal(EXACT + acl.principal),
       host: checkedHost(acl.host),
     };
     return aclKey(read) === aclKey(acl);

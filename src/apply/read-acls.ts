@@ -15,6 +15,14 @@ const NAME_LENGTH_MAX = 4096;
 /** Spaces at an end, invisible characters, typographic quotes, and variables that a template has not replaced. */
 const STRAY_TEXT = /^\s|\s$|[\p{Cc}\p{Cf}\u00a0“”„‘’]|\$\{|\{\{/u;
 
+/** Separators, quotes, brackets and variables. In a name they are nearly always a mistake, such as a missing comma. */
+const UNUSUAL_TEXT = /[\s,;"`<>[\]{}]|^'|'$|\$[\w(]|%\w+%/;
+/** The signs of a mistake in the name of a certificate, whose values can have spaces and escaped commas. */
+const UNUSUAL_SUBJECT = /(?<!\\),(?![\w.]+=)|\sUser:|\$[\w(]|%\w+%/;
+
+/** Before a principal or a resource, this prefix says that an unusual name is intended. */
+export const EXACT = "exact:";
+
 /** The principal that stands for all users. */
 export const ALL_USERS = "User:*";
 
@@ -111,8 +119,14 @@ function checkText(text: string, what: string): void {
   );
 }
 
-/** Parses `billing` or `User:billing`. */
-export function checkedPrincipal(text: string): string {
+function withoutExact(written: string): { readonly text: string; readonly isExact: boolean } {
+  const isExact = written.startsWith(EXACT);
+  return { text: isExact ? written.slice(EXACT.length) : written, isExact };
+}
+
+/** Parses `billing`, `User:billing` or `exact:Group:admins`. */
+export function checkedPrincipal(written: string): string {
+  const { text, isExact } = withoutExact(written);
   const principal = principalOf(text);
   const colon = principal.indexOf(":");
   const [type, name] = [principal.slice(0, colon), principal.slice(colon + 1)];
@@ -128,13 +142,27 @@ export function checkedPrincipal(text: string): string {
     const message = `Kafka has no patterns for principals, so ${quoted(text)} matches no user`;
     throw new ApplyProblem(message, "name each user");
   }
+  if (isExact) return principal;
+  const otherwise = `if this principal is intended, write ${quoted(EXACT + principal)}`;
+  if (type !== "User") {
+    const message = `the principal ${quoted(text)} has the type ${type}, but logins have the type User`;
+    throw new ApplyProblem(message, `write User:name; ${otherwise}`);
+  }
+  const unusual = /^[\w.]+=/.test(name) ? UNUSUAL_SUBJECT : UNUSUAL_TEXT;
+  if (unusual.test(name) || name.startsWith("User:")) {
+    throw new ApplyProblem(
+      `the principal ${quoted(text)} looks like several names, or has a quote, a bracket or a variable`,
+      `give each user its own rules, and write the name of a certificate as CN=a,O=b; ${otherwise}`,
+    );
+  }
   return principal;
 }
 
 /** Parses a resource such as `topic:orders-*`. */
 export function checkedResource(
-  text: string,
+  written: string,
 ): Pick<Acl, "resourceType" | "resourceName" | "patternType"> {
+  const { text, isExact } = withoutExact(written);
   const { resourceType, resourceName = CLUSTER_NAME, patternType } = aclResource(text);
   checkText(resourceName, "the resource");
   const isAll = resourceName === "*" && patternType === "literal";
@@ -144,13 +172,17 @@ export function checkedResource(
       "a pattern can only be a prefix",
     );
   }
-  if (/,\s*(?:topic|group|txn|cluster)\b/i.test(resourceName)) {
-    throw new ApplyProblem(`${quoted(text)} is several resources`, "put them between [ ]");
-  }
   if (resourceType === "topic" && !isAll && !hasTopicCharacters(resourceName)) {
     throw new ApplyProblem(
       `no topic can match ${quoted(text)}`,
       "write topic:name or topic:prefix*",
+    );
+  }
+  // The name after `cluster:` is not used, so the whole text is checked.
+  if (!isExact && UNUSUAL_TEXT.test(text.slice(text.indexOf(":") + 1))) {
+    throw new ApplyProblem(
+      `${quoted(text)} looks like several resources, or has a quote, a bracket or a variable`,
+      `write a list as [group:a, topic:b]; if this one name is intended, write ${quoted(EXACT + text)}`,
     );
   }
   return { resourceType, resourceName, patternType };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { UserFiles } from "../platform/disk.ts";
-import { aclName } from "./acl-words.ts";
+import { aclName, principalOf } from "./acl-words.ts";
 import type { Declaration } from "./declaration.ts";
 import { memoryFiles } from "./memory-files.ts";
 import { readDeclaration } from "./read-declaration.ts";
@@ -154,6 +154,48 @@ test("an ACL that would match other clients or resources than it seems to is ref
       (host) => [rule(`deny: read, resources: cluster, host: ${host}`), /not an IP/] as const,
     ),
   ]);
+});
+
+test("a name that looks like a mistake is refused, unless it is marked as exact", async () => {
+  const principals = [
+    "billing, shop",
+    "billing shop",
+    "a,b",
+    "Usr:billing",
+    "Group:admins",
+    "User:User:a",
+    "User:$APP_USER",
+    "$(whoami)",
+    "%USER%",
+    "<name>",
+    "CN=a, O=b",
+    "User:CN=a,User:b",
+    "CN=$APP",
+  ];
+  const resources = [
+    "group:payroll topic:cards",
+    "txn:a - topic:b",
+    "group:a,b",
+    "group:a;b",
+    "group:$APP",
+    'group:"a"',
+    "group:[a]",
+  ];
+  const ofPrincipal = (name: string): string => `acls:\n  ${JSON.stringify(name)}: []`;
+  const ofResource = (name: string): string => rule(`deny: read, resources: '${name}'`);
+  await assertRefused([
+    ...principals.map((name) => [ofPrincipal(name), /principal/] as const),
+    ...[...resources, "cluster:a topic:b"].map((name) => [ofResource(name), /several/] as const),
+  ]);
+  const usual = ["CN=a b,O=c\\, d", "o'brien@example.com", "host$", "User:arn:aws:iam::1:role/a"];
+  for (const name of [...usual, ...principals.map((one) => `exact:${one}`)]) {
+    const [found] = (await read(ofPrincipal(name))).principals;
+    assert.equal(found?.name, principalOf(name.replace("exact:", "")));
+  }
+  for (const name of resources) {
+    const [found] = (await read(ofResource(`exact:${name}`))).principals;
+    assert.deepEqual(found?.acls.map(aclName), [`deny User:x read ${name}`]);
+  }
 });
 
 test("a rule stands for each operation on each resource, with a host as Kafka compares it", async () => {

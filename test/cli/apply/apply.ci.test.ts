@@ -199,7 +199,7 @@ test("an export changes nothing in its own cluster, gives an empty one the same 
   "1.10": {}
 acls:
   "*": [{ allow: describe, resources: [topic:*] }]
-  User:CN=a b,O=c: [{ deny: all, resources: [cluster, "group:a: #b*"], host: "::1" }]`;
+  User:CN=a b,O=c: [{ deny: all, resources: [cluster, "exact:group:a: #b*"], host: "::1" }]`;
   assertExit(await source.apply(TOPICS_WITH_IMPORTS + rest, "--yes"), 0);
   const acls = await source.acls();
   await source.features.register("other", ORDER);

@@ -33,7 +33,7 @@ const RESOURCES = [
   ["topic:a", "topic literal a"],
   ["topic:a*", "topic prefixed a"],
   ["topic:*", "topic literal *"],
-  ["group:night shift", "group literal night shift"],
+  ["exact:group:night shift", "group literal night shift"],
   ["txn:shop-*", "transactionalId prefixed shop-"],
   ["cluster", "cluster literal kafka-cluster"],
 ] as const;
