@@ -4,6 +4,7 @@
  * files contain them, and refused in a running cluster.
  */
 import { nearestName } from "../core/nearest-name.ts";
+import { APPLIED_ACLS_PREFIX } from "../core/applied-acls-setting.ts";
 import { listenerSetting, type BrokerConfig } from "./broker-config.ts";
 import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import type { ConfigProblem } from "./config-error.ts";
@@ -14,9 +15,6 @@ import type { Setting } from "./setting.ts";
 import { topicSettingsByName } from "./settings/topic-settings.ts";
 import { BINDING_SETTING } from "./tiering/plugin-settings.ts";
 import { isPluginSetting } from "./tiering/tiering-checks.ts";
-
-/** Begins the names of the dynamic defaults in which nodes record the ACLs that they have applied at a start. */
-export const APPLIED_ACLS_PREFIX = "moldau.applied.acls.";
 
 const NEEDS_RESTART = "it needs a restart with another configuration";
 const NO_POLICIES =

@@ -196,6 +196,14 @@ export class RegistryClient {
     return levelOf(await this.call({ method: "GET", path }));
   }
 
+  /** The mode that applies to a subject, such as `READWRITE` or `IMPORT`. */
+  async mode(subject: string): Promise<string> {
+    const path = `mode/${segmentOf(subject)}?defaultToGlobal=true`;
+    const answer = await this.call({ method: "GET", path });
+    const hasMode = typeof answer === "object" && answer !== null && "mode" in answer;
+    return hasMode ? String(answer.mode) : "unknown";
+  }
+
   /** The level that a subject has of its own. */
   async ownCompatibility(subject: string): Promise<string | undefined> {
     const path = `config/${segmentOf(subject)}`;

@@ -52,7 +52,11 @@ export class TestDeclaration {
     const [node] = nodes;
     assert(node !== undefined, "a broker must run while the file is applied");
     const brokers = nodes.length;
-    const cluster = { brokers, hasAuthorizer: node.authorizer !== undefined };
+    const cluster = {
+      brokers,
+      hasAuthorizer: node.authorizer !== undefined,
+      hasTiering: node.state.config.get("remote.log.storage.system.enable"),
+    };
     const late = new AbortController();
     let reason = "the cluster has not answered";
     const timer = time.setTimer(APPLY_MS_MAX, () =>

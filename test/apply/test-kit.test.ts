@@ -4,12 +4,16 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { aclDigest, readAppliedAcls, rememberAcls } from "../../src/apply/applied-acls.ts";
+import type { Change } from "../../src/apply/change.ts";
+import { planAclCreations } from "../../src/apply/plan-acls.ts";
 import { readDeclaration } from "../../src/apply/read-declaration.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { clientError } from "../../src/client/errors.ts";
-import { aclDigest, appliedAcls, rememberAcls } from "../../src/host/apply/applied-acls.ts";
 import { createMissing, type CreateMissingOptions } from "../../src/host/apply/create-missing.ts";
+import { skipDependents, type Skip } from "../../src/host/apply/start-changes.ts";
 import { createLogger } from "../../src/logging/logger.ts";
+import { ConfigResourceType } from "../../src/metadata/image.ts";
 import { nodeDisk } from "../../src/platform/node/disk.ts";
 import { runningNodeOf, testBroker, type TestBroker } from "../../src/testing/test-broker.ts";
 import { ACLS, ORDER_SCHEMA, project, SCHEMAS, shapeOf, TOPICS } from "./start-files.fixture.ts";
@@ -156,7 +160,7 @@ test("three nodes apply one file at once, and none gives back a permission that 
   assert.deepEqual(await admin.describeAcls(), []);
 });
 
-test("a transient error is retried and named, and another error fails the start", async (t) => {
+test("a transient error is retried and named, and another error fails the start of a new cluster", async (t) => {
   const { file } = project(t, "topics:\n  orders: {}\n");
   await using broker = await testBroker({ clock: "virtual", users });
   const lines: string[] = [];
@@ -170,6 +174,8 @@ test("a transient error is retried and named, and another error fails the start"
   await createMissing({ ...start, open });
   assert.match(lines.join("\n"), /waiting to apply.*too slow.*\n.*closed/);
   assert.equal(await shapeOf((await as(broker, "admin")).admin, "orders"), "1x1");
+  await (await as(broker, "admin")).admin.deleteTopic("orders");
+  await broker.settle();
   const kafka = await as(broker, "shop");
   const unauthorized = createMissing({
     ...start,
@@ -202,8 +208,125 @@ test("the cluster remembers more ACLs than one setting can hold, in a format tha
     aclDigest({ ...acl, resourceName: `t${index}` }),
   );
   await using broker = await testBroker({ clock: "virtual" });
-  await rememberAcls((await broker.connect()).admin, digests);
+  await rememberAcls((await broker.connect()).cluster, digests);
   await broker.faults.restart();
+  assert.deepEqual(await readAppliedAcls((await broker.connect()).cluster), new Set(digests));
+});
+
+test("a stored record keeps a start from creating its ACL, and a start stores the same record", async (t) => {
+  const { file } = project(t, ACLS);
+  const [name, value] = ["moldau.applied.acls.e47e33854f8e6598", "1cd68bae02d34fff"];
+  const defaults = { type: "broker", name: "" } as const;
+  await using broker = await testBroker({ clock: "virtual", users });
+  const { admin } = await as(broker, "admin");
+  const start = await startOf(broker, file, 1, []);
+  await admin.alterConfigs(defaults, { [name]: value });
+  await broker.settle();
+  await createMissing(start);
+  assert.deepEqual(await admin.describeAcls(), []);
+  await admin.alterConfigs(defaults, { [name]: null });
+  await broker.settle();
+  await createMissing(start);
+  await broker.settle();
+  const stored = start.node.broker.image.configsOf(ConfigResourceType.BROKER, "");
+  assert.equal(stored.get(name), value);
+});
+
+test("a start always creates a missing deny rule, and no allow rule without it", async (t) => {
+  const deny = "acls:\n  shop:\n    - { deny: read, resources: [topic:cards] }\n";
+  const { file } = project(t, deny);
+  await using broker = await testBroker({ apply: file, clock: "virtual", users });
+  const { admin } = await as(broker, "admin");
+  await broker.topic("cards").create();
+  await admin.deleteAcls([{ principal: "User:shop" }]);
+  await broker.settle();
+  fs.writeFileSync(file, `${deny}    - { allow: read, resources: [topic:*] }\n`);
+  const start = await startOf(broker, file, 1, []);
+  const permissions = async (): Promise<string[]> =>
+    (await admin.describeAcls()).map(({ permission }) => permission).sort();
+  broker.faults.answer("CreateAcls", "INVALID_REQUEST");
+  await createMissing(start);
+  assert.deepEqual(await permissions(), []);
+  await createMissing(start);
+  assert.deepEqual(await permissions(), ["allow", "deny"]);
+});
+
+test("a refused deny rule keeps the allow rules from being created", async (t) => {
+  const { file } = project(t, `${ACLS}    - { deny: read, resources: [topic:cards] }\n`);
+  const { principals } = await readDeclaration(file, nodeDisk);
+  const changes = planAclCreations(principals, []);
+  const skips = new Map<Change, Skip>([[changes[0]!, { reason: "is refused", remedy: "" }]]);
+  skipDependents(changes, skips);
+  assert.match(skips.get(changes[1]!)?.reason ?? "", /needs the ACL deny/);
+});
+
+test("a start skips the schemas that import a changed file, also indirectly", async (t) => {
+  const topicOf = (name: string): string => `  ${name}: { schemas: { value: ${name}.proto } }\n`;
+  const { file, folder } = project(t, `topics:\n${topicOf("bill")}`);
+  const write = (name: string, text: string): void =>
+    fs.writeFileSync(join(folder, `${name}.proto`), `syntax = "proto3"; ${text}`);
+  write("money", "message Money { int64 cents = 1; }");
+  write("bill", 'import "money.proto"; message Bill { Money sum = 1; }');
+  write("item", 'import "money.proto"; message Item { Money price = 1; }');
+  write("refund", 'import "item.proto"; message Refund { Item item = 1; }');
+  write("note", "message Note { string text = 1; }");
+  const path = join(folder, "data");
+  const options = { apply: file, disk: "directory", path, clock: "virtual" } as const;
+  await (await testBroker(options))[Symbol.asyncDispose]();
+  write("money", "message Money { int64 cents = 1; string currency = 2; }");
+  fs.appendFileSync(file, topicOf("refund") + topicOf("note"));
+  await using broker = await testBroker(options);
+  assert.match(warnings(broker), /refund-value is not created, because it needs .*item\.proto/);
+  const subjects = await broker.schemaRegistry.fetch("/subjects");
+  assert.deepEqual(await subjects.json(), ["bill-value", "money.proto", "note-value"]);
+});
+
+test("a start registers nothing while the registry imports or is read-only", async (t) => {
+  const { file, folder } = project(t, TOPICS + SCHEMAS);
+  for (const [mode, scope] of [
+    ["IMPORT", "/mode"],
+    ["READONLY", "/mode/orders-value"],
+  ] as const) {
+    const options = { disk: "directory", path: join(folder, mode), clock: "virtual" } as const;
+    {
+      await using first = await testBroker({ ...options, schemaRegistry: true });
+      const headers = { "content-type": "application/json" };
+      const body = JSON.stringify({ mode });
+      assert.ok((await first.schemaRegistry.fetch(scope, { method: "PUT", headers, body })).ok);
+    }
+    await using broker = await testBroker({ ...options, apply: file });
+    assert.match(warnings(broker), new RegExp(`schema of orders-value .* in the mode ${mode}`));
+    assert.deepEqual(await (await broker.schemaRegistry.fetch("/subjects")).json(), []);
+    assert.equal((await broker.schemaRegistry.fetch("/config/orders-value")).status, 404);
+  }
+});
+
+test("a cluster in use starts despite refusals, missing brokers and lasting errors, and gets the rest", async (t) => {
+  const { file } = project(t, `${TOPICS}  a.b: {}\n  fine: {}\n${ACLS}`);
+  await using broker = await testBroker({ clock: "virtual", users });
+  await broker.topic("a_b").create();
+  const lines: string[] = [];
+  const start = await startOf(broker, file, 1, lines);
+  const { admin } = await as(broker, "admin");
+  broker.faults.answer("CreateTopics", "NOT_CONTROLLER", { times: Infinity });
+  await createMissing(start);
+  assert.match(lines.join("\n"), /the node starts anyway/);
+  assert.equal((await admin.describeAcls()).length, 1);
+  broker.faults.heal();
+  await createMissing({ ...start, brokers: 1 });
+  assert.deepEqual((await admin.listTopics()).map(({ name }) => name).sort(), ["a_b", "fine"]);
+  assert.match(
+    lines.join("\n"),
+    /the topic orders is not created[^]*the topic a\.b is not created/,
+  );
+});
+
+test("without a bucket the tiering settings are skipped with a warning", async (t) => {
+  const config = "{ remote.storage.enable: TRUE, local.retention.ms: 1000, retention.ms: 5000 }";
+  const { file } = project(t, `topics:\n  orders: { config: ${config} }\n`);
+  await using broker = await testBroker({ apply: file, clock: "virtual" });
+  assert.match(warnings(broker), /kafka\.yaml:2: the tiering settings .* are skipped/);
   const { image } = runningNodeOf(broker)?.broker ?? assert.fail("the broker must run");
-  assert.deepEqual(appliedAcls(image), new Set(digests));
+  const own = image.configsOf(ConfigResourceType.TOPIC, "orders");
+  assert.deepEqual([...own], [["retention.ms", "5000"]]);
 });

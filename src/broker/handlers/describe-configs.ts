@@ -1,7 +1,13 @@
 import { describeClientMetricsConfig } from "../../config/client-metrics-config.ts";
-import type { ConfigDescription, DescribeOptions } from "../../config/config-description.ts";
+import {
+  ConfigSource,
+  ConfigType,
+  type ConfigDescription,
+  type DescribeOptions,
+} from "../../config/config-description.ts";
 import { describeGroupConfig } from "../../config/group-config.ts";
 import { describeTopicConfig } from "../../config/topic-config.ts";
+import { ALL_APPLIED_ACLS, APPLIED_ACLS_PREFIX } from "../../core/applied-acls-setting.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -87,7 +93,11 @@ function describe(
     case ConfigResourceType.TOPIC:
       return describeTopic(broker, resourceName, options);
     case ConfigResourceType.BROKER:
-      if (resourceName === "") return config.describeClusterDefaults(options);
+      if (resourceName === "")
+        return [
+          ...config.describeClusterDefaults(options),
+          ...describeAppliedAcls(broker, options),
+        ];
       return isThisBroker(broker, resourceName) ?? config.describe(options);
     case ConfigResourceType.BROKER_LOGGER:
       return isThisBroker(broker, resourceName) ?? [];
@@ -104,6 +114,23 @@ function describe(
     default:
       return refuse(`unknown resource type ${resourceType}`);
   }
+}
+
+/** Other requests do not get these values, because they are long and of no use to people. */
+function describeAppliedAcls(broker: Parts, { names }: DescribeOptions): ConfigDescription[] {
+  if (names?.has(ALL_APPLIED_ACLS) !== true) return [];
+  const defaults = broker.metadata.image.configsOf(ConfigResourceType.BROKER, "");
+  const records = [...defaults].filter(([name]) => name.startsWith(APPLIED_ACLS_PREFIX));
+  return [[ALL_APPLIED_ACLS, ""] as const, ...records].map(([name, value]) => ({
+    name,
+    value,
+    readOnly: true,
+    configSource: ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
+    isSensitive: false,
+    synonyms: [],
+    configType: ConfigType.string,
+    documentation: null,
+  }));
 }
 
 function describeTopic(

@@ -30,7 +30,11 @@ export async function applyAtStart(
     return;
   }
   const brokers = declared.brokers ?? (isWholeCluster(config) ? 1 : undefined);
-  const cluster = { brokers: brokers ?? 1, hasAuthorizer: node.authorizer !== undefined };
+  const cluster = {
+    brokers: brokers ?? 1,
+    hasAuthorizer: node.authorizer !== undefined,
+    hasTiering: config.get("remote.log.storage.system.enable"),
+  };
   const declaration = declared.isDevelopment
     ? fitDeclaration(declared.declaration, cluster, logger)
     : declared.declaration;

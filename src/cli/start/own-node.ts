@@ -84,7 +84,11 @@ async function startDeclared(
     await hosted.close();
     return undefined;
   }
-  hosted.node.broker.topicCreator.reserved = new Set();
+  // A declared topic that the start could not create must not get the defaults on first use.
+  const { topicCreator, image } = hosted.node.broker;
+  topicCreator.reserved = new Set(
+    [...topicCreator.reserved].filter((name) => image.topic(name) === undefined),
+  );
   return hosted;
 }
 

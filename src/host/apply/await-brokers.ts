@@ -26,9 +26,13 @@ export interface BrokersWait {
  * Waits for the brokers of a new cluster if a topic is missing, because a topic gets replicas only on the brokers
  * that have registered. A broker registers before it applies a file, so the nodes cannot wait for each other forever.
  *
+ * @param waitMsMax limits the wait in a cluster in use, where too few brokers are no error
  * @throws MoldauError if a missing topic has more replicas than the cluster will have brokers
  */
-export async function awaitBrokers(wait: BrokersWait): Promise<void> {
+export async function awaitBrokers(
+  wait: BrokersWait,
+  waitMsMax: number | undefined,
+): Promise<void> {
   const { node, clock, declaration, brokers, signal } = wait;
   const { config } = node.state;
   const isMissing = (name: string): boolean => node.broker.image.topic(name) === undefined;
@@ -37,7 +41,7 @@ export async function awaitBrokers(wait: BrokersWait): Promise<void> {
     return;
   const known = Math.max(brokers ?? Infinity, node.broker.image.brokers.size);
   const tooLarge = missing.find(({ replicas = 0 }) => replicas > known);
-  if (tooLarge !== undefined) {
+  if (tooLarge !== undefined && waitMsMax === undefined) {
     const { where, name, replicas } = tooLarge;
     const size = known === 1 ? "1 broker" : `${known} brokers`;
     const message = `${where}: the topic ${name} needs ${replicas} replicas, but the cluster has ${size}`;
@@ -58,7 +62,8 @@ export async function awaitBrokers(wait: BrokersWait): Promise<void> {
     ? quorumVotersOf(config).length
     : 1;
   let othersUntilMs: number | undefined;
-  for (; !signal.aborted; await sleep(clock, CHECK_MS, signal)) {
+  const untilMs = clock.monotonicMs() + (waitMsMax ?? Infinity);
+  for (; !signal.aborted && clock.monotonicMs() < untilMs; await sleep(clock, CHECK_MS, signal)) {
     const registered = [...node.broker.image.brokers.values()];
     if (registered.length < needed) {
       wait.onWait(`${registered.length} of ${needed} brokers have registered`);

@@ -1,19 +1,24 @@
+import { appliedAcls, presentDigests, rememberAcls } from "../../apply/applied-acls.ts";
 import { applyChanges } from "../../apply/apply-changes.ts";
 import type { Change } from "../../apply/change.ts";
 import { checkChanges } from "../../apply/check-changes.ts";
+import type { Declaration } from "../../apply/declaration.ts";
 import { observe } from "../../apply/observe.ts";
 import { planChanges } from "../../apply/plan.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { ConfigResourceType } from "../../metadata/image.ts";
 import { sleep } from "../../platform/waiting.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
-import { aclDigest, appliedAcls, rememberAcls } from "./applied-acls.ts";
 import { awaitBrokers, type BrokersWait } from "./await-brokers.ts";
+import { describe, findSkips, skipDependents } from "./start-changes.ts";
 
 const RETRY_MS = 250;
 /** How often the log says why the start still waits. */
 const NOTICE_MS = 5000;
+/** In a cluster in use, this limits the wait for brokers, and the retries for each of topics, ACLs and schemas. */
+const WAIT_MS_MAX = 30_000;
 
 /** A client of the cluster, and one of its schema registry if the file has schemas. */
 export interface OpenTarget {
@@ -27,14 +32,22 @@ export interface CreateMissingOptions extends BrokersWait {
   readonly open: () => Promise<OpenTarget>;
 }
 
+interface Run extends CreateMissingOptions {
+  /** Whether the cluster had topics when the node began. */
+  readonly isInUse: boolean;
+}
+
 /**
  * Creates the declared topics, schemas and ACLs that are missing, and logs other differences. Several nodes may do
- * this at once. Transient errors are retried until the signal is aborted; then the promise resolves.
+ * this at once. The promise resolves if the signal is aborted.
  *
- * @throws MoldauError APPLY_FAILED if the cluster refuses something, TOO_FEW_BROKERS
+ * In a new cluster, transient errors are retried without a limit, and a refusal fails the start. In a cluster in use,
+ * a failure is only logged, because otherwise the cluster's state could keep every broker from restarting.
+ *
+ * @throws MoldauError APPLY_FAILED if a new cluster refuses something, TOO_FEW_BROKERS
  */
 export async function createMissing(options: CreateMissingOptions): Promise<void> {
-  const { clock, logger, signal } = options;
+  const { node, clock, declaration, logger } = options;
   let noticeMs = clock.monotonicMs() + NOTICE_MS;
   const onWait = (cause: string): void => {
     const reason = `the node is waiting to apply its declarations: ${cause}`;
@@ -43,20 +56,45 @@ export async function createMissing(options: CreateMissingOptions): Promise<void
     noticeMs = clock.monotonicMs() + NOTICE_MS;
     logger.warn(reason);
   };
-  await awaitBrokers({ ...options, onWait });
+  const isInUse = [...node.broker.image.topicsByName.values()].some(
+    ({ name }) => !name.startsWith("__"),
+  );
+  const run = { ...options, onWait, isInUse };
+  await awaitBrokers(run, isInUse ? WAIT_MS_MAX : undefined);
+  if (!isInUse) return createWithRetries(run, Infinity);
+  for (const part of partsOf(declaration)) {
+    try {
+      await createWithRetries({ ...run, declaration: part }, clock.monotonicMs() + WAIT_MS_MAX);
+    } catch (thrown) {
+      if (!(thrown instanceof MoldauError)) throw thrown;
+      logger.warn(`${thrown.message}; the node starts anyway`, { remedy: thrown.remedy });
+    }
+  }
+}
+
+/** Topics, ACLs and schemas apart, so that a failure with one kind does not keep the others from being created. */
+function partsOf({ topics, principals, subjects }: Declaration): Declaration[] {
+  const empty = { topics: [], principals: [], subjects: [] };
+  return [{ topics }, { principals }, { subjects }]
+    .map((part): Declaration => ({ ...empty, ...part }))
+    .filter((part) => part.topics.length + part.principals.length + part.subjects.length > 0);
+}
+
+async function createWithRetries(run: Run, untilMs: number): Promise<void> {
+  const { clock, signal } = run;
   while (!signal.aborted) {
     try {
-      return await connectAndCreate(options);
+      return await connectAndCreate(run);
     } catch (thrown) {
       if (signal.aborted) return;
-      if (!isTransient(thrown)) throw failureOf(thrown);
-      onWait(messageOf(thrown));
+      if (!isTransient(thrown) || clock.monotonicMs() >= untilMs) throw failureOf(thrown);
+      run.onWait(messageOf(thrown));
       await sleep(clock, RETRY_MS, signal);
     }
   }
 }
 
-async function connectAndCreate(options: CreateMissingOptions): Promise<void> {
+async function connectAndCreate(options: Run): Promise<void> {
   const { signal } = options;
   const target = await options.open();
   // This fails the requests that are under way.
@@ -71,62 +109,38 @@ async function connectAndCreate(options: CreateMissingOptions): Promise<void> {
 }
 
 async function create(
-  { kafka, registry }: OpenTarget,
-  { node, declaration, logger }: CreateMissingOptions,
+  { kafka: { cluster }, registry }: OpenTarget,
+  { node, declaration, logger, isInUse }: Run,
 ): Promise<void> {
-  const target = { cluster: kafka.cluster, registry };
+  const target = { cluster, registry };
   // Read first: another node stores a digest only after it has created the ACL, so the observation has that ACL.
-  const applied = appliedAcls(node.broker.image);
-  const changes = planChanges(declaration, await observe(target, declaration)).filter(
-    ({ isUnchanged }) => !isUnchanged,
-  );
-  const isToCreate = (change: Change): boolean =>
-    change.action === "create" && !(change.kind === "acl" && applied.has(aclDigest(change.acl)));
-  const missing = await checkChanges(target, changes.filter(isToCreate));
-  for (const change of missing) {
-    if (change.refusal !== undefined) throw new ChangeFailed(change, change.refusal);
+  const applied = appliedAcls(node.broker.image.configsOf(ConfigResourceType.BROKER, ""));
+  const plan = planChanges(declaration, await observe(target, declaration));
+  const changes = plan.filter(({ isUnchanged }) => !isUnchanged);
+  const skips = await findSkips(changes, applied, registry);
+  const wanted = changes.filter((change) => !skips.has(change));
+  const checked = await checkChanges(target, wanted);
+  for (const [index, change] of wanted.entries()) {
+    const refusal = checked[index]?.refusal;
+    if (refusal === undefined) continue;
+    if (!isInUse) throw new ChangeFailed(change, refusal);
+    const reason = `is not created, and the node starts anyway: ${refusal.message}`;
+    skips.set(change, { reason, remedy: refusal.remedy ?? "Correct the declaration." });
   }
-  const outcomes = await applyChanges(target, missing);
+  skipDependents(changes, skips);
+  const missing = changes.filter((change) => !skips.has(change));
+  const results = await applyChanges(target, missing);
+  const outcomes = new Map(missing.map((change, index) => [change, results[index]]));
   let failure: ChangeFailed | undefined;
-  for (const [index, change] of missing.entries()) {
-    const { error, unchanged } = outcomes[index] ?? {};
+  for (const [change, { error, unchanged } = {}] of outcomes) {
     if (error !== undefined) failure ??= new ChangeFailed(change, error);
     else if (unchanged !== true) logger.info(`${change.where}: created ${describe(change)}`);
   }
+  const unrecorded = presentDigests(plan, outcomes).filter((digest) => !applied.has(digest));
+  await rememberAcls(cluster, unrecorded);
   if (failure !== undefined) throw failure;
-  const digests = declaration.principals.flatMap(({ acls }) => acls.map(aclDigest));
-  await rememberAcls(
-    kafka.admin,
-    digests.filter((digest) => !applied.has(digest)),
-  );
-  for (const change of changes) if (!isToCreate(change)) logDifference(change, logger);
-}
-
-const KIND_NAMES: Readonly<Record<Change["kind"], string>> = {
-  topic: "the topic",
-  compatibility: "the compatibility level of",
-  schema: "the schema of",
-  acl: "the ACL",
-};
-
-function describe({ kind, name }: Change): string {
-  return `${KIND_NAMES[kind]} ${name}`;
-}
-
-function logDifference(change: Change, logger: Logger): void {
-  const subject = `${change.where}: ${describe(change)}`;
-  if (change.kind === "acl") {
-    logger.warn(`${subject} was deleted after an earlier start, so it is not created again`, {
-      remedy: "Remove it from the file, or create it with moldau apply.",
-    });
-    return;
-  }
-  const differences = change.differences.map(
-    ({ field, before, after }) => `${field} is ${before ?? "not set"}, declared ${after ?? "null"}`,
-  );
-  logger.warn(`${subject} differs, and a start does not change it: ${differences.join("; ")}`, {
-    remedy: change.refusal?.remedy ?? "Change it with moldau apply, or correct the declaration.",
-  });
+  for (const [change, { reason, remedy }] of skips)
+    logger.warn(`${change.where}: ${describe(change)} ${reason}`, { remedy });
 }
 
 const REFUSAL_CODES: ReadonlySet<string> = new Set(["CHANGE_REFUSED", "INVALID_DECLARATION"]);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { aclDigest, readAppliedAcls } from "../../../src/apply/applied-acls.ts";
 import { WITH_AUTHORIZER } from "../../console/console.fixture.ts";
 import { ORDER, ORDER_2 } from "../../console/pairs/features.fixture.ts";
 import { assertExit, Project } from "./project.fixture.ts";
@@ -84,4 +85,53 @@ test("a schema is checked against the level of the file, and an older version is
   assert.equal(await registry.ownCompatibility("orders-value"), "NONE");
   assertExit(await apply("value: string.avsc, compatibility: null"), 0);
   assert.equal(await registry.ownCompatibility("orders-value"), undefined);
+});
+
+test("a run records the ACLs that it has created or found, and says so if it may not", async () => {
+  await using project = await Project.start({ logins: true });
+  const { admin, cluster } = project.features.kafka;
+  const yaml = (...names: string[]): string =>
+    `acls: { x: [{ allow: read, resources: [${names.map((name) => `topic:${name}`).join()}] }] }`;
+  const recorded = async (): Promise<string[]> => {
+    const digests = await readAppliedAcls(cluster);
+    const acls = (await admin.describeAcls()).filter((acl) => digests?.has(aclDigest(acl)));
+    return acls.map(({ resourceName }) => resourceName).sort();
+  };
+  await project.moldau.ok("acl create x read topic:found");
+  for (const flags of ["--check", "--dry-run"])
+    assertExit(await project.apply(yaml("found"), flags), 0);
+  assert.deepEqual(await recorded(), []);
+  assertExit(await project.apply(yaml("found")), 0);
+  assert.deepEqual(await recorded(), ["found"]);
+  project.features.cluster.broker.faults.answer("IncrementalAlterConfigs", "UNKNOWN_SERVER_ERROR");
+  assertExit(await project.apply(yaml("found", "retried")), 5, /not recorded/);
+  assertExit(await project.apply(yaml("found", "retried", "new")), 0, /^$/);
+  assertExit(await project.apply(yaml("new")), 0, /^$/);
+  const defaults = await admin.describeConfigs({ type: "broker", name: "" });
+  assert.equal(defaults.filter(({ name }) => name.startsWith("moldau.applied.acls.")).length, 2);
+  // A managed service can refuse to describe its brokers.
+  project.features.cluster.broker.faults.answer("DescribeConfigs", "POLICY_VIOLATION");
+  assertExit(await project.apply(yaml("managed")), 0, /^$/);
+  await project.moldau.ok("acl create eve alter cluster");
+  const warning = /warning: The ACLs are not recorded.*alter-configs/;
+  assertExit(await project.apply(yaml("other"), "", project.as("eve")), 0, warning);
+  assert.deepEqual(await recorded(), ["found", "new", "retried"]);
+});
+
+test("an export marks unusual names as exact, so that its file can be applied", async () => {
+  await using project = await Project.start({ settings: WITH_AUTHORIZER });
+  const principals = ["Group:admins", "User:CN=a b,O=c", "User:a, b", "exact:a"];
+  await project.features.kafka.admin.createAcls(
+    principals.map((principal) => ({
+      principal,
+      resourceType: "group",
+      resourceName: "night shift, topic:a",
+      operation: "read",
+    })),
+  );
+  const before = await project.acls();
+  await project.moldau.ok(`apply ${project.file} --export`);
+  await project.features.kafka.admin.deleteAcls(principals.map((principal) => ({ principal })));
+  await project.moldau.ok(`apply ${project.file}`);
+  assert.deepEqual(await project.acls(), before);
 });

@@ -142,6 +142,11 @@ async function applyGenerated(
   await report.test(name, `Kafka's tools show the declared topics, settings and ACLs ${on}`, () =>
     assertState(broker, files),
   );
+  await report.test(name, `only Moldau gets records of the applied ACLs (${on})`, async () => {
+    const flags = ["--describe", "--entity-type", "brokers", "--entity-default"];
+    const defaults = await tool(broker, "kafka.admin.ConfigCommand", ...flags);
+    assert.equal(defaults.includes("moldau.applied.acls."), broker.product === "moldau");
+  });
   return files;
 }
 

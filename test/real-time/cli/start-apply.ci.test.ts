@@ -125,6 +125,20 @@ test("until its topics exist, a node is not ready and does not create them on fi
   assert.equal((await second.stop()).code, 0);
 });
 
+test("a node with topics starts despite a refused topic, and does not create it on first use", async (t) => {
+  const { folder, file } = project(t, ONE_REPLICA);
+  const args = ["start", "--data=data", ...ANY_PORT, "--apply=kafka.yaml"];
+  await (await startBroker(args, { folder })).stop();
+  fs.appendFileSync(file, "  large: { replicas: 3 }\n");
+  await using broker = await startBroker(args, { folder });
+  await using kafka = await connect(broker.ready.bootstrap);
+  await kafka.cluster.metadataOf(["large", "undeclared"], { create: true });
+  const names = async () => (await kafka.admin.listTopics()).map(({ name }) => name).sort();
+  await eventually(nodeClock, "the other topic exists", async () => (await names()).length > 1);
+  assert.deepEqual(await names(), ["orders", "undeclared"]);
+  assert.match((await broker.stop()).stdout, /the topic large is not created/);
+});
+
 test("a signal stops a node that waits for other brokers", async (t) => {
   const { folder } = project(t, TOPICS);
   const port = await reservePort(1);

@@ -1,9 +1,11 @@
+import { presentDigests, readAppliedAcls, rememberAcls } from "../../../apply/applied-acls.ts";
 import { applyChanges } from "../../../apply/apply-changes.ts";
-import type { Change as Planned } from "../../../apply/change.ts";
+import type { Change as Planned, ChangeOutcome } from "../../../apply/change.ts";
 import { checkChanges } from "../../../apply/check-changes.ts";
 import { observe } from "../../../apply/observe.ts";
 import { planChanges } from "../../../apply/plan.ts";
 import { readDeclaration } from "../../../apply/read-declaration.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { identityOf } from "../../connection/identity.ts";
 import { registryOf } from "../../connection/registry.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -12,7 +14,7 @@ import type { apply } from "../../specs/apply.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, problemOf, usageProblem } from "../../terminal/problem.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, type Change } from "../change-plan.ts";
 
 interface Item extends Change {
@@ -48,23 +50,58 @@ export async function run(
     const refusal = refusalOf(changes);
     const isDry = check || options["dry-run"];
     if (refusal !== undefined && !isDry) throw refusal;
+    const outcomes = new Map<Planned, ChangeOutcome | undefined>();
     const exitCode = await carryOut(
       terminal,
       { ...options, "dry-run": isDry },
       {
         changes: changes.map(itemOf),
-        apply: (open) =>
-          applyChanges(
-            target,
-            open.map(({ planned }) => planned),
-          ),
+        async apply(open) {
+          const planned = open.map((item) => item.planned);
+          const results = await applyChanges(target, planned);
+          for (const [index, change] of planned.entries()) outcomes.set(change, results[index]);
+          return results;
+        },
       },
     );
+    // After a refused confirmation there is no outcome, and nothing may be written.
+    if (!isDry && (outcomes.size > 0 || exitCode === ExitCode.ok))
+      await recordAcls(terminal, cluster, presentDigests(changes, outcomes));
     if (check)
       return changes.every(({ isUnchanged }) => isUnchanged) ? ExitCode.ok : ExitCode.failed;
     // Nothing is partly done in a dry run, so its exit code is that of the real run.
     return refusal?.exitCode ?? exitCode;
   });
+}
+
+/** Records ACLs in the cluster, so that a start with `--apply` does not create them again after they are revoked. */
+async function recordAcls(
+  terminal: Terminal,
+  cluster: Cluster,
+  digests: readonly string[],
+): Promise<void> {
+  if (digests.length === 0) return;
+  try {
+    const applied = await readAppliedAcls(cluster);
+    if (applied === undefined) return;
+    await rememberAcls(
+      cluster,
+      digests.filter((digest) => !applied.has(digest)),
+    );
+  } catch (thrown) {
+    const { code, message, exitCode } = problemOf(thrown);
+    const risk =
+      "If Moldau brokers start with --apply, a restart can create them again after they are revoked.";
+    if (exitCode !== ExitCode.notAuthorised) {
+      throw new Problem(code, `the ACLs exist, but are not recorded: ${message}`, {
+        remedy: `Run the command again. ${risk}`,
+        exitCode: ExitCode.partial,
+      });
+    }
+    const label = paintFor(terminal, terminal.stderr).yellow("warning:");
+    const cause = "that needs describe-configs and alter-configs on the cluster";
+    await write(terminal.stderr, `${label} The ACLs are not recorded, because ${cause}. ${risk}\n`);
+  }
 }
 
 function itemOf(planned: Planned): Item {
