@@ -22,7 +22,8 @@ import type {
   RequestTimeoutEvent,
 } from "../instrumentation.ts";
 import type { Logger } from "../logger.ts";
-import type { PartitionMetadata, PartitionOffset } from "../producer/types.ts";
+import type { PartitionMetadata } from "../partition-metadata.ts";
+import type { PartitionOffset } from "../producer/types.ts";
 
 /** The options of `kafka.admin()`. */
 export interface AdminConfig {

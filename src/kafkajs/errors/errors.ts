@@ -1,6 +1,6 @@
 // The error classes of kafkajs, with its hierarchy, names and fields. Programs test them with `instanceof` and `name`.
 
-import type { PartitionMetadata } from "../producer/types.ts";
+import type { PartitionMetadata } from "../partition-metadata.ts";
 
 /** The options of {@link KafkaJSError}. */
 export interface KafkaJSErrorMetadata {

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import fc from "fast-check";
 import kafkajs from "kafkajs";
 import { Partitioners } from "./partitioners.ts";
-import type { PartitionMetadata } from "./types.ts";
+import type { PartitionMetadata } from "../partition-metadata.ts";
 
 function partitionsLedBy(leaders: readonly number[]): PartitionMetadata[] {
   const rest = { partitionErrorCode: 0, replicas: [], isr: [] };

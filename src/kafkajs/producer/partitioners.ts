@@ -2,7 +2,8 @@ import { partitionOfHash } from "../../client/producer/batches/partitioner.ts";
 import { murmur2, murmur2OfText } from "../../core/murmur2.ts";
 import { nodePlatform } from "../../platform/node/platform.ts";
 import { isBytes } from "./send-call.ts";
-import type { ICustomPartitioner, PartitionMetadata } from "./types.ts";
+import type { PartitionMetadata } from "../partition-metadata.ts";
+import type { ICustomPartitioner } from "./types.ts";
 
 type Key = Uint8Array | string;
 

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
 import { retrying } from "../connection/retry.ts";
 import { KafkaJSNonRetriableError, KafkaJSProtocolError } from "../errors/errors.ts";
-import type { PartitionMetadata } from "./types.ts";
+import type { PartitionMetadata } from "../partition-metadata.ts";
 
 export interface TopicPartitionsOptions {
   readonly cluster: Cluster;

@@ -11,6 +11,7 @@ import type {
   RequestTimeoutEvent,
 } from "../instrumentation.ts";
 import type { Logger } from "../logger.ts";
+import type { PartitionMetadata } from "../partition-metadata.ts";
 
 /** The options of `kafka.producer`. Times are in milliseconds. */
 export interface ProducerConfig {
@@ -48,17 +49,6 @@ export interface Message {
   /** Milliseconds since 1970. Default: the current time. */
   timestamp?: string;
 }
-
-/** A partition with the ids of its brokers. */
-export type PartitionMetadata = {
-  partitionId: number;
-  partitionErrorCode: number;
-  /** -1 if the partition has no leader. */
-  leader: number;
-  replicas: number[];
-  isr: number[];
-  offlineReplicas?: number[];
-};
 
 /** What a partitioner gets for each message. */
 export interface PartitionerArgs {

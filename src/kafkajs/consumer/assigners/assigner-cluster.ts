@@ -11,7 +11,8 @@ import {
   KafkaJSNotImplemented,
   KafkaJSTopicMetadataNotLoaded,
 } from "../../errors/errors.ts";
-import type { PartitionMetadata, TopicOffsets } from "../../producer/types.ts";
+import type { PartitionMetadata } from "../../partition-metadata.ts";
+import type { TopicOffsets } from "../../producer/types.ts";
 import type { BrokerMetadata, Cluster, CoordinatorMetadata, TopicOffsetQuery } from "./types.ts";
 
 /** How long a topic may be unknown after the request to create it. Later the broker evidently creates no topics. */

@@ -1,5 +1,6 @@
 import type { Logger } from "../../logger.ts";
-import type { PartitionMetadata, TopicOffsets } from "../../producer/types.ts";
+import type { PartitionMetadata } from "../../partition-metadata.ts";
+import type { TopicOffsets } from "../../producer/types.ts";
 
 /** Partitions by topic. */
 export interface Assignment {
