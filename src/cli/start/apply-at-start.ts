@@ -29,6 +29,11 @@ export async function applyAtStart(
     });
     return;
   }
+  if (declared.mistake !== undefined) {
+    const { message, remedy } = declared.mistake;
+    logger.warn(`${message}; the node starts anyway, and creates none of these topics`, { remedy });
+    return;
+  }
   const brokers = declared.brokers ?? (isWholeCluster(config) ? 1 : undefined);
   const cluster = {
     brokers: brokers ?? 1,
@@ -44,6 +49,7 @@ export async function applyAtStart(
     clock: platform.clock,
     declaration,
     brokers,
+    isOptional: declared.isOptional,
     logger,
     signal: AbortSignal.any([signal, hosted.failed]),
     onWait,

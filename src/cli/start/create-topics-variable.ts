@@ -1,6 +1,6 @@
 /** `KAFKA_CREATE_TOPICS`, as the image wurstmeister/kafka reads it. */
+import { problemAt } from "../../apply/apply-problem.ts";
 import type { DeclaredTopic } from "../../apply/declaration.ts";
-import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
 const VARIABLE = "KAFKA_CREATE_TOPICS";
@@ -29,8 +29,9 @@ function separatorsOf(text = ","): string {
 function topicOf(entry: string): DeclaredTopic {
   const [, name, partitions, replicas, policy = ""] = ENTRY.exec(entry) ?? [];
   if (name === undefined) {
-    throw usageProblem(
-      `${VARIABLE}: ${JSON.stringify(entry)} is not name:partitions:replicas[:cleanup.policy]`,
+    throw problemAt(
+      VARIABLE,
+      `${JSON.stringify(entry)} is not name:partitions:replicas[:cleanup.policy]`,
       `write entries such as orders:6:1,prices:1:1:compact; for a policy with a comma, set ${VARIABLE}_SEPARATOR to another character`,
     );
   }

@@ -1,6 +1,7 @@
 /** The topics, schemas and ACLs that a start creates. A start without any loads none of the code for that. */
 import type { Declaration } from "../../apply/declaration.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
+import { MoldauError } from "../../core/errors.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { start } from "../specs/start.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -18,11 +19,15 @@ export interface StartDeclaration {
   readonly brokers: number | undefined;
   /** Whether the node is one of `moldau dev`. */
   readonly isDevelopment: boolean;
+  /** Whether failures are only warnings. `KAFKA_CREATE_TOPICS` without a file never stops a node, as in wurstmeister/kafka. */
+  readonly isOptional: boolean;
+  /** The mistake in an optional declaration, which is empty because of it. */
+  readonly mistake?: MoldauError;
 }
 
 /**
  * Reads the file of `--apply` or `MOLDAU_APPLY`, and `KAFKA_CREATE_TOPICS`; `undefined` without them. Throws for a
- * mistake in them, and for ACLs that the node would not enforce.
+ * mistake in them if there is a file, and for ACLs that the node would not enforce.
  */
 export async function readStartDeclaration(
   { env }: Terminal,
@@ -36,9 +41,17 @@ export async function readStartDeclaration(
     import("../../apply/topic-names.ts"),
   ]);
   const inFile = file === undefined ? undefined : await readFile(file);
-  const topics = [...(inFile?.topics ?? []), ...topicsOfVariable(env)];
-  checkTopicNames(topics);
-  const declaration = { subjects: [], principals: [], ...inFile, topics };
+  const isOptional = inFile === undefined;
+  const context = { brokers: brokersOf(env), isDevelopment: options.development, isOptional };
+  let declaration = inFile ?? { topics: [], subjects: [], principals: [] };
+  try {
+    const topics = [...declaration.topics, ...topicsOfVariable(env)];
+    checkTopicNames(topics);
+    declaration = { ...declaration, topics };
+  } catch (thrown) {
+    if (!isOptional || !(thrown instanceof MoldauError)) throw thrown;
+    return { ...context, declaration, mistake: thrown };
+  }
   const [principal] = declaration.principals;
   const hasAuthorizer = config.get("authorizer.class.name") !== "";
   if (principal !== undefined && !options.development && !hasAuthorizer) {
@@ -47,7 +60,7 @@ export async function readStartDeclaration(
       "run moldau secure, set authorizer.class.name, or remove the ACLs from the file",
     );
   }
-  return { declaration, brokers: brokersOf(env), isDevelopment: options.development };
+  return { ...context, declaration };
 }
 
 async function readFile(file: string): Promise<Declaration> {

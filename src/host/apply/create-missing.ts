@@ -30,11 +30,13 @@ export interface OpenTarget {
 export interface CreateMissingOptions extends BrokersWait {
   readonly logger: Logger;
   readonly open: () => Promise<OpenTarget>;
+  /** Whether a failure is only logged, also in a new cluster. */
+  readonly isOptional?: boolean;
 }
 
 interface Run extends CreateMissingOptions {
-  /** Whether the cluster had topics when the node began. */
-  readonly isInUse: boolean;
+  /** Whether a failure is only logged. */
+  readonly startsAnyway: boolean;
 }
 
 /**
@@ -59,9 +61,10 @@ export async function createMissing(options: CreateMissingOptions): Promise<void
   const isInUse = [...node.broker.image.topicsByName.values()].some(
     ({ name }) => !name.startsWith("__"),
   );
-  const run = { ...options, onWait, isInUse };
-  await awaitBrokers(run, isInUse ? WAIT_MS_MAX : undefined);
-  if (!isInUse) return createWithRetries(run, Infinity);
+  const startsAnyway = isInUse || options.isOptional === true;
+  const run = { ...options, onWait, startsAnyway };
+  await awaitBrokers(run, startsAnyway ? WAIT_MS_MAX : undefined);
+  if (!startsAnyway) return createWithRetries(run, Infinity);
   for (const part of partsOf(declaration)) {
     try {
       await createWithRetries({ ...run, declaration: part }, clock.monotonicMs() + WAIT_MS_MAX);
@@ -110,7 +113,7 @@ async function connectAndCreate(options: Run): Promise<void> {
 
 async function create(
   { kafka: { cluster }, registry }: OpenTarget,
-  { node, declaration, logger, isInUse }: Run,
+  { node, declaration, logger, startsAnyway }: Run,
 ): Promise<void> {
   const target = { cluster, registry };
   // Read first: another node stores a digest only after it has created the ACL, so the observation has that ACL.
@@ -123,7 +126,7 @@ async function create(
   for (const [index, change] of wanted.entries()) {
     const refusal = checked[index]?.refusal;
     if (refusal === undefined) continue;
-    if (!isInUse) throw new ChangeFailed(change, refusal);
+    if (!startsAnyway) throw new ChangeFailed(change, refusal);
     const reason = `is not created, and the node starts anyway: ${refusal.message}`;
     skips.set(change, { reason, remedy: refusal.remedy ?? "Correct the declaration." });
   }

@@ -139,6 +139,26 @@ test("a node with topics starts despite a refused topic, and does not create it 
   assert.match((await broker.stop()).stdout, /the topic large is not created/);
 });
 
+for (const [entries, expected, warning] of [
+  ["good:2:1,large:2:3", ["good 2", "large 1"], /the topic large is not created/],
+  ["good:2:1,large:2", ["large 1"], /is not name:partitions:replicas.*starts anyway/],
+] as const) {
+  test(`KAFKA_CREATE_TOPICS=${entries} stops neither a new node nor the creation on first use`, async (t) => {
+    const { folder } = project(t, "");
+    const env = { KAFKA_CREATE_TOPICS: entries };
+    await using broker = await startBroker(["start", "--data=data", ...ANY_PORT], { folder, env });
+    await using kafka = await connect(broker.ready.bootstrap);
+    await kafka.cluster.topic("large", { create: true });
+    const names = (await kafka.admin.listTopics()).map(({ name }) => name).sort();
+    const topics = await Promise.all(names.map((name) => kafka.admin.describeTopic(name)));
+    assert.deepEqual(
+      topics.map(({ name, partitions }) => `${name} ${partitions.length}`),
+      expected,
+    );
+    assert.match((await broker.stop()).stdout, warning);
+  });
+}
+
 test("a signal stops a node that waits for other brokers", async (t) => {
   const { folder } = project(t, TOPICS);
   const port = await reservePort(1);
