@@ -13,7 +13,7 @@ export * from "./constants.ts";
 export type * from "./consumer/assigners/types.ts";
 export type * from "./consumer/events.ts";
 export type * from "./consumer/types.ts";
-export type * from "./partition-metadata.ts";
+export type { PartitionMetadata } from "./partition-metadata.ts";
 export type * from "./producer/types.ts";
 export * from "./errors/errors.ts";
 export type * from "./admin/types.ts";

@@ -1,3 +1,5 @@
+import type { TopicMetadata } from "../client/cluster/cluster.ts";
+
 /** A partition with the ids of its brokers. */
 export type PartitionMetadata = {
   partitionId: number;
@@ -8,3 +10,15 @@ export type PartitionMetadata = {
   isr: number[];
   offlineReplicas?: number[];
 };
+
+/** Converts the partitions of the client's metadata. */
+export function toPartitionMetadata(partitions: TopicMetadata["partitions"]): PartitionMetadata[] {
+  return partitions.map((partition) => ({
+    partitionErrorCode: partition.errorCode,
+    partitionId: partition.partitionIndex,
+    leader: partition.leaderId,
+    replicas: [...partition.replicaNodes],
+    isr: [...partition.isrNodes],
+    offlineReplicas: [...partition.offlineReplicas],
+  }));
+}

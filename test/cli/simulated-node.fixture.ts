@@ -32,6 +32,7 @@ export async function startMachine(set: readonly string[]) {
     clusterId: undefined,
     isUnprotected: false,
     replaceRoute: (route) => route,
+    onOpen: () => undefined,
     onStart: () => undefined,
     onDeath: (error) => sink(error.message),
   });

@@ -24,7 +24,7 @@ function logOf(Library: typeof Kafka, initial: logLevel): unknown[] {
 }
 
 test("a logCreator gets the same entries as from kafkajs, at each level", () => {
-  for (const level of Object.values(logLevel)) {
+  for (const level of Object.values(logLevel) as logLevel[]) {
     assert.deepEqual(logOf(Kafka, level), logOf(kafkajs.Kafka, level));
   }
 });

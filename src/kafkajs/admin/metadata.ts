@@ -3,6 +3,7 @@ import type { TopicMetadata } from "../../client/cluster/cluster.ts";
 import { throwOnError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { protocolError } from "../errors/translate.ts";
+import { toPartitionMetadata } from "../partition-metadata.ts";
 import { checkArray, checkName } from "./arguments.ts";
 import { asDeclared, type Call, type Run } from "./call.ts";
 import type { ClusterDescription, ITopicMetadata } from "./types.ts";
@@ -27,14 +28,7 @@ export async function fetchTopicMetadata(
   return {
     topics: topics.map(({ name, partitions }) => ({
       name: name ?? "",
-      partitions: partitions.map((partition) => ({
-        partitionErrorCode: partition.errorCode,
-        partitionId: partition.partitionIndex,
-        leader: partition.leaderId,
-        replicas: [...partition.replicaNodes],
-        isr: [...partition.isrNodes],
-        offlineReplicas: [...partition.offlineReplicas],
-      })),
+      partitions: toPartitionMetadata(partitions),
     })),
   };
 }

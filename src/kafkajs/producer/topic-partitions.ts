@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
 import { retrying } from "../connection/retry.ts";
 import { KafkaJSNonRetriableError, KafkaJSProtocolError } from "../errors/errors.ts";
-import type { PartitionMetadata } from "../partition-metadata.ts";
+import { toPartitionMetadata, type PartitionMetadata } from "../partition-metadata.ts";
 
 export interface TopicPartitionsOptions {
   readonly cluster: Cluster;
@@ -31,14 +31,7 @@ export class TopicPartitions {
     if (metadata === undefined || metadata.partitions.length === 0) return undefined;
     let partitions = this.#converted.get(metadata);
     if (partitions === undefined) {
-      partitions = metadata.partitions.map((partition) => ({
-        partitionErrorCode: partition.errorCode,
-        partitionId: partition.partitionIndex,
-        leader: partition.leaderId,
-        replicas: [...partition.replicaNodes],
-        isr: [...partition.isrNodes],
-        offlineReplicas: [...partition.offlineReplicas],
-      }));
+      partitions = toPartitionMetadata(metadata.partitions);
       this.#converted.set(metadata, partitions);
     }
     return partitions;

@@ -79,7 +79,7 @@ describe("send of the drop-in for kafkajs", () => {
     await using scene = await producerScene();
     const producer = await scene.connect();
     const batches = sentBatches(t);
-    const codecs = Object.entries(CompressionTypes);
+    const codecs = Object.entries(CompressionTypes) as [string, CompressionTypes][];
     await Promise.all(
       codecs.map(([name, compression]) => producer.send({ ...orders(name), compression })),
     );

@@ -11,7 +11,7 @@ import {
   KafkaJSNotImplemented,
   KafkaJSTopicMetadataNotLoaded,
 } from "../../errors/errors.ts";
-import type { PartitionMetadata } from "../../partition-metadata.ts";
+import { toPartitionMetadata, type PartitionMetadata } from "../../partition-metadata.ts";
 import type { TopicOffsets } from "../../producer/types.ts";
 import type { BrokerMetadata, Cluster, CoordinatorMetadata, TopicOffsetQuery } from "./types.ts";
 
@@ -64,7 +64,7 @@ export class AssignerCluster implements Cluster {
       const message = `The partitions of ${topic} are not known before the consumer connects`;
       throw new KafkaJSTopicMetadataNotLoaded(message, { topic });
     }
-    return partitionsOf(cluster.knownTopic(topic)?.partitions ?? []);
+    return toPartitionMetadata(cluster.knownTopic(topic)?.partitions ?? []);
   }
 
   findLeaderForPartitions(topic: string, partitions: number[]): Record<string, number[]> {
@@ -91,7 +91,7 @@ export class AssignerCluster implements Cluster {
           topicErrorCode: errorCode,
           topic: name ?? "",
           isInternal,
-          partitionMetadata: partitionsOf(partitions),
+          partitionMetadata: toPartitionMetadata(partitions),
         })),
       };
     });
@@ -249,15 +249,4 @@ export class AssignerCluster implements Cluster {
 function mayAppear({ errorCode }: TopicMetadata, isBeingCreated: boolean): boolean {
   if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return isBeingCreated;
   return errorCode === ErrorCode.LEADER_NOT_AVAILABLE;
-}
-
-function partitionsOf(partitions: TopicMetadata["partitions"]): PartitionMetadata[] {
-  return partitions.map((partition) => ({
-    partitionErrorCode: partition.errorCode,
-    partitionId: partition.partitionIndex,
-    leader: partition.leaderId,
-    replicas: [...partition.replicaNodes],
-    isr: [...partition.isrNodes],
-    offlineReplicas: [...partition.offlineReplicas],
-  }));
 }
