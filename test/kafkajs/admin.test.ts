@@ -1,5 +1,5 @@
 // The admin of the drop-in under faults, and where it differs from kafkajs. Its results are compared with those of
-// kafkajs in test/real-time/kafkajs/admin.ci.test.ts.
+// kafkajs in test/real-time/kafkajs/admin.release.test.ts.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
