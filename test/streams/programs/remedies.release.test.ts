@@ -337,7 +337,7 @@ test("an instance runs with a usable folder of its own, and with a complete endp
     start: { folder: name && join(site.cluster.folder, name) },
   });
   writeFileSync(join(site.cluster.folder, "file"), "");
-  await site.refused(inFolder(""), "INVALID_ARGUMENT", /as text/);
+  await site.refused(inFolder(""), "INVALID_ARGUMENT", /as a string/);
   await assert.rejects(site.start(inFolder("file")), { remedy: /folder on a local disk/ });
   const [first] = await site.start(inFolder("one"));
   await assert.rejects(site.start(inFolder("one")), { remedy: /folder of its own/ });
