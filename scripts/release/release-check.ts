@@ -63,38 +63,12 @@ function testsOfNoPart(): string[] {
   );
 }
 
+/** The parts run in this order. The longest ones come last, so that most failures show early. */
 const parts: ReadonlyMap<string, Part> = new Map(
   Object.entries<Part>({
-    "long-tests": {
-      about: "the test files named NAME.release.test.ts that no other part runs",
-      commands: () => [["test", ...testsOfNoPart()]],
-      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
-    },
     properties: {
       about: "npm test with a new seed for its property tests",
       commands: (seed) => [["test", "--seed", `${seed}`]],
-    },
-    seeds: {
-      about:
-        "new seeds of the simulator, with 1, 3 and 5 nodes, with a stream program, and with a bucket",
-      commands: (seed) => [
-        simulation(seed, 1, 100),
-        simulation(seed, 3, 100),
-        simulation(seed, 5, 20),
-        [...simulation(seed, 3, 20), "--streams"],
-        [...simulation(seed, 3, 100), "--tiering"],
-        [...simulation(seed, 1, 40), "--tiering"],
-      ],
-    },
-    sql: {
-      about: "new generated stream programs must give the results of SQL",
-      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "500"]],
-    },
-    interop: {
-      about:
-        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
-      commands: () => [["interop", "--rest"]],
-      debian: CLIENT_PROGRAMS,
     },
     threads: {
       about:
@@ -111,6 +85,33 @@ const parts: ReadonlyMap<string, Part> = new Map(
       commands: () => [["chaos", "--nodes", "3", "--cycles", "10", "--transactions"]],
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
+    },
+    sql: {
+      about: "new generated stream programs must give the results of SQL",
+      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "500"]],
+    },
+    seeds: {
+      about:
+        "new seeds of the simulator, with 1, 3 and 5 nodes, with a stream program, and with a bucket",
+      commands: (seed) => [
+        simulation(seed, 1, 100),
+        simulation(seed, 3, 100),
+        simulation(seed, 5, 20),
+        [...simulation(seed, 3, 20), "--streams"],
+        [...simulation(seed, 3, 100), "--tiering"],
+        [...simulation(seed, 1, 40), "--tiering"],
+      ],
+    },
+    image: {
+      about:
+        "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",
+      tests: ["test/real-time/docker"],
+      ...CONTAINER_PROGRAMS,
+    },
+    "long-tests": {
+      about: "the test files named NAME.release.test.ts that no other part runs",
+      commands: () => [["test", ...testsOfNoPart()]],
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
     },
     systems: {
       about:
@@ -130,15 +131,11 @@ const parts: ReadonlyMap<string, Part> = new Map(
       tests: ["test/real-time/monitoring"],
       debian: { prometheus: "prometheus", promtool: "prometheus" },
     },
-    scenarios: {
-      about: "the simulator must find each known bug",
-      commands: () => [["scenarios"]],
-    },
-    image: {
+    package: {
       about:
-        "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",
-      tests: ["test/real-time/docker"],
-      ...CONTAINER_PROGRAMS,
+        "the packed package on the oldest, the pinned and the newest Node, under Bun and Deno, and bundled",
+      commands: () => [["package"]],
+      debian: { kcat: "kcat" },
     },
     helm: {
       about:
@@ -153,11 +150,15 @@ const parts: ReadonlyMap<string, Part> = new Map(
         "kube-apiserver": "kubernetes-server",
       },
     },
-    package: {
+    scenarios: {
+      about: "the simulator must find each known bug",
+      commands: () => [["scenarios"]],
+    },
+    interop: {
       about:
-        "the packed package on the oldest, the pinned and the newest Node, under Bun and Deno, and bundled",
-      commands: () => [["package"]],
-      debian: { kcat: "kcat" },
+        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
+      commands: () => [["interop", "--rest"]],
+      debian: CLIENT_PROGRAMS,
     },
   }),
 );
