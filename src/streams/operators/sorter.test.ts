@@ -331,3 +331,28 @@ test("a change with an older time does not overtake a waiting change of its row"
   task.reach(50);
   assert.deepEqual(task.values(), ["xy"]);
 });
+
+for (const partitions of [1, 3]) {
+  test(`the expiry of a table's history holds back no result of a lookup in ${partitions} partitions`, async () => {
+    for (const repartition of [false, true]) {
+      for (const seed of [0, 1, 2, 3]) {
+        const app = streams("app");
+        app
+          .stream(c)
+          .repartition("r")
+          .lookup(app.table(b, { historyMs: 5, repartition }))
+          .map(([value, row]) => `${value} ${row}`)
+          .keyBy("all", () => "all")
+          .toTable("t")
+          .updates()
+          .to(out);
+        const run = testStreams(app, { partitions, seed });
+        await run.backlog(async () => {
+          for (const row of records("old@0 valid@10 later@60")) await run.send(b, row);
+          for (const record of records("x@40 y@50")) await run.send(c, record);
+        });
+        assert.deepEqual(await written(run), ["x valid", "y valid"], show({ repartition, seed }));
+      }
+    }
+  });
+}

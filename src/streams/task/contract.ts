@@ -162,7 +162,8 @@ export interface Processor {
   setTime(topic: string, bounds: TimeBounds): void;
   /**
    * The time of a repartition topic that this task writes. `limit` is finite if an input has a limit
-   * or a step holds results back, and then binds the receivers even if this task has no lag.
+   * or a step holds results back, and then binds the receivers even if this task has no lag. If due rows
+   * hold the time back, this call sets `hasWork`.
    */
   sentTime(topic: string, hasLag?: boolean): SenderTime;
   /** Continues with the times that the task has last committed for a repartition topic. */

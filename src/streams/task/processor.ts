@@ -158,6 +158,9 @@ export class TaskProcessor implements Processor {
 
   sentTime(topic: string, hasLag = false): SenderTime {
     const hasDueRows = this.#isBusy || this.#firstWithDueRow(this.#operators) !== undefined;
+    // Rows may have become due only now, because a lookup passes its limit back to a versioned table. Without
+    // another run and another report, the receivers would wait until this task gets its next record.
+    if (hasDueRows && !this.#isBusy) this.hasWork = true;
     const sender = this.#senderOf(topic);
     const time = sender.sentTime(hasLag);
     if (sender instanceof Subscriptions) sender.holdBack(time);

@@ -75,7 +75,7 @@ export class LocalTask {
   async turn(recordsMax: number): Promise<Output[] | undefined> {
     const { processor, parts } = this;
     const hasNewTime = this.#time.apply() || processor.nextWallMs <= parts.host.clock.nowMs();
-    if (this.#hasCommitted && !hasNewTime && this.lag === 0) return undefined;
+    if (this.#hasCommitted && !hasNewTime && !processor.hasWork && this.lag === 0) return undefined;
     processor.run();
     await this.#finishWork();
     for (let count = 0; count < recordsMax; count++) {

@@ -84,3 +84,28 @@ test("a record with a wrong clock moves the stream time of one partition after a
   const neighbours = later.filter(({ value }) => partitionOf(value) === partitionOf(0));
   assert.equal(running.status().figures.late, neighbours.length);
 });
+
+test("the last result of a lookup needs no further record, although history expires at its commit", async () => {
+  await using scene = await Scene.open(2);
+  await scene.kafka.admin.createTopic({ name: prices.name, partitions: 2 });
+  const at = (timestamp: number) => ({ key: "k", value: timestamp, timestamp });
+  await scene.kafka.producer().sendAll(prices, [0, 10, 60].map(at));
+  await scene.kafka.producer().sendAll(input, [40, 50].map(at));
+  const app = streams("app");
+  app
+    .stream(input)
+    .repartition("by-key")
+    .lookup(app.table(prices, { historyMs: 5 }))
+    .map(([value, price]) => value * (price ?? -1))
+    .keyBy("all", () => "all")
+    .toTable("last")
+    .updates()
+    .map((value) => value ?? -1)
+    .to(output);
+  await scene.start("a", app);
+  await scene.until("both records have a result", async () => (await scene.results()).length === 2);
+  assert.deepEqual(
+    (await scene.results()).map(({ value }) => value),
+    [400, 500],
+  );
+});
