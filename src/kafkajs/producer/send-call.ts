@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import { isUint8Array } from "node:util/types";
 import type { SetRecord, SetSettings } from "../../client/producer/batches/record-set.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -68,11 +69,13 @@ function acksOf(given: unknown, isIdempotent: boolean): Acks {
   const acks = Number(given);
   if (isIdempotent && acks !== -1) {
     throw new KafkaJSNonRetriableError(
-      `An idempotent producer and a transaction need acks -1, not ${String(given)}`,
+      `An idempotent producer and a transaction need acks -1, not ${inspect(given)}`,
     );
   }
-  if (acks === -1 || acks === 0 || acks === 1) return acks;
-  const message = `acks must be -1, 0 or 1, not ${String(given)}`;
+  if (acks === -1 || acks === 1) return acks;
+  // `null` and an empty variable also convert to 0, with which a lost record would go unreported.
+  if (acks === 0 && String(given).includes("0")) return acks;
+  const message = `acks must be -1, 0 or 1, not ${inspect(given)}`;
   throw protocolError(ErrorCode.INVALID_REQUIRED_ACKS, message);
 }
 

@@ -109,7 +109,10 @@ describe("send of the drop-in for kafkajs", () => {
     const options: [object, string][] = [
       [{ topic: "" }, refused],
       [{ messages: null }, refused],
-      [{ acks: 2 }, "INVALID_REQUIRED_ACKS"],
+      ...[2, "all", null, "", " ", false].map((acks): [object, string] => [
+        { acks },
+        "INVALID_REQUIRED_ACKS",
+      ]),
       [{ compression: 5 }, refused],
       [{ timeout: -1 }, refused],
     ];
