@@ -35,6 +35,8 @@ export interface NextPoint extends PointNumber {
 interface PartitionCopies {
   copies: LogCopies;
   saved?: SavedLog;
+  /** Whether its part of the previous point cannot be read. `saved` is then absent or older. */
+  isPartLost?: boolean;
   /** The keys of the part from which `saved` was read, and of the part to which `copies` was last written. */
   readKey?: string;
   writtenKey?: string;
@@ -81,12 +83,14 @@ export class LeaderCopies {
     if (contentsKey === null) {
       for (const [key, { copies }] of this.#partitions) this.#partitions.set(key, { copies });
     }
+    for (const known of this.#partitions.values()) known.isPartLost = false;
     const partKeys: string[] = [];
     for await (const { key, partitions } of inSlices(clock, parts)) {
       const unread = partitions.filter(
         (partition) => ledKeys.has(partitionIdKey(partition)) && this.of(partition).readKey !== key,
       );
       if (unread.length === 0 || (await this.#readPart(key, unread, signal))) partKeys.push(key);
+      else for (const partition of unread) this.of(partition).isPartLost = true;
     }
     checkRunning(signal);
     const missing = new Set(missingKeys);

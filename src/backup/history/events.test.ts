@@ -27,6 +27,7 @@ const cases: [name: string, next: Partial<Next>, events: string, earlier?: Histo
   ["a deleted repartition topic", changed("topic-deleted", "x-repartition"), "topic-deleted: x-repartition"],
   ["routine expiry", expired, "", [newEvent("records-deleted", ["a"])]],
   ["expiry after a lowered retention", expired, "records-expired: a", [lowered, { ...lowered, topics: ["c"] }]],
+  ["expiry after a damaged point", expired, "records-expired: b", [newEvent("backup-damaged", ["b"])]],
   ["expiry after a change of unnamed topics", expired, "records-expired: a, b", [{ ...lowered, topicCount: 2 }]],
 ];
 

@@ -11,6 +11,8 @@ export const Reason = {
   /** Compaction or a short retention removed records that no daily point may have. */
   RECORDS_EXPIRED: "records-expired",
   BACKUP_RETENTION_LOWERED: "backup-retention-lowered",
+  /** A log could not be compared with the point, so any other event may have gone unnoticed. */
+  BACKUP_DAMAGED: "backup-damaged",
   /** A clock jumped, or no point was made for a long time. */
   TIME_GAP: "time-gap",
   RESTORE: "restore",
@@ -34,7 +36,9 @@ export function eventsBetween(
 ): HistoryEvent[] {
   const lowered = previous.earlier
     .flatMap(({ events }) => events)
-    .filter(({ reason }) => reason === Reason.RETENTION_LOWERED);
+    .filter(
+      ({ reason }) => reason === Reason.RETENTION_LOWERED || reason === Reason.BACKUP_DAMAGED,
+    );
   const isNotable = ({ reason, topic }: TopicChange): boolean => {
     // Expiry is routine, unless it may follow from a mistake.
     if (reason === Reason.RECORDS_EXPIRED) return lowered.some((event) => mayConcern(event, topic));

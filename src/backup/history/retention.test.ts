@@ -167,6 +167,7 @@ const thinnings: [string, Parameters<typeof survivors>[0], number[]][] = [
   ["the point before an event", (at) => at === 90 && event("records-deleted", "a"), [90, 199]],
   ["both points around a lowered retention", (at) => at === 90 && event("retention-lowered", "a"), [89, 90, 199]],
   ["both points around a gap", (at) => at === 90 && event("time-gap"), [89, 90, 199]],
+  ["both points around a damaged part", (at) => at === 90 && event("backup-damaged", "a"), [89, 90, 199]],
   ["every point with lost records", () => ({ lossFoundMs: 0 }), range(24, 200)],
   ["every point before a deleted topic", () => event("topic-deleted", "a"), range(24, 200)],
   ["every point before a restore", () => event("restore"), range(24, 200)],

@@ -87,8 +87,8 @@ function withHeldDuplicates(
 }
 
 /**
- * Attaches the events to the previous point, and also to the last complete one, because an incomplete point
- * may not be enough to undo them.
+ * Attaches the events to the previous point, and also to the last complete one, because an incomplete or
+ * damaged point may not be enough to undo them.
  */
 function withEvents(previous: PreviousPoint, next: NextPointFacts): EarlierPoint[] {
   const { origin } = next;
@@ -96,7 +96,8 @@ function withEvents(previous: PreviousPoint, next: NextPointFacts): EarlierPoint
   // A late point of the replaced cluster may have dropped the origin.
   if (origin !== undefined && !entries.some(({ key }) => key === origin.key))
     entries.push(newEntry(origin, next));
-  const lastComplete = entries.find((entry) => entry.isComplete);
+  const isDamaged = next.events.some(({ reason }) => reason === Reason.BACKUP_DAMAGED);
+  const lastComplete = entries.slice(isDamaged ? 1 : 0).find((entry) => entry.isComplete);
   return entries.map((entry, index) => {
     const events = [
       ...(index === 0 || entry === lastComplete ? next.events : []),

@@ -21,7 +21,11 @@ const NEVER_ROUTINE: ReadonlySet<string> = new Set([Reason.TOPIC_DELETED, Reason
  * Records are deleted some time after these events, so the next point may have further records that are about
  * to go.
  */
-const DELAYED: ReadonlySet<string> = new Set([Reason.RETENTION_LOWERED, Reason.TIME_GAP]);
+const DELAYED: ReadonlySet<string> = new Set([
+  Reason.RETENTION_LOWERED,
+  Reason.TIME_GAP,
+  Reason.BACKUP_DAMAGED,
+]);
 
 /** Returns the entries to keep. `entries` must be sorted newest first. */
 export function thinOut(entries: readonly EarlierPoint[], historyMs: number): Set<EarlierPoint> {

@@ -15,7 +15,7 @@ import {
   type PartEntry,
   type StalePartition,
 } from "../format/schemas.ts";
-import type { TopicChange } from "../history/events.ts";
+import { Reason, type TopicChange } from "../history/events.ts";
 import { inSlices } from "../slices.ts";
 import { DataWriter } from "./data-writer.ts";
 import type { PointListing, StoredPoint } from "./kept-points.ts";
@@ -66,7 +66,13 @@ export async function writePoint(
     records.push(encodeClusterRecord(record));
   const { stale, staleParts } = carryOver(cut, plan);
   const parts = [...cut.parts, ...staleParts];
-  const next = { ...plan, ...cut, isComplete: isComplete({ areTransactionsWhole, stale }) };
+  const changes = [...cut.changes, ...droppedPartitions(cut, plan)];
+  const next = {
+    ...plan,
+    ...cut,
+    changes,
+    isComplete: isComplete({ areTransactionsWhole, stale }),
+  };
   const point = {
     generation,
     sequence,
@@ -121,4 +127,19 @@ function carryOver(
       timeMs: times.get(partitionIdKey(partition)) ?? -1,
     })),
   };
+}
+
+/** The stale partitions whose parts are missing. Their next leaders have no state to compare their logs with. */
+function droppedPartitions(
+  { stale, image }: ClusterCut,
+  { previous, missingKeys }: PointPlan,
+): TopicChange[] {
+  const missing = new Set(missingKeys);
+  const parts = previous?.parts.filter(({ key }) => missing.has(key)) ?? [];
+  return partsWith(parts, new Set(stale.map(partitionIdKey)))
+    .flatMap(({ partitions }) => partitions)
+    .map(({ topicId }) => ({
+      reason: Reason.BACKUP_DAMAGED,
+      topic: image.topicById(topicId)?.name ?? topicId,
+    }));
 }

@@ -9,6 +9,7 @@ import { LogCut } from "../../backup/copying/log-cut.ts";
 import { rollBytes } from "../../backup/copying/roll-size.ts";
 import { FIRST_GENERATION } from "../../backup/format/keys.ts";
 import type { PartitionBackup } from "../../backup/format/schemas.ts";
+import { Reason } from "../../backup/history/events.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import { inSlices } from "../../backup/slices.ts";
 import type { CommitHold } from "../../coordinator/transaction/commit-gate.ts";
@@ -279,7 +280,7 @@ export class LeaderAttempt {
   async #backUp(sample: Sample, cut: LogCut, target: CopyTarget): Promise<PartitionBackup> {
     const { led, endOffset } = sample;
     if (endOffset === undefined) throw new BackupInterruptedError("its leader has changed");
-    const { copies, saved } = this.#copies.of(led);
+    const { copies, saved, isPartLost } = this.#copies.of(led);
     const { logStartOffset, copyStartOffset, tiered, openTransactions } = cut;
     // A cluster that was given another bucket has left its tiered segments in the former one.
     const mayHaveMoved = saved === undefined && this.#next.generation === FIRST_GENERATION;
@@ -305,7 +306,9 @@ export class LeaderAttempt {
       cleanup: withoutSuddenExpiry(cut, cleanup, { nowMs, expectedOffset }),
       copies: await copies.update(cut, endOffset, target),
     };
-    if (saved !== undefined) sample.changes = changesBetween(saved, backup, copies.isCompacted);
+    const changes = saved === undefined ? [] : changesBetween(saved, backup, copies.isCompacted);
+    // Without this event, the last points with records that were deleted meanwhile would be thinned out.
+    sample.changes = isPartLost === true ? [...changes, Reason.BACKUP_DAMAGED] : changes;
     return backup;
   }
 
