@@ -258,3 +258,31 @@ test("invalid arguments are refused with an error that is not retriable", async 
     await assert.rejects(consumer.commitOffsets([{ ...position, ...wrong }]), refused);
   }
 });
+
+for (const [name, offset] of [
+  ["has no committed offset", undefined],
+  ["is reset to its beginning", "-2"],
+  ["has an offset beyond its end", "99"],
+] as const) {
+  test(`a partition that ${name} does not wait for the first batch of another one`, async () => {
+    await using scene = await startScene(2);
+    await Promise.all([scene.produce(3, 0), scene.produce(3, 1)]);
+    const admin = scene.kafka("admin").admin();
+    const partitions = [
+      { partition: 0, offset: "1" },
+      ...(offset ? [{ partition: 1, offset }] : []),
+    ];
+    await admin.setOffsets({ groupId: GROUP, topic: TOPIC, partitions });
+    await admin.disconnect();
+    scene.broker.faults.answer("ListOffsets", "OFFSET_NOT_AVAILABLE");
+    const consumer = scene.consumer();
+    const fetches = watchEvents(consumer, "FETCH");
+    await scene.run(consumer, {
+      partitionsConsumedConcurrently: 2,
+      eachBatch: ({ batch }) => scene.pass(batch.partition === 0 ? 10_000 : 0),
+    });
+    await scene.pass(5000);
+    assert.deepEqual(await scene.committed(), [1, 3]);
+    assert.equal(fetches.length, 2, "the next round must wait for the slow handler");
+  });
+}

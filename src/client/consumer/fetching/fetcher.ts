@@ -226,15 +226,21 @@ export class Fetcher {
     return { broker, wanted, maxBytes, maxWaitMs };
   }
 
-  /** The next request to a broker; `undefined` until the records of the last one are processed. */
-  #planRound(broker: FetchedBroker, wanted: readonly PartitionToFetch[]): PlannedFetch | undefined {
-    if (wanted.some(({ partition }) => partition.isHeld || partition.bufferedBytes > 0))
-      return undefined;
+  /**
+   * The next request to a broker. Until the records of the last one are processed, it has only partitions that were
+   * never fetched. Otherwise a partition whose position takes longer to find would wait for the other handlers.
+   */
+  #planRound(broker: FetchedBroker, all: readonly PartitionToFetch[]): PlannedFetch | undefined {
+    const idle = all.filter(({ partition }) => !partition.isHeld && partition.bufferedBytes === 0);
+    const isUnderWay = idle.length < all.length;
+    const wanted = isUnderWay ? idle.filter(({ partition }) => partition.highWatermark < 0) : all;
+    if (wanted.length === 0) return undefined;
     const maxBytes = this.#bytesToFetch(wanted.length);
     if (maxBytes === 0) return undefined;
     const { options, partitions } = this.#context;
-    // A partition that gets its position meanwhile cannot be added while the broker holds the Fetch.
-    const isPartial = [...partitions.values()].some((partition) => partition.wanted !== undefined);
+    // A partition that gets its position or becomes idle meanwhile cannot be added while the broker holds the Fetch.
+    const isPartial =
+      isUnderWay || [...partitions.values()].some((partition) => partition.wanted !== undefined);
     const maxWaitMs = Math.min(options.fetchWaitMs, isPartial ? PARTIAL_FETCH_WAIT_MS : Infinity);
     return { broker, wanted, maxBytes, maxWaitMs };
   }

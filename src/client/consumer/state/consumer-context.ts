@@ -10,7 +10,8 @@ export interface ReadingRules {
   startOf?(topic: string): "earliest" | "latest";
   /**
    * Whether a broker gets its next Fetch only when the records of the last one are processed, and their partitions are
-   * no longer held. Then no waiting Fetch delays records that have to be read again.
+   * no longer held. Then no waiting Fetch delays records that have to be read again. The first Fetch of a partition
+   * does not wait for this.
    */
   readonly fetchesInRounds?: boolean;
   /** The position was moved because the log does not have it: it was out of range, truncated, or of a deleted topic. */
