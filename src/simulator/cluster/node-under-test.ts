@@ -57,6 +57,7 @@ export class NodeUnderTest {
   #state: NodeState = "down";
   #incarnation = 0;
   #losses = 0;
+  #isDestroyed = false;
   /** The worst end since {@link inspected}. */
   #ended: RestartKind = "clean";
   #cameBackAfter: RestartKind = "clean";
@@ -131,6 +132,7 @@ export class NodeUnderTest {
 
   /** Starts the node. Returns false when it did not start, for which a fault must be the reason. */
   async start(): Promise<boolean> {
+    if (this.#isDestroyed) return false;
     const { history, logger, excuses } = this.#options;
     const settings = [...this.#options.settings, ...this.overrides];
     const incarnation = ++this.#incarnation;
@@ -226,6 +228,12 @@ export class NodeUnderTest {
   loseDisk(): void {
     this.losePower();
     this.host.disk.erase();
+  }
+
+  /** The machine never returns, even if an earlier fault has scheduled its restart. */
+  destroy(): void {
+    this.#isDestroyed = true;
+    this.loseDisk();
   }
 
   #hasEnded(how: RestartKind): void {

@@ -29,7 +29,7 @@ interface RestoreChoices {
 }
 
 export async function destroy(scene: Scene, nodes: readonly NodeUnderTest[]): Promise<void> {
-  for (const node of nodes) node.loseDisk();
+  for (const node of nodes) node.destroy();
   await scene.sleep(QUIET_MS);
 }
 
