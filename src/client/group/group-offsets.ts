@@ -85,7 +85,7 @@ export async function commitOffsets(
 ): Promise<void> {
   if (offsets.length === 0) return;
   const byTopic = Map.groupBy(offsets, ({ topic }) => topic);
-  const ids = topicIds(cluster, [...byTopic.keys()]);
+  const ids = topicIds(cluster, offsets);
   let attempts = 0;
   const attempt = async (): Promise<void> => {
     const connection = await cluster.coordinatorOf(group, deadline);
@@ -189,7 +189,10 @@ export async function fetchOffsets(
     const ids =
       partitions === null
         ? undefined
-        : topicIds(cluster, [...new Set(partitions.map(({ topic }) => topic))]);
+        : topicIds(
+            cluster,
+            partitions.map(({ topic }) => ({ topic })),
+          );
     const connection = await cluster.coordinatorOf(group, deadline);
     const response = await requestOffsets(cluster, connection, query, ids, deadline);
     return committedOf(group, response, ids);
@@ -269,12 +272,15 @@ function committedOf(
  * The ids of the topics, if all are known. With ids a topic that is deleted and created again is not confused with the
  * old one.
  */
-function topicIds(cluster: Cluster, names: readonly string[]): Map<string, Uuid> | undefined {
+function topicIds(
+  cluster: Cluster,
+  topics: readonly Pick<OffsetToCommit, "topic" | "topicId">[],
+): Map<string, Uuid> | undefined {
   const ids = new Map<string, Uuid>();
-  for (const name of names) {
-    const id = cluster.knownTopic(name)?.topicId;
+  for (const { topic, topicId } of topics) {
+    const id = topicId ?? cluster.knownTopic(topic)?.topicId;
     if (id === undefined || id === ZERO_UUID) return undefined;
-    ids.set(name, id);
+    ids.set(topic, id);
   }
   return ids;
 }

@@ -11,6 +11,8 @@ export interface OffsetToCommit extends TopicPartition {
   readonly leaderEpoch: number;
   /** A free-form string that is stored with the offset. Default empty. */
   readonly metadata?: string | undefined;
+  /** The id of the topic that was read. Default: the id that the topic has in the client's metadata. */
+  readonly topicId?: Uuid | undefined;
 }
 
 /** Identifies a member to its coordinator, in commits and transactions (KIP-447). */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { commitOffsets } from "../../../src/client/group/group-offsets.ts";
-import type { Consumer, ConsumerCrashEvent } from "../../../src/kafkajs/index.ts";
+import type { Consumer, ConsumerCrashEvent, KafkaMessage } from "../../../src/kafkajs/index.ts";
 import { GROUP, handler, startScene, TOPIC } from "./scene.fixture.ts";
 
 type Scene = Awaited<ReturnType<typeof startScene>>;
@@ -123,3 +123,34 @@ test("a refusal crashes the consumer with the error class of kafkajs", async () 
     assert.deepEqual(crashes.map(describe), [[name, cause, false]]);
   }
 });
+
+for (const ending of ["stop", "crash", "rebalance"]) {
+  test(`a ${ending} commits no offset of a deleted topic to its successor`, async () => {
+    await using scene = await startScene();
+    await scene.produce(5);
+    const consumer = scene.consumer({ retry: { retries: 0 } });
+    const [reached, release] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const seen = new Set<string>();
+    const eachMessage = async ({ message }: { message: KafkaMessage }): Promise<void> => {
+      if (String(message.value) === "new") return void seen.add(message.offset);
+      if (message.offset !== "3") return;
+      reached.resolve();
+      await release.promise;
+      if (ending === "crash") throw new Error("the handler fails");
+    };
+    await scene.run(consumer, { eachMessage });
+    await reached.promise;
+    await deleteTopic(scene);
+    await scene.broker.topic(TOPIC).create({ partitions: 1 });
+    await scene.broker.topic(TOPIC).produce(...Array.from({ length: 8 }, () => ({ value: "new" })));
+    const ended = Promise.all([
+      ending === "stop" && consumer.stop().then(() => consumer.run({ eachMessage })),
+      ending === "rebalance" && scene.run(scene.consumer(), { eachMessage }),
+    ]);
+    await scene.pass(4000);
+    release.resolve();
+    await ended;
+    await scene.until("the last record arrives", () => seen.has("7"));
+    assert.equal([...seen].join(""), "01234567");
+  });
+}

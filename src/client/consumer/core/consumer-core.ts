@@ -4,6 +4,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import { brokerError, clientError, kafkaError } from "../../errors.ts";
+import type { OffsetToCommit } from "../../group/membership.ts";
 import { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ResolvedOptions, StartPlace } from "../consumer-options.ts";
 import { Fetcher } from "../fetching/fetcher.ts";
@@ -199,6 +200,27 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     return this.loop?.isConcurrent === true ? this.doneOffset(partition) : partition.position;
   }
 
+  /**
+   * Binds an offset to the topic that this consumer has read. Otherwise the offset could be committed to a re-created
+   * topic, whose first records the group would then skip.
+   */
+  withTopicId(offset: OffsetToCommit): OffsetToCommit {
+    const partition = this.find(offset.topic, offset.partition);
+    const topicId = partition && this.#readTopicId(partition);
+    return topicId === undefined ? offset : { ...offset, topicId };
+  }
+
+  isReplaced(partition: AssignedPartition): boolean {
+    const cachedId = topicIdOf(this.cluster, partition.topic);
+    return cachedId !== ZERO_UUID && cachedId !== (this.#readTopicId(partition) ?? cachedId);
+  }
+
+  /** The id of the topic that was read. It is unknown while brokers disagree about which of two ids is the newer one. */
+  #readTopicId({ topic, topicId }: AssignedPartition): Uuid | undefined {
+    const isDisputed = this.#pastIds.has(topicIdOf(this.cluster, topic));
+    return topicId === ZERO_UUID || isDisputed ? undefined : topicId;
+  }
+
   // Positions
 
   /** Continues to read a partition at another offset. */
@@ -206,6 +228,9 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     partition.seeks++;
     const isThere = offset === partition.position && partition.wanted === undefined;
     if (isThere && partition.failure === undefined) return;
+    // The program has been told of the re-created topic, and chooses an offset in it.
+    if (this.#pastIds.has(partition.topicId))
+      partition.topicId = topicIdOf(this.cluster, partition.topic);
     partition.isMovedAway = partition.isGone;
     this.buffer.drop(partition);
     if (offset < partition.position) partition.mayCommitBack = true;

@@ -174,7 +174,8 @@ export class Fetcher {
     const { options, cluster } = this.#context;
     const { topic } = partition;
     const leader = leaderOf(cluster, partition);
-    if (leader === undefined) {
+    // At its old position, a Fetch of a re-created topic would skip the first records.
+    if (leader === undefined || this.#context.isReplaced?.(partition) === true) {
       this.#context.lookUpLeaders(topic);
       return;
     }

@@ -100,6 +100,7 @@ export class Committer {
     const news: OffsetToCommit[] = [];
     for (const partition of partitions) {
       if (partition.wanted?.kind === "start" || partition.isGone) continue;
+      if (this.#core.isReplaced(partition)) continue;
       const offset = this.#core.doneOffset(partition);
       if (offset === partition.committedOffset || undoesCommit(partition, offset)) continue;
       news.push(partition.offsetToCommit(offset));
@@ -119,7 +120,8 @@ export class Committer {
     const { clock } = cluster.platform;
     const sentMs = clock.monotonicMs();
     try {
-      await membership.commit(offsets, cluster.deadline());
+      const withIds = offsets.map((offset) => this.#core.withTopicId(offset));
+      await membership.commit(withIds, cluster.deadline());
       this.stored(offsets);
     } catch (thrown) {
       // Offsets of partitions without an error were stored.

@@ -41,6 +41,8 @@ export interface ReadingContext {
   lookUpLeaders(topic: string): void;
   /** Finds positions for partitions that need one. */
   lookUpOffsets(): void;
+  /** Whether the client's metadata has a newer topic under the name that this partition was read from. */
+  isReplaced?(partition: AssignedPartition): boolean;
   /** Fetches partitions that could not be fetched before. */
   requestRecords(): void;
 }

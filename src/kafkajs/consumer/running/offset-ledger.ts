@@ -252,12 +252,12 @@ export class OffsetLedger {
     deadline: Deadline,
     showPartition: ShowPartition | undefined,
   ): Promise<void> {
-    const { member, owner } = this.#run;
+    const { core, member, owner } = this.#run;
     const committing = this.#tail.then(async () => {
       const offsets = offsetsOf();
       const { group: groupId, memberId, generationId: groupGenerationId } = member.metadata;
-      const withEpochs = offsets.map((offset) => ({ ...offset, leaderEpoch: -1 }));
-      await member.commit(withEpochs, deadline);
+      const withIds = offsets.map((offset) => core.withTopicId({ ...offset, leaderEpoch: -1 }));
+      await member.commit(withIds, deadline);
       this.stored(offsets);
       if (showPartition === undefined) return;
       this.#lastCommitMs = this.#nowMs();
