@@ -7,6 +7,7 @@ import { addressOf } from "../../wire/address.ts";
 import { KafkaJSConnectionError, KafkaJSNonRetriableError } from "../errors/errors.ts";
 import type { ClientKind, ConnectionEvents, Instrumentation } from "../instrumentation.ts";
 import type { Logger } from "../logger.ts";
+import { numberOr } from "../number-option.ts";
 import type { KafkaConfig } from "./kafka-config.ts";
 import { loginOf, ProviderFailure } from "./login.ts";
 import { networkOf } from "./network.ts";
@@ -51,7 +52,7 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
     sasl,
     logger: clientLogger(options.logger),
     requestTimeoutMs: requestMs,
-    metadataMaxAgeMs: Math.max(Number(metadataMaxAge ?? 300_000), METADATA_AGE_MS_MIN),
+    metadataMaxAgeMs: Math.max(numberOr(metadataMaxAge, 300_000), METADATA_AGE_MS_MIN),
     rack: rackId || undefined,
     pushMetrics: false,
   };

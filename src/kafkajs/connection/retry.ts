@@ -3,6 +3,7 @@ import { sleep } from "../../platform/waiting.ts";
 import { environmentVariable } from "../environment.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
 import { translateError } from "../errors/translate.ts";
+import { numberOr } from "../number-option.ts";
 
 /** How often a failed call is repeated, and after which pauses. Times are in milliseconds. */
 export interface RetryOptions {
@@ -46,9 +47,7 @@ export function mergeRetry(...layers: readonly (RetryOptions | undefined)[]): Re
   const merged: RetryOptions & typeof DEFAULTS = { ...defaults };
   for (const layer of layers) {
     for (const name of Object.keys(defaults) as (keyof typeof DEFAULTS)[]) {
-      // Programs pass environment variables, which are strings.
-      const value = Number(layer?.[name]);
-      if (!Number.isNaN(value)) merged[name] = value;
+      merged[name] = numberOr(layer?.[name], merged[name]);
     }
     if (layer?.restartOnFailure) merged.restartOnFailure = layer.restartOnFailure;
   }

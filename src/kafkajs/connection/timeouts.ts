@@ -1,3 +1,4 @@
+import { numberOr } from "../number-option.ts";
 import type { KafkaConfig } from "./kafka-config.ts";
 
 /** Stands for "no timeout": about 12 days, so that sums of timeouts still fit a timer and the protocol's fields. */
@@ -13,10 +14,8 @@ export interface Timeouts {
 
 /** Reads the timeouts. Numbers in strings are accepted, because programs pass environment variables. */
 export function timeoutsOf(config: KafkaConfig): Timeouts {
-  const read = (given: number | undefined, defaultMs: number): number => {
-    const ms = Number(given ?? defaultMs);
-    return Number.isNaN(ms) ? defaultMs : Math.min(Math.max(ms, 1), TIMEOUT_MS_MAX);
-  };
+  const read = (given: number | undefined, defaultMs: number): number =>
+    Math.min(Math.max(numberOr(given, defaultMs), 1), TIMEOUT_MS_MAX);
   const { enforceRequestTimeout = true } = config;
   const connectionMs = read(config.connectionTimeout, 1000);
   return {

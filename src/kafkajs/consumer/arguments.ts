@@ -1,6 +1,7 @@
 // Checks the arguments of a consumer's methods. Programs without types pass numbers as strings, and the reverse.
 
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
+import { numberOr } from "../number-option.ts";
 import type {
   ConsumerConfig,
   ConsumerRunConfig,
@@ -11,6 +12,8 @@ import type {
 } from "./types.ts";
 
 const MIB = 1024 * 1024;
+/** Heartbeats run in the background, so `heartbeatInterval: 0` would send them without a pause. */
+const HEARTBEAT_MS_MIN = 25;
 
 /** {@link ConsumerConfig} with its defaults. */
 export type ConsumerSettings = ReturnType<typeof readConfig>;
@@ -19,7 +22,7 @@ export function readConfig(config: Partial<ConsumerConfig>) {
   const { groupId, allowAutoTopicCreation = true } = config;
   if (!groupId) throw invalid("A consumer needs a groupId that is not empty");
   const sessionTimeoutMs = wholeOr(config.sessionTimeout, 30_000);
-  const heartbeatIntervalMs = wholeOr(config.heartbeatInterval, 3_000);
+  const heartbeatIntervalMs = Math.max(HEARTBEAT_MS_MIN, wholeOr(config.heartbeatInterval, 3_000));
   if (heartbeatIntervalMs >= sessionTimeoutMs) {
     throw invalid(
       `heartbeatInterval is ${heartbeatIntervalMs}, but must be less than sessionTimeout, which is ${sessionTimeoutMs}; a third of it is usual`,
@@ -56,7 +59,7 @@ export interface RunSettings {
 export function readRunConfig(config: ConsumerRunConfig): RunSettings {
   const { autoCommit = true, eachBatchAutoResolve = true } = config;
   const concurrency = wholeOr(config.partitionsConsumedConcurrently, 1);
-  if (!(concurrency >= 1)) throw invalid("partitionsConsumedConcurrently must be at least 1");
+  if (concurrency < 1) throw invalid("partitionsConsumedConcurrently must be at least 1");
   return {
     eachMessage: config.eachMessage ?? undefined,
     eachBatch: config.eachBatch ?? undefined,
@@ -144,7 +147,7 @@ function checkTopic(topic: string | undefined): asserts topic is string {
 }
 
 function wholeOr(given: unknown, otherwise: number): number {
-  return Math.trunc(Number(given ?? otherwise));
+  return Math.trunc(numberOr(given, otherwise));
 }
 
 function invalid(message: string): Error {

@@ -25,6 +25,9 @@ import type {
   TopicPartitionOffsetAndMetadata,
 } from "./types.ts";
 
+/** The pause before a restart if `initialRetryTime` is 0, as in kafkajs. */
+const RESTART_PAUSE_MS = 300;
+
 /**
  * Creates a consumer. It is a plain object whose methods need no `this`, because programs take them apart and tracing
  * libraries replace them.
@@ -214,7 +217,7 @@ class ConsumerLife {
     instrumentation.emit(events.CRASH, { error, groupId, restart });
     // A listener may have stopped or started the consumer.
     if (!restart || commands !== this.#commands) return;
-    const retryTime = pauseMs || retry.initialRetryTime;
+    const retryTime = pauseMs || retry.initialRetryTime || RESTART_PAUSE_MS;
     logger.error(`The consumer restarts in ${retryTime} ms`, { groupId, retryCount, retryTime });
     this.#restartTimer = this.#context.platform.clock.setTimer(
       retryTime,

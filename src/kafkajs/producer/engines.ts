@@ -10,6 +10,7 @@ import {
 } from "../../client/producer/producer-options.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
 import { randomPauseMs } from "../connection/retry.ts";
+import { numberOr } from "../number-option.ts";
 import type { Acks } from "./send-call.ts";
 import type { ProducerConfig } from "./types.ts";
 
@@ -21,7 +22,7 @@ type SharedOptions = Omit<ProducerOptions, "acks" | "idempotent" | "onError">;
 /** The options that the engines of a producer and its transactions have in common. */
 export function sharedOptions(owner: ClientOwner, config: ProducerConfig): SharedOptions {
   const { allowAutoTopicCreation = true, maxInFlightRequests } = config;
-  const inFlight = Math.ceil(maxInFlightRequests || IN_FLIGHT_REQUESTS_MAX);
+  const inFlight = Math.ceil(numberOr(maxInFlightRequests, 0) || IN_FLIGHT_REQUESTS_MAX);
   return {
     batchBytes: BATCH_BYTES,
     blockTimeoutMs: owner.callTimeoutMs,

@@ -6,6 +6,7 @@ import type { NewField, NewHeader } from "../../records/build.ts";
 import type { CompressionCodec } from "../../records/compression.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import { protocolError } from "../errors/translate.ts";
+import { numberOr } from "../number-option.ts";
 import type { IHeaders, Message, ProducerBatch, ProducerRecord } from "./types.ts";
 
 export type Acks = -1 | 0 | 1;
@@ -43,7 +44,7 @@ export type Batch = { [Field in keyof ProducerBatch]: ProducerBatch[Field] | und
 
 /** Checks all messages before the first one is sent, so that a call with an invalid message writes nothing. */
 export function readCall(batch: Batch, isIdempotent: boolean, nowMs: number): SendCall {
-  const { acks = -1, timeout = TIMEOUT_MS, compression, topicMessages = [] } = batch;
+  const { acks = -1, timeout, compression, topicMessages = [] } = batch;
   if (topicMessages.some(({ topic }) => typeof topic !== "string" || topic === "")) {
     throw new KafkaJSNonRetriableError("A topic name is missing: give each topic as a string");
   }
@@ -87,7 +88,7 @@ function codecOf(given: unknown): CompressionCodec {
 }
 
 function timeoutOf(given: unknown): number {
-  const timeoutMs = Math.trunc(Number(given));
+  const timeoutMs = Math.trunc(numberOr(given, TIMEOUT_MS));
   if (timeoutMs >= 0) return Math.min(timeoutMs, INT32_MAX);
   throw new KafkaJSNonRetriableError(`timeout must be milliseconds, not ${String(given)}`);
 }

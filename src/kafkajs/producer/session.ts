@@ -7,6 +7,7 @@ import type { Client, ClientOwner } from "../connection/client-owner.ts";
 import { pauseMs } from "../connection/retry.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
 import { protocolError, translateError } from "../errors/translate.ts";
+import { numberOr } from "../number-option.ts";
 import { Engines, sharedOptions } from "./engines.ts";
 import { MessageWriter, type Engine } from "./message-writer.ts";
 import { PendingCalls } from "./pending-calls.ts";
@@ -95,7 +96,7 @@ export class Session {
     if (known !== undefined && known.fatalError === undefined) return known;
     void known?.close();
     const options = sharedOptions(this.#owner, this.#config);
-    const transactionTimeoutMs = Number(this.#config.transactionTimeout ?? 60_000);
+    const transactionTimeoutMs = numberOr(this.#config.transactionTimeout, 60_000);
     this.#transactional = this.client.transactionalProducer(transactionalId, {
       ...options,
       transactionTimeoutMs,
