@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
 import { json, type Codec } from "./codec.ts";
-import { mayHaveLongNumber, roundedIntegerCount } from "./json-numbers.ts";
+import {
+  keepDigits,
+  mayHaveLongNumber,
+  roundedIntegerCount,
+  shareDigitsIfSpread,
+} from "./json-numbers.ts";
 
 const ID = "1790000000000000001";
 
@@ -70,5 +75,14 @@ test("json() writes the contents of a Set or a Map, or refuses it", async () => 
       const map = new Map<unknown, number>(keys.map((key) => [key, 0]));
       await assert.rejects(write(codec, map), /a Map has keys that cannot be/);
     }
+  }
+});
+
+test("the keys of a value without long numbers are not listed, because a buffer has one for each byte", () => {
+  keepDigits({}, "id", ID);
+  for (const value of [Buffer.alloc(8), [1, 2], { id: 1 }]) {
+    const watched = new Proxy(value, { ownKeys: () => assert.fail("the keys must not be listed") });
+    const result = {};
+    assert.equal(shareDigitsIfSpread(watched, result), result);
   }
 });

@@ -51,7 +51,12 @@ export function shareDigits<T extends object>(original: object, copy: T): T {
 
 /** Gives the result of a callback the digits of its argument, if it looks like `{ ...argument }`. */
 export function shareDigitsIfSpread(argument: unknown, result: unknown): unknown {
-  if (!hasKeptDigits || !isHolder(argument) || !isHolder(result) || Array.isArray(result))
+  if (
+    !isHolder(argument) ||
+    !holdsRoundedNumber(argument) ||
+    !isHolder(result) ||
+    Array.isArray(result)
+  )
     return result;
   const isSpread =
     !digitsByHolder.has(result) && Object.keys(argument).every((name) => name in result);
