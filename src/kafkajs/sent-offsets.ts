@@ -1,23 +1,35 @@
-/** Gets the next offset to read of a partition. */
-export type SentOffsetListener = (topic: string, partition: number, offset: number) => void;
+import type { OffsetToCommit } from "../client/group/membership.ts";
+
+/** A running consumer, as transactions see it. */
+export interface SentOffsetsListener {
+  readonly groupId: string;
+  /** Binds offsets to the topics that the consumer has read, and leaves out those of deleted topics. */
+  withTopicIds(offsets: readonly OffsetToCommit[]): readonly OffsetToCommit[];
+  onSent(offsets: readonly OffsetToCommit[]): void;
+}
 
 /**
  * Passes the offsets of `transaction.sendOffsets` to the consumers of the same `Kafka`. As in kafkajs, they count as
  * committed from then on, so `uncommittedOffsets()` leaves them out.
  */
 export class SentOffsets {
-  readonly #subscriptions = new Set<{ groupId: string; listener: SentOffsetListener }>();
+  readonly #listeners = new Set<SentOffsetsListener>();
 
   /** Returns the function that removes the listener. */
-  subscribe(groupId: string, listener: SentOffsetListener): () => void {
-    const subscription = { groupId, listener };
-    this.#subscriptions.add(subscription);
-    return () => void this.#subscriptions.delete(subscription);
+  subscribe(listener: SentOffsetsListener): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
-  publish(groupId: string, topic: string, partition: number, offset: number): void {
-    for (const subscription of this.#subscriptions) {
-      if (subscription.groupId === groupId) subscription.listener(topic, partition, offset);
-    }
+  withTopicIds(groupId: string, offsets: readonly OffsetToCommit[]): readonly OffsetToCommit[] {
+    return this.#of(groupId).reduce((bound, listener) => listener.withTopicIds(bound), offsets);
+  }
+
+  publish(groupId: string, offsets: readonly OffsetToCommit[]): void {
+    for (const listener of this.#of(groupId)) listener.onSent(offsets);
+  }
+
+  #of(groupId: string): SentOffsetsListener[] {
+    return [...this.#listeners].filter((listener) => listener.groupId === groupId);
   }
 }

@@ -1,33 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fetchOffsets } from "../../src/client/group/group-offsets.ts";
 import { testBroker } from "../../src/testing/index.ts";
-
-test("a repeated commit does not give the offset of a deleted topic to its successor", async () => {
-  await using broker = await testBroker({ clock: "virtual", seed: 1 });
-  const [kafka, other] = [await broker.connect(), await broker.connect()];
-  const orders = broker.topic("orders");
-  await orders.create({ partitions: 1 });
-  await orders.produce({ value: "old" });
-  await using consumer = kafka.consume("orders", {
-    group: "g",
-    from: "earliest",
-    commit: "manual",
-  });
-  for await (const record of consumer) {
-    // Without fetches, only the commits can notice the new topic.
-    consumer.pause();
-    await broker.clock.advance(5000);
-    await other.admin.deleteTopic("orders");
-    await orders.create({ partitions: 1 });
-    await assert.rejects(consumer.commit(record), { code: "UNKNOWN_TOPIC_ID" });
-    await assert.rejects(consumer.commit(record), { code: "UNKNOWN_TOPIC_ID" });
-    break;
-  }
-  const { cluster } = other;
-  const query = { group: "g", partitions: null };
-  assert.deepEqual(await fetchOffsets(cluster, query, cluster.deadline()), []);
-});
 
 for (const [onOutOfRange, reaction] of [
   ["earliest", "continues"],

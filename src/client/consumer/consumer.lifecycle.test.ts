@@ -80,7 +80,10 @@ testConsumer("lag and position are unknown until a broker has answered", async (
     total: 4,
     partitions: [{ ...FIRST, position: 2, end: 6, lag: 4 }],
   });
-  assert.deepEqual(consumer.positionsToCommit(), [{ ...FIRST, offset: 2, leaderEpoch: 0 }]);
+  const { id: topicId } = scene.model.topics.get("t")!;
+  assert.deepEqual(consumer.positionsToCommit(), [
+    { ...FIRST, topicId, offset: 2, leaderEpoch: 0 },
+  ]);
   consumer.seek(FIRST, 6);
   assert.equal(consumer.atEnd, false);
 });

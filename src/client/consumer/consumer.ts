@@ -317,8 +317,9 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   async commit(done?: Done): Promise<void> {
     this.#checkCommit();
     this.#inGroup();
-    const offsets = done === undefined ? undefined : offsetsToCommit(done);
     const core = this.#core;
+    const offsets =
+      done === undefined ? undefined : offsetsToCommit(done, (all) => core.withTopicIds(all));
     if (offsets === undefined && this.#isToCommit && core.loop?.isConcurrent === true) {
       throw clientError(
         "INVALID_ARGUMENT",
@@ -367,7 +368,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
       );
     }
     this.#checkLost();
-    return this.#positions();
+    return this.#core.withTopicIds(this.#positions());
   }
 
   /** The next owner reads uncommitted records again, so their results must not be committed here. */

@@ -19,6 +19,7 @@ import type { Deadline } from "../cluster/deadline.ts";
 import { brokerError, KafkaError, throwOnError } from "../errors.ts";
 import { forgetAfter, forgetCoordinator } from "./coordinator.ts";
 import type { OffsetToCommit } from "./membership.ts";
+import { namesById, offsetsOfUnknownIds, topicIds } from "./topic-ids.ts";
 import { doesAnyBrokerHave } from "./unknown-partitions.ts";
 
 const offsetCommitCall = apiCall(ApiKey.OFFSET_COMMIT, offsetCommitRequest, offsetCommitResponse);
@@ -84,13 +85,19 @@ export async function commitOffsets(
   deadline: Deadline,
 ): Promise<void> {
   if (offsets.length === 0) return;
-  const byTopic = Map.groupBy(offsets, ({ topic }) => topic);
   const ids = topicIds(cluster, offsets);
+  const call = ids === undefined ? commitByNameCall : offsetCommitCall;
   let attempts = 0;
   const attempt = async (): Promise<void> => {
     const connection = await cluster.coordinatorOf(group, deadline);
+    const isByName = (connection.versionOf(call) ?? 0) < TOPIC_ID_VERSION;
+    const refused = new Set(
+      isByName ? await offsetsOfUnknownIds(connection, offsets, cluster.bounds(deadline)) : [],
+    );
+    const accepted = offsets.filter((offset) => !refused.has(offset));
+    const byTopic = Map.groupBy(accepted, ({ topic }) => topic);
     const response = await connection.request(
-      ids === undefined ? commitByNameCall : offsetCommitCall,
+      call,
       {
         groupId: group,
         generationIdOrMemberEpoch: by.generationId,
@@ -109,12 +116,16 @@ export async function commitOffsets(
       },
       cluster.bounds(deadline),
     );
-    const [first, ...others] = failuresOf(group, response, ids);
+    const [first, ...others] = [
+      ...failuresOf(group, response, ids),
+      ...[...refused].map((offset) => failureOf(group, offset, ErrorCode.UNKNOWN_TOPIC_ID)),
+    ];
     if (first === undefined) return;
     const failures = [first, ...others] as const;
+    const failedIds = ids ?? (refused.size === 0 ? undefined : topicIds(cluster, [...refused]));
     const mayRetry =
       ++attempts < UNKNOWN_TOPIC_ATTEMPTS_MAX ||
-      (await isCoordinatorBehind(cluster, group, failures, ids, deadline));
+      (await isCoordinatorBehind(cluster, group, failures, failedIds, deadline));
     throw new OffsetCommitError(group, failures, mayRetry);
   };
   await deadline.retry(attempt, (thrown) => forgetAfter(cluster, group, thrown));
@@ -147,11 +158,18 @@ function failuresOf(
     for (const { partitionIndex: partition, errorCode } of partitions) {
       if (errorCode === ErrorCode.NONE) continue;
       if (!partitionCodes.has(errorCode)) throw brokerError(errorCode, { group });
-      const error = brokerError(errorCode, { group, topic, partition });
-      failures.push({ topic, partition, error });
+      failures.push(failureOf(group, { topic, partition }, errorCode));
     }
   }
   return failures;
+}
+
+function failureOf(
+  group: string,
+  { topic, partition }: TopicPartition,
+  errorCode: number,
+): OffsetFailure {
+  return { topic, partition, error: brokerError(errorCode, { group, topic, partition }) };
 }
 
 /** Error codes of single partitions. All others are about the group or the member. */
@@ -266,25 +284,4 @@ function committedOf(
     }
   }
   return offsets;
-}
-
-/**
- * The ids of the topics, if all are known. With ids a topic that is deleted and created again is not confused with the
- * old one.
- */
-function topicIds(
-  cluster: Cluster,
-  topics: readonly Pick<OffsetToCommit, "topic" | "topicId">[],
-): Map<string, Uuid> | undefined {
-  const ids = new Map<string, Uuid>();
-  for (const { topic, topicId } of topics) {
-    const id = topicId ?? cluster.knownTopic(topic)?.topicId;
-    if (id === undefined || id === ZERO_UUID) return undefined;
-    ids.set(topic, id);
-  }
-  return ids;
-}
-
-function namesById(ids: ReadonlyMap<string, Uuid> | undefined): ReadonlyMap<Uuid, string> {
-  return new Map([...(ids ?? [])].map(([name, id]) => [id, name]));
 }

@@ -1,3 +1,4 @@
+import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
 import { headersAt, type RecordCursor, type RecordView } from "../../records/record-cursor.ts";
 import type { TimestampType } from "../../records/record-batch.ts";
 import { Headers } from "../topics/headers.ts";
@@ -5,6 +6,7 @@ import { Headers } from "../topics/headers.ts";
 /** The fields that all records of a batch share. */
 export interface RecordOrigin {
   readonly topic: string;
+  readonly topicId?: Uuid | undefined;
   readonly partition: number;
   /** The decompressed records. */
   readonly bytes: Buffer;
@@ -61,6 +63,12 @@ export class ConsumerRecord<
   get topic(): N {
     // The topic was looked up by this name.
     return this.#origin.topic as N;
+  }
+
+  /** The id of the topic, if the consumer knows it. A topic that is deleted and created again has another id. */
+  get topicId(): Uuid | undefined {
+    const { topicId } = this.#origin;
+    return topicId === ZERO_UUID ? undefined : topicId;
   }
 
   get partition(): number {

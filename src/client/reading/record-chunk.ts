@@ -1,3 +1,4 @@
+import type { Uuid } from "../../core/uuid.ts";
 import { CorruptRecordsError } from "../../records/errors.ts";
 import { LegacyBatchView } from "../../records/legacy.ts";
 import {
@@ -24,6 +25,7 @@ export interface AbortedTransaction {
 /** The partition of a chunk. Reading the chunk moves its position. */
 export interface ChunkOwner {
   readonly topic: string;
+  readonly topicId?: Uuid;
   readonly partition: number;
   /** Offset of the next record. Earlier records are skipped. */
   position: number;
@@ -297,14 +299,23 @@ export abstract class RecordChunk<R> {
 }
 
 function originOf(
-  { topic, partition }: ChunkOwner,
+  { topic, topicId, partition }: ChunkOwner,
   bytes: Buffer,
   baseOffset: number,
   baseTimestamp: number,
   timestampType: RecordOrigin["timestampType"],
   leaderEpoch: number,
 ): RecordOrigin {
-  return { topic, partition, bytes, baseOffset, baseTimestamp, timestampType, leaderEpoch };
+  return {
+    topic,
+    topicId,
+    partition,
+    bytes,
+    baseOffset,
+    baseTimestamp,
+    timestampType,
+    leaderEpoch,
+  };
 }
 
 function isAbortMarker(batch: RecordBatchView): boolean {

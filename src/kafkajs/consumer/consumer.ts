@@ -173,10 +173,11 @@ class ConsumerLife {
       },
       onCrash: (error) => this.#crash(error, settings),
     });
-    this.#ignoreSentOffsets = this.#context.sentOffsets.subscribe(
-      this.settings.groupId,
-      (topic, partition, offset) => this.current?.onOffsetSent({ topic, partition, offset }),
-    );
+    this.#ignoreSentOffsets = this.#context.sentOffsets.subscribe({
+      groupId: this.settings.groupId,
+      withTopicIds: (offsets) => this.current?.ledger?.withTopicIds(offsets) ?? offsets,
+      onSent: (offsets) => this.current?.ledger?.stored(offsets),
+    });
     return this.current.start();
   }
 

@@ -144,13 +144,11 @@ class OpenTransaction {
   async #sendOffsets(argument: Offsets & { consumerGroupId: string }): Promise<void> {
     const { consumerGroupId: group } = argument;
     if (!group) throw new KafkaJSNonRetriableError("sendOffsets needs a consumerGroupId");
-    const offsets = offsetsOf(argument);
+    const offsets = this.#host.sentOffsets.withTopicIds(group, offsetsOf(argument));
     // kafkajs's API does not name the member, so the coordinator cannot check its generation.
     const metadata = { group, memberId: "", generationId: -1, instanceId: null };
     await this.#session.run(() => this.#transaction.commitOffsets({ metadata, offsets }));
-    for (const { topic, partition, offset } of offsets) {
-      this.#host.sentOffsets.publish(group, topic, partition, offset);
-    }
+    this.#host.sentOffsets.publish(group, offsets);
   }
 
   /** Takes no more calls, and waits for the earlier ones. After a failed commit the program can still abort. */

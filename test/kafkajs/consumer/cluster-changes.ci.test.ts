@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { commitOffsets } from "../../../src/client/group/group-offsets.ts";
 import type { Consumer, ConsumerCrashEvent, KafkaMessage } from "../../../src/kafkajs/index.ts";
+import { commitByName } from "../../client/commits-by-name.fixture.ts";
 import { GROUP, handler, startScene, TOPIC } from "./scene.fixture.ts";
 
 type Scene = Awaited<ReturnType<typeof startScene>>;
@@ -153,4 +154,52 @@ for (const ending of ["stop", "crash", "rebalance"]) {
     await scene.until("the last record arrives", () => seen.has("7"));
     assert.equal([...seen].join(""), "01234567");
   });
+}
+
+for (const call of ["commitOffsets", "sendOffsets"]) {
+  for (const [by, waitMs] of [
+    ["id", 0],
+    ["name", 0],
+    ["id", 20_000],
+  ] as const) {
+    test(`${call} by ${by}, ${waitMs} ms after a topic was re-created, commits no old offset to it`, async (t) => {
+      if (by === "name") commitByName(t);
+      await using scene = await startScene();
+      await scene.produce(3);
+      const kafka = scene.kafka("program");
+      const consumer = kafka.consumer({ groupId: GROUP, metadataMaxAge: 10_000 });
+      const producer = kafka.producer({ transactionalId: "t" });
+      await producer.connect();
+      const commitAt = async (offset: string): Promise<void> => {
+        const position = { topic: TOPIC, partition: 0, offset };
+        if (call === "commitOffsets") return await consumer.commitOffsets([position]);
+        const transaction = await producer.transaction();
+        const topics = [{ topic: TOPIC, partitions: [position] }];
+        await transaction.sendOffsets({ consumerGroupId: GROUP, topics }).then(
+          () => transaction.commit(),
+          () => transaction.abort(),
+        );
+      };
+      let afterOldCommit: number[] | undefined;
+      const seen: string[] = [];
+      const eachMessage = async ({ message }: { message: KafkaMessage }): Promise<void> => {
+        if (afterOldCommit !== undefined) {
+          seen.push(message.offset);
+          return await commitAt(String(Number(message.offset) + 1));
+        }
+        if (message.offset !== "2") return;
+        await deleteTopic(scene);
+        await scene.broker.topic(TOPIC).create({ partitions: 1 });
+        await scene.produce(5);
+        await scene.pass(waitMs);
+        await Promise.allSettled([commitAt("3")]);
+        await scene.pass(100);
+        afterOldCommit = await scene.committed();
+      };
+      await scene.run(consumer, { eachMessage, autoCommit: false });
+      await scene.until("all is committed", async () => (await scene.committed())[0] === 5);
+      await Promise.all([consumer.disconnect(), producer.disconnect()]);
+      assert.deepEqual([afterOldCommit, seen.join("")], [[-1], "01234"]);
+    });
+  }
 }

@@ -136,6 +136,19 @@ testConsumer(
   },
 );
 
+testConsumer(
+  "a broker that reports an older topic for a while does not stall the consumer",
+  async (scene) => {
+    const consumer = scene.consume({ from: "latest", metadataMaxAgeMs: 100 });
+    await consumer.ready();
+    const current = scene.model.topics.get("t")!;
+    scene.model.addTopic("t", 2);
+    await scene.pass(1000);
+    scene.model.topics.set("t", current);
+    assert.equal(await polled(consumer, 1, 5000), "0");
+  },
+);
+
 testConsumer("a re-created topic is an error for a consumer of exact offsets", async (scene) => {
   const consumer = scene.consume({ from: { offset: 0 }, metadataMaxAgeMs: 100 });
   await polled(consumer, 1);

@@ -11,6 +11,7 @@ import { Fetcher } from "../fetching/fetcher.ts";
 import { leaderEpochOf, topicIdOf } from "../../reading/leaders.ts";
 import { Positioner } from "../positions/positioner.ts";
 import type { ReadingContext, ReadingRules } from "../state/consumer-context.ts";
+import { FormerReads } from "../state/former-reads.ts";
 import { RecordBuffer } from "../state/record-buffer.ts";
 import type { TopicSelection } from "../../reading/topic-selection.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
@@ -54,6 +55,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   readonly #positioner: Positioner;
   /** Ids of topics that were deleted and created again while this consumer read them. */
   readonly #pastIds = new Set<Uuid>();
+  readonly #formerReads = new FormerReads();
   #emptySinceMs: number | undefined;
 
   constructor(
@@ -152,6 +154,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   /** Removes partitions and drops their buffered records. */
   remove(partitions: readonly AssignedPartition[]): void {
     for (const partition of partitions) {
+      if (!partition.isGone) this.#formerReads.add(partition);
       partition.isGone = true;
       this.buffer.drop(partition);
       if (partition.uncommittedFrom >= 0 && this.options.commit === "manual") {
@@ -201,24 +204,40 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   }
 
   /**
-   * Binds an offset to the topic that this consumer has read. Otherwise the offset could be committed to a re-created
-   * topic, whose first records the group would then skip.
+   * Binds offsets to the topics that this consumer has read, and leaves out those of topics that it knows to be
+   * replaced. Committed to a re-created topic, they would make the group skip its first records.
    */
-  withTopicId(offset: OffsetToCommit): OffsetToCommit {
-    const partition = this.find(offset.topic, offset.partition);
-    const topicId = partition && this.#readTopicId(partition);
-    return topicId === undefined ? offset : { ...offset, topicId };
+  withTopicIds(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
+    return offsets.flatMap((given) => {
+      const { topicId: givenId, ...offset } = given;
+      const partition = this.find(offset.topic, offset.partition);
+      const cachedId = topicIdOf(this.cluster, offset.topic);
+      const topicId = givenId ?? this.#likelyTopicId(offset, partition);
+      if (topicId === ZERO_UUID || this.#isDisputed(cachedId)) return [offset];
+      const isFormer = this.#pastIds.has(topicId) || partition?.isOfOtherTopic(topicId) === true;
+      if (!isFormer) return [{ ...offset, topicId }];
+      this.cluster.logger.warn(
+        "an offset of a deleted topic was not committed to the re-created topic",
+        { topic: offset.topic, partition: offset.partition, offset: offset.offset },
+      );
+      return [];
+    });
+  }
+
+  /** An offset without a topic id belongs to the last topic in which this consumer has reached it. */
+  #likelyTopicId(offset: OffsetToCommit, partition: AssignedPartition | undefined): Uuid {
+    if (partition !== undefined && offset.offset <= partition.position) return partition.topicId;
+    return this.#formerReads.topicIdOf(offset) ?? partition?.topicId ?? ZERO_UUID;
   }
 
   isReplaced(partition: AssignedPartition): boolean {
     const cachedId = topicIdOf(this.cluster, partition.topic);
-    return cachedId !== ZERO_UUID && cachedId !== (this.#readTopicId(partition) ?? cachedId);
+    return partition.isOfOtherTopic(cachedId) && !this.#isDisputed(cachedId);
   }
 
-  /** The id of the topic that was read. It is unknown while brokers disagree about which of two ids is the newer one. */
-  #readTopicId({ topic, topicId }: AssignedPartition): Uuid | undefined {
-    const isDisputed = this.#pastIds.has(topicIdOf(this.cluster, topic));
-    return topicId === ZERO_UUID || isDisputed ? undefined : topicId;
+  /** Whether the metadata has a former id again, so that brokers disagree about which of two ids is the newer one. */
+  #isDisputed(cachedId: Uuid): boolean {
+    return this.#pastIds.has(cachedId);
   }
 
   // Positions
@@ -229,8 +248,10 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     const isThere = offset === partition.position && partition.wanted === undefined;
     if (isThere && partition.failure === undefined) return;
     // The program has been told of the re-created topic, and chooses an offset in it.
-    if (this.#pastIds.has(partition.topicId))
+    if (this.#pastIds.has(partition.topicId)) {
+      this.#formerReads.add(partition);
       partition.topicId = topicIdOf(this.cluster, partition.topic);
+    }
     partition.isMovedAway = partition.isGone;
     this.buffer.drop(partition);
     if (offset < partition.position) partition.mayCommitBack = true;

@@ -109,7 +109,7 @@ export class Committer {
   }
 
   #enqueue(offsetsOf: () => readonly OffsetToCommit[]): Promise<void> {
-    const committing = this.#tail.then(() => this.#send(offsetsOf()));
+    const committing = this.#tail.then(() => this.#send(this.#core.withTopicIds(offsetsOf())));
     this.#tail = committing.catch(() => undefined);
     return committing;
   }
@@ -120,8 +120,7 @@ export class Committer {
     const { clock } = cluster.platform;
     const sentMs = clock.monotonicMs();
     try {
-      const withIds = offsets.map((offset) => this.#core.withTopicId(offset));
-      await membership.commit(withIds, cluster.deadline());
+      await membership.commit(offsets, cluster.deadline());
       this.stored(offsets);
     } catch (thrown) {
       // Offsets of partitions without an error were stored.
@@ -137,9 +136,9 @@ export class Committer {
 
   /** Call this after a commit of these offsets. */
   stored(offsets: readonly OffsetToCommit[]): void {
-    for (const { topic, partition, offset } of offsets) {
+    for (const { topic, partition, offset, topicId } of offsets) {
       const known = this.#core.find(topic, partition);
-      if (known === undefined) continue;
+      if (known === undefined || known.isOfOtherTopic(topicId)) continue;
       known.committedOffset = offset;
       known.mayCommitBack = false;
       if (offset > known.uncommittedFrom) {

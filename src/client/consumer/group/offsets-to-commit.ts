@@ -12,22 +12,37 @@ export type Done = AnyRecord | readonly (AnyRecord | Position | OffsetToCommit)[
 
 /**
  * The offsets for the arguments of `commit`: after records, and positions as they are. The highest one of a partition
- * counts. Throws `INVALID_ARGUMENT` for other values.
+ * counts, among those that `select` returns. Throws `INVALID_ARGUMENT` for other values.
  */
-export function offsetsToCommit(done: Done): OffsetToCommit[] {
-  const offsets = new Map<string, OffsetToCommit>();
-  for (const one of Array.isArray(done) ? done : [done]) {
-    const isRecord = one instanceof ConsumerRecord;
-    if (!isRecord && !(Array.isArray(done) && isPosition(one))) throw neither();
-    const { topic, partition } = one;
-    const name = topicPartitionName(topic, partition);
-    const offset = isRecord
-      ? { topic, partition, offset: one.offset + 1, leaderEpoch: NO_EPOCH }
-      : { leaderEpoch: NO_EPOCH, ...one };
-    const known = offsets.get(name);
-    if (known === undefined || known.offset < offset.offset) offsets.set(name, offset);
-  }
-  return [...offsets.values()];
+export function offsetsToCommit(
+  done: Done,
+  select = (offsets: OffsetToCommit[]): OffsetToCommit[] => offsets,
+): OffsetToCommit[] {
+  const given = (Array.isArray(done) ? done : [done]).map((one: unknown): OffsetToCommit => {
+    if (one instanceof ConsumerRecord) return offsetAfter(one);
+    if (Array.isArray(done) && isPosition(one)) return { leaderEpoch: NO_EPOCH, ...one };
+    throw neither();
+  });
+  const ofEachTopic = highestBy(given, (offset) => `${nameOf(offset)} ${offset.topicId ?? ""}`);
+  return highestBy(select(ofEachTopic), nameOf);
+}
+
+function offsetAfter({ topic, partition, offset, topicId }: AnyRecord): OffsetToCommit {
+  const after = { topic, partition, offset: offset + 1, leaderEpoch: NO_EPOCH };
+  return topicId === undefined ? after : { ...after, topicId };
+}
+
+function highestBy(
+  offsets: readonly OffsetToCommit[],
+  keyOf: (offset: OffsetToCommit) => string,
+): OffsetToCommit[] {
+  return [...Map.groupBy(offsets, keyOf).values()].map((those) =>
+    those.reduce((highest, one) => (one.offset > highest.offset ? one : highest)),
+  );
+}
+
+function nameOf({ topic, partition }: OffsetToCommit): string {
+  return topicPartitionName(topic, partition);
 }
 
 function isPosition(value: unknown): value is Position {

@@ -145,6 +145,11 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
     return readCommitted && this.lastStableOffset >= 0 ? this.lastStableOffset : this.highWatermark;
   }
 
+  /** Whether both topic ids are known, and differ. */
+  isOfOtherTopic(topicId: Uuid = ZERO_UUID): boolean {
+    return topicId !== this.topicId && topicId !== ZERO_UUID && this.topicId !== ZERO_UUID;
+  }
+
   /** The offset with the leader epoch, if that is known. */
   offsetToCommit(offset: number): OffsetToCommit {
     const { topic, partition } = this;

@@ -78,6 +78,13 @@ for (const [api, call] of Object.entries(calls)) {
   }
 }
 
+for (const reply of ["STALE_MEMBER_EPOCH", "GROUP_ID_NOT_FOUND"] as const) {
+  coordinatorTest(`TxnOffsetCommit fails with ILLEGAL_GENERATION after ${reply}`, async (scene) => {
+    scene.broker.plan({ TxnOffsetCommit: [reply] });
+    await assert.rejects(calls.TxnOffsetCommit(scene), { code: "ILLEGAL_GENERATION" });
+  });
+}
+
 for (const api of ["AddPartitionsToTxn", "TxnOffsetCommit"] as const) {
   for (const [reply, failure] of [
     [["NONE", "UNKNOWN_TOPIC_OR_PARTITION"], undefined],

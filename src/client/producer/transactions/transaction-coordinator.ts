@@ -1,4 +1,5 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
+import { ZERO_UUID } from "../../../core/uuid.ts";
 import { ApiKey } from "../../../protocol/apis.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import {
@@ -21,6 +22,8 @@ import type { BrokerConnection } from "../../../wire/connection.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError, isRetriableError, KafkaError, withContext } from "../../errors.ts";
 import type { GroupMetadata, OffsetToCommit } from "../../group/membership.ts";
+import { namesById, offsetsOfUnknownIds, topicIds } from "../../group/topic-ids.ts";
+import { doesAnyBrokerHave } from "../../group/unknown-partitions.ts";
 import { initProducerIdCall, type ProducerIdentity } from "../batches/identity.ts";
 
 /** Version 4 is for brokers: it has several transactions. */
@@ -35,19 +38,21 @@ const addOffsetsCall = apiCall(
   addOffsetsToTxnRequest,
   addOffsetsToTxnResponse,
 );
-/** Topics by name. Version 5 adds the group to the transaction by itself (KIP-890). */
-const commitOffsetsCall = apiCall(
+/** Since this version TxnOffsetCommit names topics by id. */
+const TOPIC_ID_VERSION = 6;
+const commitByIdCall = apiCall(
   ApiKey.TXN_OFFSET_COMMIT,
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
-  5,
 );
-const commitAddedOffsetsCall = apiCall(
-  ApiKey.TXN_OFFSET_COMMIT,
-  txnOffsetCommitRequest,
-  txnOffsetCommitResponse,
-  4,
-);
+/** Version 5 adds the group to the transaction by itself (KIP-890). */
+const commitByNameCall = { ...commitByIdCall, maxVersion: 5 };
+const commitAddedOffsetsCall = { ...commitByIdCall, maxVersion: 4 };
+/** Version 6 has these codes where earlier versions have ILLEGAL_GENERATION. Programs get that code from all brokers. */
+const generationCodes: ReadonlySet<number> = new Set<number>([
+  ErrorCode.GROUP_ID_NOT_FOUND,
+  ErrorCode.STALE_MEMBER_EPOCH,
+]);
 /** Version 5 returns the identity of the next transaction (KIP-890). */
 const endCall = apiCall(ApiKey.END_TXN, endTxnRequest, endTxnResponse);
 const endSameEpochCall = apiCall(ApiKey.END_TXN, endTxnRequest, endTxnResponse, 4);
@@ -172,41 +177,81 @@ export class TransactionCoordinator {
     deadline: Deadline,
   ): Promise<void> {
     const { group, memberId, generationId, instanceId } = metadata;
-    const topics = [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, those]) => ({
-      name,
-      partitions: those.map(({ partition, offset, leaderEpoch, metadata: text }) => ({
-        partitionIndex: partition,
-        committedOffset: offset,
-        committedLeaderEpoch: leaderEpoch,
-        committedMetadata: text ?? "",
+    const cluster = this.#cluster;
+    // An id from the producer's own metadata may be outdated, and says nothing about what was read.
+    const isBound = offsets.every(({ topicId }) => topicId !== undefined);
+    const ids = isBound ? topicIds(cluster, offsets) : undefined;
+    const names = namesById(ids);
+    const implicitCall = ids === undefined ? commitByNameCall : commitByIdCall;
+    const call = version === 2 ? implicitCall : commitAddedOffsetsCall;
+    const body = {
+      transactionalId: this.#transactionalId,
+      groupId: group,
+      ...identity,
+      generationIdOrMemberEpoch: generationId,
+      memberId,
+      groupInstanceId: instanceId,
+      topics: [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, those]) => ({
+        name,
+        topicId: ids?.get(name) ?? ZERO_UUID,
+        partitions: those.map(({ partition, offset, leaderEpoch, metadata: text }) => ({
+          partitionIndex: partition,
+          committedOffset: offset,
+          committedLeaderEpoch: leaderEpoch,
+          committedMetadata: text ?? "",
+        })),
       })),
-    }));
+    };
     await this.#retry(deadline, async () => {
       const connection = await this.#connection(deadline, group);
-      const response = await connection
-        .request(
-          version === 2 ? commitOffsetsCall : commitAddedOffsetsCall,
-          {
-            transactionalId: this.#transactionalId,
-            groupId: group,
-            ...identity,
-            generationIdOrMemberEpoch: generationId,
-            memberId,
-            groupInstanceId: instanceId,
-            topics,
-          },
-          this.#cluster.bounds(deadline),
-        )
-        .catch((thrown: unknown) => Promise.reject(about(thrown, { group })));
-      const errors = response.topics.flatMap(({ name, partitions }) =>
+      const checkIds = (): Promise<void> =>
+        this.#checkTopicIds(connection, group, offsets, deadline);
+      if ((connection.versionOf(call) ?? 0) < TOPIC_ID_VERSION) await checkIds();
+      const response = await aboutGroup(
+        group,
+        connection.request(call, body, cluster.bounds(deadline)),
+      );
+      const errors = response.topics.flatMap(({ name, topicId, partitions }) =>
         partitions.map(({ partitionIndex: partition, errorCode }) => ({
-          topic: name,
+          topic: names.get(topicId) ?? name,
           partition,
-          errorCode,
+          errorCode: generationCodes.has(errorCode) ? ErrorCode.ILLEGAL_GENERATION : errorCode,
         })),
       );
+      if (errors.some(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_ID))
+        await checkIds();
       this.#checkAll(errors, "TxnOffsetCommit", group);
     });
+  }
+
+  /** Throws if the coordinator lacks the topic that an offset was read from. The error is final if all brokers lack it. */
+  async #checkTopicIds(
+    connection: BrokerConnection,
+    group: string,
+    offsets: readonly OffsetToCommit[],
+    deadline: Deadline,
+  ): Promise<void> {
+    const cluster = this.#cluster;
+    const unknown = await aboutGroup(
+      group,
+      offsetsOfUnknownIds(connection, offsets, cluster.bounds(deadline)),
+    );
+    if (unknown[0] === undefined) return;
+    const { topic, partition } = unknown[0];
+    const retriable = await doesAnyBrokerHave(
+      cluster,
+      unknown,
+      topicIds(cluster, unknown),
+      deadline,
+    );
+    const context = { group, topic, partition, transactionalId: this.#transactionalId };
+    const cause = retriable ? "the coordinator does not know yet" : "has been deleted";
+    throw brokerError(
+      ErrorCode.UNKNOWN_TOPIC_ID,
+      context,
+      `the offset belongs to a topic that ${cause}`,
+      { retriable },
+    );
   }
 
   /** Commits or aborts. Returns the identity of the next transaction, if it is another one. */
@@ -310,6 +355,10 @@ function versionOf(connection: BrokerConnection): TransactionVersion {
   const level = connection.brokerVersions.feature(FEATURE);
   const mayAdd = (connection.versionOf(endCall) ?? 0) > endSameEpochCall.maxVersion;
   return level >= IMPLICIT_ADD_LEVEL && mayAdd ? 2 : 1;
+}
+
+function aboutGroup<T>(group: string, request: Promise<T>): Promise<T> {
+  return request.catch((thrown: unknown) => Promise.reject(about(thrown, { group })));
 }
 
 /** Adds the transactional id or group to an error of a connection, so that the client finds the coordinator again. */

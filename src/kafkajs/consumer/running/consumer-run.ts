@@ -7,6 +7,7 @@ import type { PartitionChoice, Position } from "../arguments.ts";
 import { findCoordinators } from "../../admin/groups.ts";
 import type { TopicPartitions } from "../../admin/types.ts";
 import { GroupSession, partitionsByTopic, type SessionOptions } from "./group-session.ts";
+import type { OffsetLedger } from "./offset-ledger.ts";
 import { Pauses } from "./pauses.ts";
 import type { RunControls } from "./run-context.ts";
 
@@ -81,9 +82,9 @@ export class ConsumerRun implements RunControls {
     await this.#session?.ledger.commit(offsets);
   }
 
-  /** A transaction of the same `Kafka` has sent this offset for the group. */
-  onOffsetSent(offset: Position): void {
-    this.#session?.ledger.stored([offset]);
+  /** The offsets of this run, once it has joined its group. */
+  get ledger(): OffsetLedger | undefined {
+    return this.#session?.ledger;
   }
 
   async #join(): Promise<GroupSession> {

@@ -2,6 +2,7 @@ import type { Deadline } from "../../../client/cluster/deadline.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { OffsetCommitError } from "../../../client/group/group-offsets.ts";
+import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
 import type { Timer } from "../../../platform/clock.ts";
 import type { TopicOffsets } from "../../producer/types.ts";
@@ -90,11 +91,21 @@ export class OffsetLedger {
     this.#inBackground(this.#commitCorrections());
   }
 
+  /** Binds the offsets of this consumer's partitions for a transaction. The others may be those of another consumer. */
+  withTopicIds(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
+    const { core } = this.#run;
+    return offsets.flatMap((offset) =>
+      core.find(offset.topic, offset.partition) === undefined
+        ? offset
+        : core.withTopicIds([offset]),
+    );
+  }
+
   /** Offsets were committed, by this consumer or in a transaction. */
-  stored(offsets: readonly Position[]): void {
-    for (const { topic, partition, offset } of offsets) {
+  stored(offsets: readonly OffsetToCommit[]): void {
+    for (const { topic, partition, offset, topicId } of offsets) {
       const assigned = this.#run.core.find(topic, partition);
-      if (assigned === undefined) continue;
+      if (assigned === undefined || assigned.isOfOtherTopic(topicId)) continue;
       assigned.committedOffset = offset;
       this.#corrections.delete(assigned);
       const progress = this.#progress.get(assigned);
@@ -254,10 +265,11 @@ export class OffsetLedger {
   ): Promise<void> {
     const { core, member, owner } = this.#run;
     const committing = this.#tail.then(async () => {
-      const offsets = offsetsOf();
+      const offsets = core.withTopicIds(
+        offsetsOf().map((offset) => ({ ...offset, leaderEpoch: -1 })),
+      );
       const { group: groupId, memberId, generationId: groupGenerationId } = member.metadata;
-      const withIds = offsets.map((offset) => core.withTopicId({ ...offset, leaderEpoch: -1 }));
-      await member.commit(withIds, deadline);
+      await member.commit(offsets, deadline);
       this.stored(offsets);
       if (showPartition === undefined) return;
       this.#lastCommitMs = this.#nowMs();
@@ -277,7 +289,10 @@ export class OffsetLedger {
 
 type ShowPartition = (partition: number) => number | string;
 
-function byTopic(offsets: readonly Position[], showPartition: ShowPartition): TopicOffsets[] {
+function byTopic(
+  offsets: readonly Omit<OffsetToCommit, "leaderEpoch">[],
+  showPartition: ShowPartition,
+): TopicOffsets[] {
   return [...Map.groupBy(offsets, ({ topic }) => topic)].map(([topic, of]) => ({
     topic,
     partitions: of.map(({ partition, offset, metadata }) => ({
