@@ -108,3 +108,47 @@ test("of a commit with offsets of both topics, only those of the new one are sto
   });
   assert.deepEqual(await scene.committed("other"), [0]);
 });
+
+test("a position that was reached in the new topic is committed after a seek back", async () => {
+  await using scene = await startScene(2);
+  const [first] = await scene.readNew();
+  scene.consumer.seek(first!, 0);
+  await scene.consumer.commit([at(2)]);
+  assert.deepEqual(await scene.committed(), [2]);
+});
+
+test("a seek to a record of the old topic is refused", async () => {
+  await using scene = await startScene(1);
+  await scene.readNew();
+  assert.throws(() => scene.consumer.seek(scene.old[2]!, 2), { code: "INVALID_ARGUMENT" });
+  assert.equal(scene.consumer.position(at(0)), 1);
+});
+
+for (const count of [0, 1]) {
+  test(`a topic that is deleted after ${count} records does not fail the transactions of another topic`, async () => {
+    await using broker = await testBroker({ clock: "virtual", seed: 1 });
+    const kafka = await broker.connect();
+    const names = ["orders", "refunds"];
+    for (const name of names) await broker.topic(name).create({ partitions: 1 });
+    await broker.topic("refunds").produce(...values(count));
+    await using consumer = kafka.consume(names, {
+      group: "g",
+      groupProtocol: "classic",
+      from: "earliest",
+      commit: "manual",
+    });
+    await consumer.ready();
+    assert.equal((await consumer.poll(1000)).length, count);
+    if (count > 0) await consumer.commit();
+    await (await broker.connect()).admin.deleteTopic("refunds");
+    await consumer.poll(2000);
+    await broker.topic("orders").produce(...values(2));
+    await kafka.transaction("t", async (transaction) => {
+      await consumer.poll(1000);
+      await transaction.commitOffsets(consumer);
+    });
+    const query = { group: "g", partitions: [at(0)], requireStable: true };
+    const [found] = await fetchOffsets(kafka.cluster, query, kafka.cluster.deadline());
+    assert.equal(found?.offset, 2);
+  });
+}

@@ -24,7 +24,7 @@ import {
 } from "../reading/consumer-arguments.ts";
 import { ConsumerCore, type ConsumerLoopOwner } from "./core/consumer-core.ts";
 import { resolveOptions, type ConsumeOptions, type Position } from "./consumer-options.ts";
-import type { ConsumerRecord } from "../reading/consumer-record.ts";
+import { ConsumerRecord } from "../reading/consumer-record.ts";
 import { ClientRegistration } from "../reading/client-registration.ts";
 import { DeadLetterTopic } from "../reading/dead-letters.ts";
 import { ForEach, type ForEachOptions } from "./loops/for-each.ts";
@@ -276,10 +276,19 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   // Seeking
 
-  /** Continues to read a partition at this offset. Later commits follow the new position, even if it is lower. */
+  /**
+   * Continues to read a partition at this offset. Later commits follow the new position, even if it is lower.
+   * Throws `INVALID_ARGUMENT` for a record of a topic that has been re-created since.
+   */
   seek(partition: TopicPartition, offset: number): void {
     checkPlace(partition, offset);
-    this.#core.seek(this.#core.assigned(partition), offset);
+    const assigned = this.#core.assigned(partition);
+    if (partition instanceof ConsumerRecord && assigned.isOfOtherTopic(partition.topicId)) {
+      throw clientError("INVALID_ARGUMENT", `the record is of a deleted topic ${partition.topic}`, {
+        remedy: "To seek in the new topic with that name, pass { topic, partition }.",
+      });
+    }
+    this.#core.seek(assigned, offset);
   }
 
   /** Continues at the first record with this timestamp (milliseconds since 1970) or a later one. */
@@ -451,6 +460,9 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     const positions: OffsetToCommit[] = [];
     for (const partition of this.#core.partitions.values()) {
       if (partition.wanted?.kind === "start") continue;
+      // The group revokes a deleted topic only after a while. Until then it would fail the commits of the other topics.
+      const isMissing = this.#core.cluster.knownTopic(partition.topic) === undefined;
+      if (isMissing && !partition.hasProgress) continue;
       positions.push(partition.offsetToCommit(this.#core.handedOutOffset(partition)));
     }
     return positions;

@@ -1,4 +1,5 @@
 import { OffsetSpec } from "../../client/consumer/positions/list-offsets.ts";
+import { FormerReads } from "../../client/consumer/state/former-reads.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { ClientContext } from "../connection/client-context.ts";
@@ -84,6 +85,7 @@ class ConsumerLife {
   #subscribing: Promise<unknown> = Promise.resolve();
   #stopping: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
+  readonly #formerReads = new FormerReads();
   #ignoreSentOffsets: (() => void) | undefined;
   /** Counts the calls of `run`, `stop` and `disconnect`. Each of them cancels a restart. */
   #commands = 0;
@@ -167,6 +169,7 @@ class ConsumerLife {
       assigners: this.#assigners,
       topics: this.#topics,
       targetTopics: this.cluster.targetTopics,
+      formerReads: this.#formerReads,
       prepare: async () => {
         await this.#subscribing;
         await this.cluster.refreshMetadataIfNecessary();

@@ -203,3 +203,19 @@ for (const call of ["commitOffsets", "sendOffsets"]) {
     });
   }
 }
+
+test("a later run of a consumer commits no offset that an earlier run has read in a deleted topic", async () => {
+  await using scene = await startScene();
+  await scene.produce(3);
+  const consumer = scene.consumer();
+  await scene.run(consumer, { ...idle, autoCommit: false });
+  await scene.pass(1000);
+  await consumer.stop();
+  await deleteTopic(scene);
+  await scene.broker.topic(TOPIC).create({ partitions: 1 });
+  await consumer.run({ ...idle, autoCommit: false });
+  await scene.pass(10_000);
+  await consumer.commitOffsets([{ topic: TOPIC, partition: 0, offset: "3" }]);
+  assert.deepEqual(await scene.committed(), [-1]);
+  assert.match(scene.warnings.join(), /offset of a deleted topic/);
+});

@@ -55,7 +55,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   readonly #positioner: Positioner;
   /** Ids of topics that were deleted and created again while this consumer read them. */
   readonly #pastIds = new Set<Uuid>();
-  readonly #formerReads = new FormerReads();
+  readonly #formerReads: FormerReads;
   #emptySinceMs: number | undefined;
 
   constructor(
@@ -69,6 +69,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     this.selection = selection;
     this.options = options;
     this.rules = rules;
+    this.#formerReads = rules.formerReads ?? new FormerReads();
     this.buffer = new RecordBuffer(
       { onFilled: () => this.wakeLoop(), onDrained: () => this.#onDrained() },
       metrics,
@@ -247,9 +248,9 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     partition.seeks++;
     const isThere = offset === partition.position && partition.wanted === undefined;
     if (isThere && partition.failure === undefined) return;
+    this.#formerReads.add(partition);
     // The program has been told of the re-created topic, and chooses an offset in it.
     if (this.#pastIds.has(partition.topicId)) {
-      this.#formerReads.add(partition);
       partition.topicId = topicIdOf(this.cluster, partition.topic);
     }
     partition.isMovedAway = partition.isGone;

@@ -126,6 +126,12 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
     return this.wanted?.kind !== "start" && this.position >= this.untilOffset;
   }
 
+  /** Whether the position differs from the committed one. Without a commit: whether the program has taken a record. */
+  get hasProgress(): boolean {
+    const { committedOffset } = this;
+    return committedOffset < 0 ? this.uncommittedFrom >= 0 : this.position !== committedOffset;
+  }
+
   /** Moves the position and invalidates pending responses. The caller drops buffered records before. */
   moveTo(offset: number, epoch: number): void {
     this.position = offset;

@@ -2,6 +2,7 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
 import type { ResolvedOptions } from "../consumer-options.ts";
+import type { FormerReads } from "./former-reads.ts";
 import type { RecordBuffer } from "./record-buffer.ts";
 
 /** How a library above the client changes the way in which its consumer reads. */
@@ -14,6 +15,8 @@ export interface ReadingRules {
    * does not wait for this.
    */
   readonly fetchesInRounds?: boolean;
+  /** What earlier runs of the same consumer have read. */
+  readonly formerReads?: FormerReads;
   /** The position was moved because the log does not have it: it was out of range, truncated, or of a deleted topic. */
   onReset?(partition: AssignedPartition): void;
   /** A Fetch begins. The result is called when it has ended, with the error if it failed. */

@@ -9,8 +9,8 @@ interface Read {
 }
 
 /**
- * Remembers how far a consumer has read the partitions that it gave up, for each topic id. A program may commit an
- * offset of such a partition after another topic has taken the name.
+ * Remembers how far a consumer had read a partition before a seek or a revocation, for each topic id. A program may
+ * commit such an offset after another topic has taken the name.
  */
 export class FormerReads {
   /** By partition name, the oldest first. A read is forgotten once a later one has come as far. */
@@ -19,6 +19,7 @@ export class FormerReads {
   add({ name, topicId, position }: AssignedPartition): void {
     if (topicId === ZERO_UUID) return;
     const further = this.#reads.get(name)?.filter((read) => read.position > position) ?? [];
+    if (further.at(-1)?.topicId === topicId) return;
     this.#reads.set(name, [...further, { topicId, position }]);
   }
 

@@ -1,6 +1,7 @@
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
 import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
+import type { FormerReads } from "../../../client/consumer/state/former-reads.ts";
 import { ClassicMember } from "../../../client/group/classic/classic-member.ts";
 import type {
   JoinedGeneration,
@@ -47,6 +48,7 @@ export interface SessionOptions {
   readonly topics: ReadonlyMap<string, boolean>;
   /** The topics that must exist. A topic whose `subscribe` was rejected is not among them. */
   readonly targetTopics: ReadonlySet<string>;
+  readonly formerReads: FormerReads;
 }
 
 /** The membership of one run. It connects the client's member and fetcher with the assigners, handlers and events. */
@@ -96,7 +98,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
   }
 
   #createCore(cluster: Cluster): ConsumerCore {
-    const { consumer, topics } = this.#options;
+    const { consumer, topics, formerReads } = this.#options;
     const {
       groupId: group,
       fetchMinBytes,
@@ -122,6 +124,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
     return new ConsumerCore(cluster, selection, options, cluster.metrics.addConsumer(group), {
       startOf: (topic) => (topics.get(topic) === true ? "earliest" : "latest"),
       fetchesInRounds: true,
+      formerReads,
       onReset: (partition) => this.dispatcher.onReset(partition),
       onFetch: (nodeId) => this.#fetchEvents.begin(nodeId),
     });
