@@ -133,6 +133,26 @@ for (const seed of [0, 1, 2]) {
   });
 }
 
+for (const kind of ["versioned table", "view of a versioned table"]) {
+  test(`the updates of a ${kind} have each version of a row whose changes lie in two partitions`, async () => {
+    const values = Array.from({ length: 12 }, (_, index) => `v${index}`);
+    for (const seed of SEEDS) {
+      const app = streams("app");
+      const table = app.table(a, { historyMs: 1_000, repartition: true });
+      (kind === "versioned table" ? table : table.filter(Boolean).map(String)).updates().to(out);
+      const run = testStreams(app, { partitions: 2, seed });
+      await run.backlog(async () => {
+        for (const [index, value] of values.entries())
+          await run.send(a, { key: "k", value, timestamp: 10 * index, partition: index % 2 });
+      });
+      assert.deepEqual(
+        (await run.read(out)).map(({ value }) => value),
+        values,
+      );
+    }
+  });
+}
+
 test("open windows in a quiet partition do not keep closed ones from a fold", async () => {
   const app = streams("app");
   const windows = hopping({ sizeMs: 20, everyMs: 10, graceMs: 0 });

@@ -16,12 +16,8 @@ const SELF_SORTING: readonly StepKind[] = ["process", "distinct", "final"];
 
 /** The steps must be in topological order. */
 export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
-  const needsOrder = reachable(
-    steps.filter(
-      ({ kind, needsOrder }) =>
-        needsOrder?.affects === "results" || kind === "process" || kind === "distinct",
-    ),
-    (step) => (step.kind === "final" ? [] : allInputsOf(step)),
+  const needsOrder = reachable(steps.filter(dependsOnOrder), (step) =>
+    step.kind === "final" ? [] : allInputsOf(step),
   );
   // The history of a table is exact only if the steps that derive it wait too.
   const strictTables = steps.filter(isStrict).map(({ inputs }) => inputs[1]!);
@@ -69,6 +65,15 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
       },
     ]),
   );
+}
+
+function dependsOnOrder({ kind, needsOrder, inputs }: Step): boolean {
+  if (kind === "updates") {
+    // A versioned table emits no change for a version that a newer one has overtaken.
+    const table = findBackingTable(inputs[0]!);
+    return table?.kind === "table" && table.usesTime === true;
+  }
+  return needsOrder?.affects === "results" || kind === "process" || kind === "distinct";
 }
 
 function isStrict({ needsOrder }: Step): boolean {
