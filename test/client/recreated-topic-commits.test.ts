@@ -152,3 +152,16 @@ for (const count of [0, 1]) {
     assert.equal(found?.offset, 2);
   });
 }
+
+for (const by of ["id", "name"]) {
+  test(`a commit by ${by} of old records fails while the metadata shows the deleted topic again`, async (t) => {
+    if (by === "name") commitByName(t);
+    await using scene = await startScene(5);
+    const { cluster } = scene.kafka;
+    const outdated = cluster.knownTopic("orders");
+    await scene.readNew();
+    t.mock.method(cluster, "knownTopic", () => outdated);
+    await assert.rejects(scene.consumer.commit(scene.old), { code: "UNKNOWN_TOPIC_ID" });
+    assert.deepEqual(await scene.committed(), []);
+  });
+}

@@ -214,7 +214,11 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       const partition = this.find(offset.topic, offset.partition);
       const cachedId = topicIdOf(this.cluster, offset.topic);
       const topicId = givenId ?? this.#likelyTopicId(offset, partition);
-      if (topicId === ZERO_UUID || this.#isDisputed(cachedId)) return [offset];
+      if (topicId === ZERO_UUID) return [offset];
+      // The coordinator decides whether a former id is valid. The partition's own id may come from a lagging broker.
+      if (this.#isDisputed(cachedId)) {
+        return [this.#pastIds.has(topicId) ? { ...offset, topicId } : offset];
+      }
       const isFormer = this.#pastIds.has(topicId) || partition?.isOfOtherTopic(topicId) === true;
       if (!isFormer) return [{ ...offset, topicId }];
       this.cluster.logger.warn(
