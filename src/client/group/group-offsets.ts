@@ -20,7 +20,7 @@ import { brokerError, KafkaError, throwOnError } from "../errors.ts";
 import { forgetAfter, forgetCoordinator } from "./coordinator.ts";
 import type { OffsetToCommit } from "./membership.ts";
 import { namesById, offsetsOfUnknownIds, topicIds } from "./topic-ids.ts";
-import { doesAnyBrokerHave } from "./unknown-partitions.ts";
+import { findOnBrokers } from "./unknown-partitions.ts";
 
 const offsetCommitCall = apiCall(ApiKey.OFFSET_COMMIT, offsetCommitRequest, offsetCommitResponse);
 const offsetFetchCall = apiCall(ApiKey.OFFSET_FETCH, offsetFetchRequest, offsetFetchResponse);
@@ -140,7 +140,7 @@ async function isCoordinatorBehind(
   deadline: Deadline,
 ): Promise<boolean> {
   if (!failures.every(({ error }) => error.retriable)) return false;
-  if (!(await doesAnyBrokerHave(cluster, failures, ids, deadline))) return false;
+  if ((await findOnBrokers(cluster, failures, ids, deadline)) !== "found") return false;
   forgetCoordinator(cluster, group);
   return true;
 }

@@ -5,32 +5,40 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { requestTopics } from "../cluster/metadata-refresher.ts";
 
-/** A broker that does not answer within this time does not count. */
+/** How long to wait for the answer of a broker. */
 const ANSWER_MS_MAX = 1000;
+
+/** `unanswered` means that no broker has reported the partitions, and that at least one broker has not answered. */
+export type Presence = "found" | "missing" | "unanswered";
 
 /**
  * Whether some broker has all these partitions, in the topics with these ids if there are any. If so, the metadata of a
- * coordinator that refuses them are behind. If not, they are deleted or never existed.
+ * coordinator that refuses them are behind. If all brokers lack them, they are deleted or never existed.
  */
-export async function doesAnyBrokerHave(
+export async function findOnBrokers(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   ids: ReadonlyMap<string, Uuid> | undefined,
   deadline: Deadline,
-): Promise<boolean> {
-  const found = Promise.withResolvers<true>();
+): Promise<Presence> {
+  const found = Promise.withResolvers<Presence>();
   const asking = [...cluster.brokers.keys()].map(async (nodeId) => {
-    if (await doesBrokerHave(cluster, nodeId, partitions, ids)) found.resolve(true);
+    const presence = await findOnBroker(cluster, nodeId, partitions, ids);
+    if (presence === "found") found.resolve(presence);
+    return presence;
   });
-  return deadline.within(Promise.race([found.promise, Promise.all(asking).then(() => false)]));
+  const notFound = Promise.all(asking).then((all): Presence =>
+    all.includes("unanswered") ? "unanswered" : "missing",
+  );
+  return deadline.within(Promise.race([found.promise, notFound]));
 }
 
-async function doesBrokerHave(
+async function findOnBroker(
   cluster: Cluster,
   nodeId: number,
   partitions: readonly TopicPartition[],
   ids: ReadonlyMap<string, Uuid> | undefined,
-): Promise<boolean> {
+): Promise<Presence> {
   const names = [...new Set(partitions.map(({ topic }) => topic))];
   try {
     const deadline = cluster.deadline({ timeoutMs: ANSWER_MS_MAX });
@@ -40,9 +48,10 @@ async function doesBrokerHave(
       ({ name, topicId }) => ids === undefined || ids.get(name ?? "") === topicId,
     );
     const counts = new Map(same.map((topic) => [topic.name, topic.partitions.length]));
-    return partitions.every(({ topic, partition }) => partition < (counts.get(topic) ?? 0));
+    const hasAll = partitions.every(({ topic, partition }) => partition < (counts.get(topic) ?? 0));
+    return hasAll ? "found" : "missing";
   } catch (thrown) {
-    if (thrown instanceof MoldauError) return false;
+    if (thrown instanceof MoldauError) return "unanswered";
     throw thrown;
   }
 }

@@ -23,7 +23,7 @@ import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError, isRetriableError, KafkaError, withContext } from "../../errors.ts";
 import type { GroupMetadata, OffsetToCommit } from "../../group/membership.ts";
 import { namesById, offsetsOfUnknownIds, topicIds } from "../../group/topic-ids.ts";
-import { doesAnyBrokerHave } from "../../group/unknown-partitions.ts";
+import { findOnBrokers } from "../../group/unknown-partitions.ts";
 import { initProducerIdCall, type ProducerIdentity } from "../batches/identity.ts";
 
 /** Version 4 is for brokers: it has several transactions. */
@@ -238,14 +238,12 @@ export class TransactionCoordinator {
     );
     if (unknown[0] === undefined) return;
     const { topic, partition } = unknown[0];
-    const retriable = await doesAnyBrokerHave(
-      cluster,
-      unknown,
-      topicIds(cluster, unknown),
-      deadline,
-    );
+    const presence = await findOnBrokers(cluster, unknown, topicIds(cluster, unknown), deadline);
+    // Updates the list of brokers, so that the next attempt does not wait for one that has left the cluster.
+    if (presence === "unanswered") await deadline.within(cluster.metadataOf([]));
+    const retriable = presence !== "missing";
     const context = { group, topic, partition, transactionalId: this.#transactionalId };
-    const cause = retriable ? "the coordinator does not know yet" : "has been deleted";
+    const cause = retriable ? "the coordinator does not know" : "has been deleted";
     throw brokerError(
       ErrorCode.UNKNOWN_TOPIC_ID,
       context,
