@@ -42,26 +42,30 @@ for (const by of ["id", "name"]) {
   }
 }
 
-test("a transaction with offsets of a deleted topic fails before its timeout while a broker is down", async () => {
-  await using broker = await testBroker({ brokers: 3, clock: "virtual", seed: 1 });
-  await broker.topic("orders").create({ partitions: 1 });
-  await broker.topic("orders").produce({ value: "v" });
-  const [kafka, other] = [await broker.connect(), await broker.connect()];
-  const { cluster } = kafka;
-  await using consumer = kafka.consume("orders", {
-    group: "g",
-    from: "earliest",
-    commit: "manual",
-  });
-  assert.equal((await consumer.poll(30_000)).length, 1);
-  const { nodeId } = await cluster.coordinatorOf("g", cluster.deadline());
-  consumer.pause();
-  await broker.clock.advance(1000);
-  const committing = kafka.transaction("t", async (transaction) => {
-    await other.admin.deleteTopic("orders");
+for (const state of ["down", "slow"]) {
+  test(`a transaction with offsets of a deleted topic fails before its timeout while a broker is ${state}`, async () => {
+    await using broker = await testBroker({ brokers: 3, clock: "virtual", seed: 1 });
     await broker.topic("orders").create({ partitions: 1 });
-    await broker.faults.kill({ broker: (nodeId! % 3) + 1 });
-    await transaction.commitOffsets(consumer, { timeoutMs: 20_000 });
+    await broker.topic("orders").produce({ value: "v" });
+    const [kafka, other] = [await broker.connect({ clientId: "program" }), await broker.connect()];
+    const { cluster } = kafka;
+    await using consumer = kafka.consume("orders", {
+      group: "g",
+      from: "earliest",
+      commit: "manual",
+    });
+    assert.equal((await consumer.poll(30_000)).length, 1);
+    const { nodeId } = await cluster.coordinatorOf("g", cluster.deadline());
+    consumer.pause();
+    await broker.clock.advance(1000);
+    const committing = kafka.transaction("t", async (transaction) => {
+      await other.admin.deleteTopic("orders");
+      await broker.topic("orders").create({ partitions: 1 });
+      const faulty = { broker: (nodeId! % 3) + 1 };
+      if (state === "down") await broker.faults.kill(faulty);
+      else broker.faults.delay({ ...faulty, client: "program", ms: 1000 });
+      await transaction.commitOffsets(consumer, { timeoutMs: 20_000 });
+    });
+    await assert.rejects(committing, { code: "UNKNOWN_TOPIC_ID", message: /has been deleted/ });
   });
-  await assert.rejects(committing, { code: "UNKNOWN_TOPIC_ID", message: /has been deleted/ });
-});
+}

@@ -389,7 +389,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     const reads = TransactionReads.current;
     throw clientError(
       "TRANSACTION_ABORTED",
-      `the group took ${names} away while records were processed; another member reads them again`,
+      `the group took ${names} away while records were processed; another member reads them again, unless their topic was deleted`,
       { retriable: lost.every((partition) => reads?.has(partition) === true) },
     );
   }

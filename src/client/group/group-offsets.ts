@@ -35,6 +35,8 @@ const NO_OFFSET = -1;
 const NO_EPOCH = -1;
 /** Attempts for partitions that the coordinator does not know, before the other brokers are asked for them. */
 const UNKNOWN_TOPIC_ATTEMPTS_MAX = 3;
+/** How long a refused commit waits for other brokers to report its partitions. */
+const ANSWER_MS_MAX = 1000;
 
 /** The member that commits. An empty id and generation -1 commit to a group without members. */
 export interface Committer {
@@ -140,7 +142,9 @@ async function isCoordinatorBehind(
   deadline: Deadline,
 ): Promise<boolean> {
   if (!failures.every(({ error }) => error.retriable)) return false;
-  if ((await findOnBrokers(cluster, failures, ids, deadline)) !== "found") return false;
+  const soon = cluster.deadline({ timeoutMs: ANSWER_MS_MAX });
+  const presence = await deadline.within(findOnBrokers(cluster, failures, ids, soon));
+  if (presence !== "found") return false;
   forgetCoordinator(cluster, group);
   return true;
 }

@@ -5,17 +5,15 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { requestTopics } from "../cluster/metadata-refresher.ts";
 
-/** How long to wait for the answer of a broker. */
-const ANSWER_MS_MAX = 1000;
-
 /** `unanswered` means that no broker has reported the partitions, and that at least one broker has not answered. */
 export type Presence = "found" | "missing" | "unanswered";
 
 /**
  * Whether some broker has all these partitions, in the topics with these ids if there are any. If so, the metadata of a
  * coordinator that refuses them are behind. If all brokers lack them, they are deleted or never existed.
+ * Waits for answers until `deadline`.
  */
-export async function findOnBrokers(
+export function findOnBrokers(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
   ids: ReadonlyMap<string, Uuid> | undefined,
@@ -23,14 +21,14 @@ export async function findOnBrokers(
 ): Promise<Presence> {
   const found = Promise.withResolvers<Presence>();
   const asking = [...cluster.brokers.keys()].map(async (nodeId) => {
-    const presence = await findOnBroker(cluster, nodeId, partitions, ids);
+    const presence = await findOnBroker(cluster, nodeId, partitions, ids, deadline);
     if (presence === "found") found.resolve(presence);
     return presence;
   });
   const notFound = Promise.all(asking).then((all): Presence =>
     all.includes("unanswered") ? "unanswered" : "missing",
   );
-  return deadline.within(Promise.race([found.promise, notFound]));
+  return Promise.race([found.promise, notFound]);
 }
 
 async function findOnBroker(
@@ -38,10 +36,10 @@ async function findOnBroker(
   nodeId: number,
   partitions: readonly TopicPartition[],
   ids: ReadonlyMap<string, Uuid> | undefined,
+  deadline: Deadline,
 ): Promise<Presence> {
   const names = [...new Set(partitions.map(({ topic }) => topic))];
   try {
-    const deadline = cluster.deadline({ timeoutMs: ANSWER_MS_MAX });
     const connection = await cluster.connectionTo(nodeId, deadline);
     const { topics } = await requestTopics(connection, names, cluster.bounds(deadline));
     const same = topics.filter(

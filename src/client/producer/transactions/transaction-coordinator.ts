@@ -238,7 +238,9 @@ export class TransactionCoordinator {
     );
     if (unknown[0] === undefined) return;
     const { topic, partition } = unknown[0];
-    const presence = await findOnBrokers(cluster, unknown, topicIds(cluster, unknown), deadline);
+    const presence = await deadline.within(
+      findOnBrokers(cluster, unknown, topicIds(cluster, unknown), cluster.deadline()),
+    );
     // Updates the list of brokers, so that the next attempt does not wait for one that has left the cluster.
     if (presence === "unanswered") await deadline.within(cluster.metadataOf([]));
     const retriable = presence !== "missing";
