@@ -64,6 +64,7 @@ export function declareProgram(
       table: (index) => inputs[index] as Rows,
       globalTable: (index) => inputs[index] as GlobalTable<unknown, number>,
       mustWait,
+      mustMarkDeletions: remedies.markingSteps.has(step),
       slowly,
       pause: (durationMs) => sleep(clock, durationMs).then(() => clock.block(0)),
     });

@@ -16,6 +16,8 @@ export class Remedies {
   readonly repartitionedTopics = new Set<string>();
   /** The steps that wait for the windows and timers upstream. */
   readonly waitingSteps = new Set<Step>();
+  /** The tables that mark rows as deleted, so that an older record cannot re-create a row. */
+  readonly markingSteps = new Set<Step>();
   /** The steps by the ids that the library has given them. */
   readonly stepsById = new Map<string | undefined, Step>();
   readonly #topics: readonly InputTopic[];
@@ -28,11 +30,10 @@ export class Remedies {
   /** Returns false if the advice asks for nothing new. */
   follow({ message, remedy = "", step: id }: Advice): boolean {
     const step = this.stepsById.get(id);
-    if (step !== undefined && /inOrder|emits its input/.test(remedy)) {
-      if (!getsDelayedResults(step) || this.waitingSteps.has(step)) return false;
-      this.waitingSteps.add(step);
-      return true;
-    }
+    if (step !== undefined && /inOrder|emits its input/.test(remedy))
+      return addIfDelayed(this.waitingSteps, step);
+    if (step !== undefined && /Mark rows as deleted/.test(remedy))
+      return addIfDelayed(this.markingSteps, step);
     if (!/repartition/i.test(remedy) || !mayMisplaceKeys(this.#topics)) return false;
     const named = this.#topics.filter(
       ({ name }) =>
@@ -41,6 +42,13 @@ export class Remedies {
     for (const { name } of named) this.repartitionedTopics.add(name);
     return named.length > 0;
   }
+}
+
+/** Returns false if the step is in the set already, or gets no delayed results. */
+function addIfDelayed(steps: Set<Step>, step: Step): boolean {
+  if (!getsDelayedResults(step) || steps.has(step)) return false;
+  steps.add(step);
+  return true;
 }
 
 function getsDelayedResults({ inputs }: Step): boolean {

@@ -70,6 +70,8 @@ export interface BuildContext extends Parameters {
   readonly globalTable: (input: number) => GlobalTable<unknown, number>;
   /** Whether the step must wait for the windows and timers upstream. */
   readonly mustWait: boolean;
+  /** Whether the step must mark rows as deleted instead of deleting them. */
+  readonly mustMarkDeletions: boolean;
   /** Blocks the instance if its callbacks are slow, and returns the value. */
   readonly slowly: <T>(value: T) => T;
   readonly pause: (durationMs: number) => Promise<void>;
