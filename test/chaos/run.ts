@@ -91,6 +91,8 @@ class Chaos {
   readonly #random: SimRandom;
   readonly #nodes: Nodes;
   readonly #clients: Client[] = [];
+  /** The names of the clients that have printed a fact. Copiers print none while they work. */
+  readonly #reportingClients = new Set<string>();
   readonly #startsMs: number[] = [];
   /** How often a node of each product was the active controller. */
   readonly #controllers = { kafka: 0, moldau: 0 };
@@ -125,10 +127,7 @@ class Chaos {
       const places = { ...at, group: COPIERS, to: COPY };
       this.#clients.push(startClient({ ...common, ...copier, args: places }));
     }
-    await eventually(nodeClock, "the first records", () => {
-      this.#gather();
-      return this.ledger.consumedCount > 0;
-    });
+    await this.#untilClientsWork();
     const counts = ["kills", "acknowledged", "consumed", "copied"];
     console.log(rowOf(...counts, "start p50 ms", "start max ms", "broken"));
     const endMs = performance.now() + durationMs;
@@ -148,6 +147,23 @@ class Chaos {
   async stop(): Promise<void> {
     for (const { running } of this.#clients) await running.stop("SIGKILL");
     await Promise.all(this.#nodes.ids.map((id) => this.#nodes.kill(id)));
+  }
+
+  /** A client that is still loading would miss the first kills, and take the CPU from the nodes whose starts are timed. */
+  async #untilClientsWork(): Promise<void> {
+    const haveReported = (): boolean => {
+      this.#gather();
+      return this.#clients.every(
+        ({ name }) => name.startsWith("copier") || this.#reportingClients.has(name),
+      );
+    };
+    await eventually(nodeClock, "all writers and readers to work", haveReported);
+    if (!this.#options.transactions) return;
+    await using kafka = await connect(this.#nodes.bootstrap);
+    const haveJoined = async (): Promise<boolean> =>
+      (await committedBy(kafka, COPIERS)) > 0 &&
+      (await kafka.admin.describeGroup(COPIERS)).members.length === clientKinds.length;
+    await eventually(nodeClock, "all copiers to join their group", haveJoined);
   }
 
   async #cycle(cycle: number): Promise<void> {
@@ -251,7 +267,10 @@ class Chaos {
 
   #gather(): void {
     for (const { name, facts } of this.#clients) {
-      for (const fact of facts.next()) this.ledger.take(name, fact);
+      for (const fact of facts.next()) {
+        this.ledger.take(name, fact);
+        this.#reportingClients.add(name);
+      }
     }
   }
 
