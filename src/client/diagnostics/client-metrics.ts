@@ -169,10 +169,16 @@ export class ClientMetrics {
     this.#consumers.add(metrics);
   }
 
-  /** Removes the counters that {@link keepsDeparted} kept. */
-  dropDeparted(): void {
-    for (const metrics of this.#departed) this.#delete(metrics);
-    this.#departed.clear();
+  /** The counters that {@link keepsDeparted} has kept so far. */
+  listDeparted(): (ProducerMetrics | ConsumerMetrics)[] {
+    return [...this.#departed];
+  }
+
+  /** Removes the counters that {@link keepsDeparted} kept: all of them, or only the listed ones. */
+  dropDeparted(listed?: readonly (ProducerMetrics | ConsumerMetrics)[]): void {
+    for (const metrics of listed ?? this.#departed) {
+      if (this.#departed.delete(metrics)) this.#delete(metrics);
+    }
   }
 
   #delete(metrics: ProducerMetrics | ConsumerMetrics): void {

@@ -38,6 +38,8 @@ export class Measurer {
   readonly #metrics: ClientMetrics;
   #base: Readings = new Map();
   #latest: Readings = new Map();
+  /** The closed producers and consumers in the last measurement. One that closes later needs another measurement. */
+  #departed: (ProducerMetrics | ConsumerMetrics)[] = [];
   /** Maxima that were read but have not reached the broker. */
   readonly #maxima = new Map<Distribution, number>();
 
@@ -49,6 +51,7 @@ export class Measurer {
   measure(options: MeasureOptions): OtlpResource[] {
     const resources: OtlpResource[] = [];
     this.#latest = new Map();
+    this.#departed = this.#metrics.listDeparted();
     const { producers, consumers } = this.#metrics;
     for (const producer of producers) resources.push(this.#producer(producer, options));
     if (producers.size > 0) resources.push(this.#connections("producer", options));
@@ -61,7 +64,7 @@ export class Measurer {
   accept(): void {
     this.#base = this.#latest;
     this.#maxima.clear();
-    this.#metrics.dropDeparted();
+    this.#metrics.dropDeparted(this.#departed);
   }
 
   #producer(producer: ProducerMetrics, options: MeasureOptions): OtlpResource {

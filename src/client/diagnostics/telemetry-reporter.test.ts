@@ -190,6 +190,34 @@ test("the last push does not repeat the counts of a push that is not answered ye
   );
 });
 
+for (const kind of ["producer", "consumer"] as const) {
+  test(`a ${kind} that closes while a push is not answered has its last counts in the next push`, async () => {
+    const scene = await start();
+    const cluster = await scene.connect();
+    const { metrics } = cluster;
+    const closing = kind === "producer" ? metrics.addProducer() : metrics.addConsumer("g");
+    const setCount = (count: number): void => {
+      if (closing.kind === "producer") closing.recordsSent = count;
+      else closing.recordsConsumed = count;
+    };
+    setCount(7);
+    scene.onPush = () => {
+      if (scene.pushes.length > 1) return;
+      setCount(9);
+      metrics.remove(closing);
+    };
+    await scene.world.clock.advance(40_000);
+    const counts = scene.pushes.map(({ values }) =>
+      [...values].find(([name]) => /record\.send\.total|records\.consumed\.total/.test(name)),
+    );
+    assert.deepEqual(
+      counts.slice(0, 3).map((count) => count?.[1]),
+      [7, 2, undefined],
+    );
+    assert.equal(metrics.producers.size + metrics.consumers.size, 0);
+  });
+}
+
 test("a changed subscription is fetched again, and lost metrics are in the next push", async () => {
   const scene = await start();
   const cluster = await scene.connect();
