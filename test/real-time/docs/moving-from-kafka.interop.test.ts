@@ -2,8 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
+import { requestTopics } from "../../../src/client/cluster/metadata-refresher.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { sleep } from "../../../src/platform/waiting.ts";
 import { javaClassPath, olderKafkaClassPath } from "../../interop/cache.ts";
 import { QUICK_JVM } from "../../interop/jvm.ts";
@@ -49,6 +51,22 @@ async function writeDuring(operator: RealOperator, work: () => Promise<void>): P
   return written;
 }
 
+/** Brokers learn of a new topic one by one, and the next command may ask any of them. */
+async function untilAllBrokersKnow(operator: RealOperator, topics: string[]): Promise<void> {
+  await using kafka = await connect(operator.bootstrap);
+  const { cluster } = kafka;
+  for (const id of IDS) {
+    await eventually(nodeClock, `broker ${id} knows the topics`, async () => {
+      await cluster.metadataOf([]);
+      if (!cluster.brokers.has(id)) return false;
+      const deadline = cluster.deadline();
+      const connection = await cluster.connectionTo(id, deadline);
+      const response = await requestTopics(connection, topics, cluster.bounds(deadline));
+      return response.topics.every(({ partitions }) => partitions.length > 0);
+    });
+  }
+}
+
 /** The group gets exactly the new record, so its offset has survived. */
 async function transactAndRead(operator: RealOperator, value: string): Promise<void> {
   await operator.moldau(`produce orders ${value} --transactional-id shop`);
@@ -61,6 +79,7 @@ for (const [version, classPath] of Object.entries(classPaths)) {
     await startKafkaCluster(operator, await classPath());
     await operator.follow("move-check");
     await operator.moldau("topic create orders load -p 1");
+    await untilAllBrokersKnow(operator, ["orders", "load"]);
     await transactAndRead(operator, "before");
     const features = await operator.lines("cluster features");
 
