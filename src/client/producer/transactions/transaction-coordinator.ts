@@ -282,7 +282,7 @@ export class TransactionCoordinator {
           channel,
           type: "transaction",
         })
-      : this.#cluster.coordinatorOf(group, deadline, { channel }));
+      : aboutGroup(group, this.#cluster.coordinatorOf(group, deadline, { channel })));
     for (const one of this.#connections) if (!one.isOpen) this.#connections.delete(one);
     this.#connections.add(connection);
     return connection;
