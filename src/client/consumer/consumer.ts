@@ -116,8 +116,6 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   #leaving: Promise<void> | undefined;
   #starting: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
-  /** Whether `close` no longer waits for the program. */
-  #isDrained = false;
 
   /** Throws `INVALID_ARGUMENT` for invalid topics and options. */
   constructor(
@@ -433,7 +431,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   }
 
   #checkCommit(): void {
-    if (!this.#isDrained) return;
+    if (!this.#core.isDrained) return;
     throw clientError("CLOSED", "the consumer was closed", {
       remedy: "Close it after the last commit, or give close() more time with drainMs.",
     });
@@ -596,7 +594,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     core.wakeLoop();
     await this.#leaving;
     await core.drained(drainMs);
-    this.#isDrained = true;
+    core.isDrained = true;
     this.#committer.stop();
     let failure: { readonly thrown: unknown } | undefined;
     try {
@@ -604,6 +602,8 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     } catch (thrown) {
       failure = { thrown };
     }
+    // The member cannot leave while a rebalance still waits for the program's records.
+    core.progressed();
     await core.membership?.leave(core.cluster.deadline());
     await core.close();
     await this.#deadLetters?.close();

@@ -49,6 +49,8 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   readonly lost = new Map<string, AssignedPartition>();
   /** Names of all partitions that this consumer has ever read. */
   readonly readPartitions = new Set<string>();
+  /** Whether `close` of the consumer no longer waits for the program. */
+  isDrained = false;
   readonly buffer: RecordBuffer;
   readonly tracker: TopicTracker;
   readonly #fetcher: Fetcher;

@@ -83,7 +83,7 @@ export class GroupAssignment implements MembershipListener {
     const core = this.#core;
     const isDone = (): boolean => {
       const { loop } = core;
-      if (loop === undefined || !loop.isAtWork || core.closing.aborted) return true;
+      if (loop?.isAtWork !== true || core.isDrained || core.closing.aborted) return true;
       return going.every((partition) => loop.firstUndone(partition) === undefined);
     };
     if (isDone()) return Promise.resolve();
