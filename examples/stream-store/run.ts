@@ -126,7 +126,8 @@ async function stopService(name: string): Promise<void> {
 
 function send(name: string, message: ToService): void {
   const child = running.get(name);
-  if (child?.connected === true) child.send(message);
+  // The service may have just exited. Without a callback, the failed write would end this process.
+  if (child?.connected === true) child.send(message, () => undefined);
 }
 
 function paymentsRunning(): string[] {

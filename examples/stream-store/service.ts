@@ -30,7 +30,8 @@ export async function runService(
   // The supervisor has exited.
   process.on("disconnect", () => stop.abort());
   const send = (message: FromService): void => {
-    if (process.connected) process.send?.(message);
+    // The callback ignores a write that fails because the supervisor has just exited.
+    if (process.connected) process.send?.(message, undefined, undefined, () => undefined);
   };
   const name = process.env["CLIENT_ID"] ?? serviceName;
   const kafka = await connect(process.env["BOOTSTRAP"] ?? "localhost:9092", { clientId: name });

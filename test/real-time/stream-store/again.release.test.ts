@@ -155,7 +155,7 @@ test("after Ctrl-C another show on the same folder goes on, and replays begin at
     ({ replays }) => replays.length === 1,
   );
   assert.equal(first[0]?.sales.isSameAsLive, true, "though orders went on");
-  assert.equal(await interrupt(show), 0);
+  assert.equal(await interrupt(show), 0, show.problems());
   assert.equal(show.problems().slice(said), "");
 
   const { port, close } = await takePort();
@@ -299,7 +299,7 @@ test("with a broker elsewhere and a port that is taken it opens all the same", a
   await act(elsewhere, { kind: "traffic", perSecond: 0 });
   const view = await viewWhen(elsewhere, "the sums are even", isEven);
   assert.equal(view.stage?.broker, "elsewhere");
-  assert.equal(await interrupt(elsewhere), 0);
+  assert.equal(await interrupt(elsewhere), 0, elsewhere.problems());
   assert.equal(elsewhere.problems(), "");
 });
 
@@ -407,7 +407,7 @@ test("after the loss of all disks the restored shop has the totals that --dry-ru
     "a new order is counted",
     (view) => isEven(view) && view.check.counted === kept.length + 1,
   );
-  assert.equal(await interrupt(back), 0);
+  assert.equal(await interrupt(back), 0, back.problems());
 });
 
 test("where no broker answers it says so, and ends", async () => {
