@@ -232,8 +232,10 @@ step("a node works with the user's own Secrets, and as any user", async () => {
 });
 
 step("a release is restored from its bucket alone, and then replaces a lost volume", async () => {
+  // kubectl waits for the pods, because `helm uninstall --wait` of Helm 4 can stop waiting before it has seen them.
   const deleteRelease = (): Promise<string> =>
-    shell(`helm uninstall kafka --ignore-not-found --cascade foreground --wait
+    shell(`kubectl delete statefulset kafka --ignore-not-found --cascade=foreground
+      helm uninstall kafka --ignore-not-found
       kubectl delete pvc,secret,configmap,job -l app.kubernetes.io/instance=kafka`);
   await deleteRelease();
   await plane.call("POST", "persistentvolumeclaims", {
