@@ -1,6 +1,7 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { IsolationLevel, ListOffsetsTimestamp, ReplicaId } from "../../protocol/constants.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   deleteRecordsRequest,
   deleteRecordsResponse,
@@ -132,13 +133,17 @@ export async function listOffsets(
   // A request can have a partition once only.
   const results = await Promise.all(
     withoutRepeats(queries, partitionSubject).map((items) =>
-      byLeader<OffsetQuery, FoundOffset>({
-        cluster,
-        items,
-        deadline,
-        contextOf: ({ topic, partition }) => ({ topic, partition }),
-        ask,
-      }),
+      byLeader<OffsetQuery, FoundOffset>(
+        {
+          cluster,
+          items,
+          deadline,
+          contextOf: ({ topic, partition }) => ({ topic, partition }),
+          ask,
+        },
+        // Apache Kafka can send this error for a lookup in tiered storage long before the timeout.
+        [ErrorCode.REQUEST_TIMED_OUT],
+      ),
     ),
   );
   const settled = new Map(results.flatMap((result) => [...result]));

@@ -181,15 +181,16 @@ const staleAtLeader: ReadonlySet<number> = new Set<number>([
   ErrorCode.KAFKA_STORAGE_ERROR,
 ]);
 
-/** Sends partitions to their leaders. */
+/** Sends partitions to their leaders. `alsoTransient` has further error codes that a retry helps with. */
 export function byLeader<Item extends TopicPartition, Value>(
   route: Route<Item, Value>,
+  alsoTransient: readonly number[] = [],
 ): Promise<SettledItems<Item, Value>> {
   const { cluster, deadline } = route;
   let fresh = false;
   return settleEach({
     ...route,
-    alsoTransient: staleAtLeader,
+    alsoTransient: new Set([...staleAtLeader, ...alsoTransient]),
     async attempt(pending, settle) {
       const topics = await topicsOf(cluster, pending, deadline, fresh);
       fresh = true;
