@@ -62,7 +62,7 @@ export abstract class ClusterMethods extends GroupMethods {
   // Replicas
 
   /**
-   * Elects leaders (KIP-460); returns one outcome for each partition and does not throw. `null` means all partitions;
+   * Elects leaders (KIP-460); returns one outcome for each partition. `null` means all partitions;
    * the result then lacks those that needed no election.
    */
   electLeaders(
@@ -74,8 +74,8 @@ export abstract class ClusterMethods extends GroupMethods {
   }
 
   /**
-   * Moves replicas to other brokers, or cancels such a move (KIP-455); returns one outcome for each partition and
-   * does not throw. Does not wait for the moves to finish.
+   * Moves replicas to other brokers, or cancels such a move (KIP-455); returns one outcome for each partition.
+   * Does not wait for the moves to finish.
    */
   alterPartitionReassignments(
     reassignments: readonly Reassignment[],
@@ -94,7 +94,7 @@ export abstract class ClusterMethods extends GroupMethods {
 
   /**
    * Describes the log directories of brokers (by default of all brokers) with their volumes and replicas (KIP-113,
-   * KIP-827); returns one outcome for each broker and does not throw.
+   * KIP-827); returns one outcome for each broker.
    */
   describeLogDirs(
     brokers: readonly number[] | null = null,
@@ -108,7 +108,7 @@ export abstract class ClusterMethods extends GroupMethods {
     return replicaSizes(this.#cluster, options);
   }
 
-  /** Finds the directories of replicas (KIP-113); returns one outcome for each and does not throw. */
+  /** Finds the directories of replicas (KIP-113); returns one outcome for each. */
   describeReplicaLogDirs(
     replicas: readonly Replica[],
     options: CallOptions = {},
@@ -116,7 +116,7 @@ export abstract class ClusterMethods extends GroupMethods {
     return describeReplicaLogDirs(this.#cluster, replicas, options);
   }
 
-  /** Moves replicas to other directories of their brokers (KIP-113); returns one outcome for each and does not throw. */
+  /** Moves replicas to other directories of their brokers (KIP-113); returns one outcome for each. */
   alterReplicaLogDirs(
     moves: readonly ReplicaMove[],
     options: CallOptions = {},
@@ -137,7 +137,7 @@ export abstract class ClusterMethods extends GroupMethods {
   }
 
   /**
-   * Changes the levels of features, all or none of them; returns one outcome for each and does not throw. Newer
+   * Changes the levels of features, all or none of them; returns one outcome for each. Newer
    * brokers report a single result for all features.
    */
   updateFeatures(

@@ -77,7 +77,7 @@ export abstract class GroupMethods extends TopicMethods {
   }
 
   /**
-   * Describes groups of any type; returns one outcome for each and does not throw. A group that does not exist has the
+   * Describes groups of any type; returns one outcome for each. A group that does not exist has the
    * error `GROUP_ID_NOT_FOUND`.
    */
   describeGroups(
@@ -96,7 +96,7 @@ export abstract class GroupMethods extends TopicMethods {
   }
 
   /**
-   * Removes groups of any type with their offsets; returns one outcome for each and does not throw. A group that still
+   * Removes groups of any type with their offsets; returns one outcome for each. A group that still
    * has members has the error `NON_EMPTY_GROUP`.
    */
   deleteGroups(groups: readonly string[], options: CallOptions = {}): Promise<readonly Outcome[]> {
@@ -109,8 +109,8 @@ export abstract class GroupMethods extends TopicMethods {
   }
 
   /**
-   * Removes members from a classic or consumer group (KIP-345), or all with `"all"`; returns one outcome for each
-   * and does not throw. Running members join again, except static ones until their session has expired.
+   * Removes members from a classic or consumer group (KIP-345), or all with `"all"`; returns one outcome for each.
+   * Running members join again, except static ones until their session has expired.
    */
   removeMembers(
     group: string,
@@ -143,7 +143,7 @@ export abstract class GroupMethods extends TopicMethods {
 
   /**
    * Reads the committed offsets of groups (classic, consumer and streams groups), with one request per hundred
-   * groups (KIP-709); returns one outcome for each and does not throw.
+   * groups (KIP-709); returns one outcome for each.
    */
   groupOffsetsOf(
     groups: readonly GroupOffsetsQuery[],
@@ -153,7 +153,7 @@ export abstract class GroupMethods extends TopicMethods {
   }
 
   /**
-   * Sets offsets of a group; returns one outcome for each partition and does not throw for a single one. Throws
+   * Sets offsets of a group; returns one outcome for each partition. Throws
    * `UNKNOWN_MEMBER_ID` if the group has members: stop them first. Creates the group if it does not exist.
    */
   alterGroupOffsets(
@@ -166,7 +166,7 @@ export abstract class GroupMethods extends TopicMethods {
   }
 
   /**
-   * Deletes offsets of a group (KIP-496); returns one outcome for each partition and does not throw for a single one.
+   * Deletes offsets of a group (KIP-496); returns one outcome for each partition.
    * Topics with subscribed members have the error `GROUP_SUBSCRIBED_TO_TOPIC`.
    */
   deleteGroupOffsets(
@@ -177,7 +177,7 @@ export abstract class GroupMethods extends TopicMethods {
     return unlessRefused(group, deleteGroupOffsets(this.#cluster, group, partitions, options));
   }
 
-  /** Reads the offsets of share groups (KIP-932); returns one outcome for each and does not throw. */
+  /** Reads the offsets of share groups (KIP-932); returns one outcome for each. */
   shareGroupOffsetsOf(
     groups: readonly GroupOffsetsQuery[],
     options: CallOptions = {},
@@ -186,8 +186,8 @@ export abstract class GroupMethods extends TopicMethods {
   }
 
   /**
-   * Sets offsets of a share group (KIP-932); returns one outcome for each partition and does not throw for a single
-   * one. Throws `NON_EMPTY_GROUP` if the group has members: stop them first.
+   * Sets offsets of a share group (KIP-932); returns one outcome for each partition.
+   * Throws `NON_EMPTY_GROUP` if the group has members: stop them first.
    */
   alterShareGroupOffsets(
     group: string,
@@ -199,8 +199,8 @@ export abstract class GroupMethods extends TopicMethods {
   }
 
   /**
-   * Deletes the offsets of a share group in topics (KIP-932); returns one outcome for each topic and does not throw for
-   * a single one. Throws `NON_EMPTY_GROUP` if the group has members: stop them first.
+   * Deletes the offsets of a share group in topics (KIP-932); returns one outcome for each topic.
+   * Throws `NON_EMPTY_GROUP` if the group has members: stop them first.
    */
   deleteShareGroupOffsets(
     group: string,
@@ -216,7 +216,7 @@ export abstract class GroupMethods extends TopicMethods {
   }
 
   /**
-   * Measures the lag of several groups in batched requests; returns one outcome for each and does not throw. Share
+   * Measures the lag of several groups in batched requests; returns one outcome for each. Share
    * groups need their `type`, which a listing has, unless `withMembers` is set.
    */
   groupLagOf(
@@ -243,7 +243,7 @@ export abstract class GroupMethods extends TopicMethods {
     return listTransactions(this.#cluster, options);
   }
 
-  /** Describes transactional ids (KIP-664); returns one outcome for each and does not throw. */
+  /** Describes transactional ids (KIP-664); returns one outcome for each. */
   describeTransactions(
     transactionalIds: readonly string[],
     options: CallOptions = {},
@@ -253,7 +253,7 @@ export abstract class GroupMethods extends TopicMethods {
 
   /**
    * Describes the producers that the leaders of partitions remember (KIP-664); returns one outcome for each
-   * partition and does not throw.
+   * partition.
    */
   describeProducers(
     partitions: readonly TopicPartition[],
@@ -272,7 +272,7 @@ export abstract class GroupMethods extends TopicMethods {
 
   /**
    * Fences the producers with these transactional ids (KIP-588): aborts their transactions, and refuses their later
-   * records. Returns one outcome for each and does not throw.
+   * records. Returns one outcome for each.
    */
   fenceProducers(
     transactionalIds: readonly string[],

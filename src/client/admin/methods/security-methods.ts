@@ -50,14 +50,13 @@ export abstract class SecurityMethods extends ClusterMethods {
     return describeAcls(this.#cluster, filter, options);
   }
 
-  /** Creates ACLs; returns one outcome for each and does not throw. Creating an existing ACL succeeds. */
+  /** Creates ACLs; returns one outcome for each. Creating an existing ACL succeeds. */
   createAcls(acls: readonly NewAcl[], options: CallOptions = {}): Promise<readonly Outcome[]> {
     return createAcls(this.#cluster, acls, options);
   }
 
   /**
-   * Deletes the ACLs that match filters; returns one outcome for each filter, with the result for each ACL, and does
-   * not throw.
+   * Deletes the ACLs that match filters; returns one outcome for each filter, with the result for each ACL.
    */
   deleteAcls(
     filters: readonly AclFilter[],
@@ -67,8 +66,7 @@ export abstract class SecurityMethods extends ClusterMethods {
   }
 
   /**
-   * Describes the SCRAM credentials of users (KIP-554), by default of all users; returns one outcome for each and
-   * does not throw.
+   * Describes the SCRAM credentials of users (KIP-554), by default of all users; returns one outcome for each.
    */
   describeUserScramCredentials(
     users: readonly string[] | null = null,
@@ -78,7 +76,7 @@ export abstract class SecurityMethods extends ClusterMethods {
   }
 
   /**
-   * Sets and deletes SCRAM credentials (KIP-554); returns one outcome for each and does not throw. Passwords are salted
+   * Sets and deletes SCRAM credentials (KIP-554); returns one outcome for each. Passwords are salted
    * and hashed in this process, which does not send them.
    */
   alterUserScramCredentials(
@@ -122,7 +120,7 @@ export abstract class SecurityMethods extends ClusterMethods {
     return describeClientQuotas(this.#cluster, filter, options);
   }
 
-  /** Sets and deletes quotas (KIP-546); returns one outcome for each entity and does not throw. */
+  /** Sets and deletes quotas (KIP-546); returns one outcome for each entity. */
   alterClientQuotas(
     alterations: readonly QuotaAlteration[],
     options: ValidateOption = {},

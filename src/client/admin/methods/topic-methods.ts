@@ -60,7 +60,7 @@ export abstract class TopicMethods {
   }
 
   /**
-   * Describes topics by name or id; returns one outcome for each and does not throw. Names are requested in pages if
+   * Describes topics by name or id; returns one outcome for each. Names are requested in pages if
    * the broker supports it (KIP-966), which adds eligible leader replicas.
    */
   describeTopics(
@@ -78,7 +78,7 @@ export abstract class TopicMethods {
     return only(await describeTopics(this.#cluster, [topic], options));
   }
 
-  /** Creates topics; returns one outcome for each and does not throw. Waits until a broker knows their leaders. */
+  /** Creates topics; returns one outcome for each. Waits until a broker knows their leaders. */
   createTopics(
     topics: readonly NewTopic[],
     options: CreateTopicsOptions = {},
@@ -91,7 +91,7 @@ export abstract class TopicMethods {
     return only(await createTopics(this.#cluster, [topic], options));
   }
 
-  /** Deletes topics by name or id; returns one outcome for each and does not throw. */
+  /** Deletes topics by name or id; returns one outcome for each. */
   deleteTopics(
     topics: readonly TopicSelector[],
     options: CallOptions = {},
@@ -114,7 +114,7 @@ export abstract class TopicMethods {
     only(await createPartitions(this.#cluster, [wanted], options));
   }
 
-  /** Increases the number of partitions of topics; returns one outcome for each and does not throw. */
+  /** Increases the number of partitions of topics; returns one outcome for each. */
   createPartitionsOf(
     topics: readonly NewPartitions[],
     options: CreatePartitionsOptions = {},
@@ -143,8 +143,7 @@ export abstract class TopicMethods {
   }
 
   /**
-   * Finds the first and the next offset of each partition of several topics; returns one outcome for each topic and
-   * does not throw.
+   * Finds the first and the next offset of each partition of several topics; returns one outcome for each topic.
    */
   topicOffsetsOf(
     topics: readonly string[],
@@ -155,7 +154,7 @@ export abstract class TopicMethods {
 
   /**
    * Finds offsets by position (such as `earliest`) or by timestamp, with one request to each leader; returns one
-   * outcome for each query and does not throw.
+   * outcome for each query.
    */
   listOffsets(
     queries: readonly OffsetQuery[],
@@ -164,7 +163,7 @@ export abstract class TopicMethods {
     return listOffsets(this.#cluster, queries, options);
   }
 
-  /** Deletes the records of partitions up to an offset (KIP-107); returns one outcome for each partition and does not throw. */
+  /** Deletes the records of partitions up to an offset (KIP-107); returns one outcome for each partition. */
   deleteRecords(
     records: readonly RecordsToDelete[],
     options: CallOptions = {},
@@ -182,7 +181,7 @@ export abstract class TopicMethods {
     return only(await describeConfigs(this.#cluster, [resource], options));
   }
 
-  /** Reads the settings of several resources, with one request to each broker; returns one outcome for each and does not throw. */
+  /** Reads the settings of several resources, with one request to each broker; returns one outcome for each. */
   describeConfigsOf(
     resources: readonly ConfigResource[],
     options: DescribeConfigsOptions = {},
@@ -199,7 +198,7 @@ export abstract class TopicMethods {
     only(await alterConfigs(this.#cluster, [{ resource, changes }], options));
   }
 
-  /** Changes settings of resources (KIP-339); returns one outcome for each and does not throw. */
+  /** Changes settings of resources (KIP-339); returns one outcome for each. */
   alterConfigsOf(
     alterations: readonly ConfigAlteration[],
     options: ValidateOption = {},
