@@ -6,6 +6,7 @@ import type { Logger } from "../../logging/logger.ts";
 import { directoryOn, NODE_ENDS, type Excuses } from "../history/excuses.ts";
 import type { History, RestartKind } from "../history/history.ts";
 import type { SimHost, SimWorld } from "../../platform/simulated/platform.ts";
+import { watchDamageReports } from "./damage-reports.ts";
 import type { NodeAddress } from "./node-settings.ts";
 
 /** Bounds of a start and of a clean stop in virtual time. */
@@ -146,7 +147,11 @@ export class NodeUnderTest {
       ...(clusterId === undefined ? {} : { clusterId }),
       platform,
       config,
-      logger,
+      logger: watchDamageReports(logger, (text) => {
+        // A killed process runs to the end of its turn, in which all its reads fail.
+        if (process.life.isAlive)
+          history.emit({ kind: "damage reported", host: this.host.name, text });
+      }),
       onFatal: (error) => this.#died(incarnation, error),
     });
     const result = await Promise.race([

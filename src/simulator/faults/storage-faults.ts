@@ -1,3 +1,4 @@
+import { basename, dirname } from "node:path/posix";
 import { completeBatchSizeAt } from "../../records/record-batch.ts";
 import {
   directoryOn,
@@ -117,6 +118,8 @@ export class StorageFaults {
       const position = checkedByteAt(bytes, this.#random.between(from, bytes.length - 1));
       disk.flipBits(path, position, 1 << this.#random.below(8));
       node.lostUnsyncedData();
+      const partition = basename(dirname(path));
+      this.#scene.history.emit({ kind: "file damaged", host: node.host.name, partition });
     }
     await this.#keeper.comeBack();
   }

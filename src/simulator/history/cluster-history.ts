@@ -84,6 +84,10 @@ export type ClusterEvent =
       readonly offset: number;
       readonly digest: string;
     }
+  /** A fault has damaged a file of a partition, or one that all partitions of a directory share. */
+  | { readonly kind: "file damaged"; readonly host: string; readonly partition: string | undefined }
+  /** A node has logged a warning or an error about damage. */
+  | { readonly kind: "damage reported"; readonly host: string; readonly text: string }
   | { readonly kind: "group committed"; readonly group: CommittedGroup }
   /** After a batch of committed records a group uses the classic protocol. */
   | { readonly kind: "group is classic"; readonly groupId: string }
