@@ -21,6 +21,7 @@ export type DiskErrorKind =
 export class DiskError extends MoldauError {
   override readonly name = "DiskError";
   readonly kind: DiskErrorKind;
+  readonly operation: string;
   readonly path: string;
 
   constructor(kind: DiskErrorKind, operation: string, path: string, cause?: unknown) {
@@ -30,6 +31,7 @@ export class DiskError extends MoldauError {
       cause,
     });
     this.kind = kind;
+    this.operation = operation;
     this.path = path;
   }
 }

@@ -3,10 +3,10 @@ import { messageOf } from "../core/errors.ts";
 import { writeFileAtomicallyAsync, type Disk } from "../platform/disk.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { UNDEFINED_EPOCH } from "../protocol/constants.ts";
-import { baseOffsetAt, batchSizeAt, leaderEpochAt } from "../records/record-batch.ts";
+import { baseOffsetAt, batchSizeAt, leaderEpochAt, magicAt } from "../records/record-batch.ts";
 import type { Logger } from "../logging/logger.ts";
 import { formatCheckpoint, parseCheckpoint, wholeNumber } from "./checkpoint-file.ts";
-import { DamagedFileError } from "./storage-error.ts";
+import { DamagedFileError, indicatesDamage } from "./storage-error.ts";
 
 /** The file in a partition folder with the leader epochs. */
 export const LEADER_EPOCH_FILE = "leader-epoch-checkpoint";
@@ -57,7 +57,7 @@ export class LeaderEpochCache {
       this.#savedStartOffset = this.#entries[0]?.startOffset ?? Infinity;
       return text !== "";
     } catch (error) {
-      if (!(error instanceof DamagedFileError)) throw error;
+      if (!indicatesDamage(error)) throw error;
       logger.warn(`leader epochs are taken from the batches: ${messageOf(error)}`);
       this.#dirtyFrom = 0;
       return false;
@@ -133,6 +133,13 @@ export class LeaderEpochCache {
     if ((this.epochOf(offset) ?? epoch) === epoch) return;
     const wrong = this.#entries.find((entry) => entry.epoch > epoch || entry.startOffset > offset);
     if (wrong !== undefined) this.truncateFromEnd(wrong.startOffset);
+  }
+
+  /** Whether a batch has another epoch than the entries give it. Batches from before Kafka 0.11 have none. */
+  contradicts(bytes: Buffer, at: number): boolean {
+    const epoch = leaderEpochAt(bytes, at);
+    if (magicAt(bytes, at) < 2 || epoch === UNDEFINED_EPOCH) return false;
+    return (this.epochOf(baseOffsetAt(bytes, at)) ?? epoch) !== epoch;
   }
 
   /** The epoch of an offset, or `undefined`. */

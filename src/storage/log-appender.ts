@@ -31,6 +31,9 @@ import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogProducers } from "./producers/log-producers.ts";
 import { HELD_BACK } from "./producers/unwritten-batches.ts";
 import { failedAppend, guarded, offlineAppend } from "./log-failures.ts";
+import type { LogChecks } from "./damage/log-checks.ts";
+import type { LogDamage } from "./damage/log-damage.ts";
+import { indicatesDamage } from "./storage-error.ts";
 
 /** `flush.ms` from here on means never. */
 const FLUSH_MS_MAX = Number.MAX_SAFE_INTEGER;
@@ -39,6 +42,8 @@ interface AppendedLog {
   readonly name: string;
   readonly directory: LogDirectory;
   readonly config: LogConfig;
+  readonly checks: LogChecks;
+  readonly damage: LogDamage;
   readonly space: LogSpace;
   readonly throttle: WriteThrottle;
   readonly isOffline: boolean;
@@ -113,6 +118,7 @@ export class LogAppender {
 
   appendAsLeader(batches: Buffer, leaderEpoch: number, options: AppendOptions): AppendResult {
     if (this.#log.isOffline) return offlineAppend(this.#log);
+    if (this.#log.damage.isEndLost) return lostEnd(this.#log);
     const prepared = this.#validator.prepare(batches, options);
     if (!Buffer.isBuffer(prepared)) return prepared;
     const answer = this.#producers.check(prepared, options.origin);
@@ -180,15 +186,8 @@ export class LogAppender {
         `${facts.sizeBytes} bytes exceed segment.bytes of ${this.#log.config.segmentBytes}`,
       );
     }
-    try {
-      this.#parts.cutSync.finishNow();
-      if (this.#segments.active.shouldRoll(facts, nowMs)) {
-        this.#log.roll(Math.max(this.#log.logEndOffset, facts.firstOffset));
-      }
-      this.#segments.active.prepareAppend();
-    } catch (error) {
-      return failedAppend(this.#log, error);
-    }
+    const refusal = this.#prepare(facts, nowMs);
+    if (refusal !== undefined) return refusal;
     this.#parts.onWrite();
     const segment = this.#segments.active;
     const position = segment.sizeBytes;
@@ -211,6 +210,31 @@ export class LogAppender {
     this.#parts.queries.appended(segment, position, batches);
     this.#parts.setEnd(facts.lastOffset + 1);
     return undefined;
+  }
+
+  #prepare(facts: AppendFacts, nowMs: number): RefusedAppend | undefined {
+    const log = this.#log;
+    try {
+      try {
+        this.#prepareSegment(facts, nowMs);
+      } catch (error) {
+        if (!indicatesDamage(error)) throw error;
+        log.checks.retrying(() => this.#prepareSegment(facts, nowMs));
+      }
+    } catch (error) {
+      return failedAppend(log, error);
+    }
+    return log.damage.isEndLost ? lostEnd(log) : undefined;
+  }
+
+  #prepareSegment(facts: AppendFacts, nowMs: number): void {
+    const log = this.#log;
+    this.#parts.cutSync.finishNow();
+    if (this.#segments.active.shouldRoll(facts, nowMs)) {
+      log.checks.checkFiles([this.#segments.first, this.#segments.active]);
+      if (!log.damage.isEndLost) log.roll(Math.max(log.logEndOffset, facts.firstOffset));
+    }
+    this.#segments.active.prepareAppend();
   }
 
   /** Begins the flush that the settings ask for before the append is acknowledged. */
@@ -239,4 +263,11 @@ export class LogAppender {
   #guard<T>(otherwise: T, run: () => T): T {
     return guarded(this.#log, this.#environment.logger, otherwise, run);
   }
+}
+
+function lostEnd({ name }: AppendedLog): RefusedAppend {
+  return refused(
+    ErrorCode.KAFKA_STORAGE_ERROR,
+    `${name} is damaged, and has lost its last records`,
+  );
 }

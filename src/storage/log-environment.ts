@@ -10,6 +10,7 @@ import type { OpenFiles } from "./segments/open-files.ts";
 import type { PrefetchedReads } from "./reading/prefetched-reads.ts";
 import type { ReadBuffers } from "./reading/read-buffers.ts";
 import type { TailCache } from "./reading/tail-cache.ts";
+import type { DamageCounts } from "./damage/damage-events.ts";
 
 /** A log with bytes that are not flushed. */
 export interface UnflushedLog {
@@ -58,6 +59,9 @@ export interface LogEnvironment {
   readonly truncations: Semaphore;
   /** Writes the checkpoints on other threads, if they are ahead of the log. */
   lowerCheckpoints(log: TruncatedLog): Promise<void>;
+  readonly damageCounts: DamageCounts;
+  /** The damage of the log with this name has changed. */
+  onDamage(name: string): void;
   /** Retention may delete more of the log with this name now. */
   onRetentionDue(name: string): void;
   /** The log is being truncated, and its recovery point has moved back. */

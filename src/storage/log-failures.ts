@@ -5,6 +5,7 @@ import { DiskError } from "../platform/disk.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { refused, type RefusedAppend } from "./append.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
+import { DamagedFileError } from "./storage-error.ts";
 
 interface FailedLog {
   readonly name: string;
@@ -13,7 +14,7 @@ interface FailedLog {
 
 /** Tells the directory of a disk error, and returns the answer to the append. */
 export function failedAppend({ name, directory }: FailedLog, error: unknown): RefusedAppend {
-  if (!(error instanceof DiskError)) throw error;
+  if (!(error instanceof DiskError || error instanceof DamagedFileError)) throw error;
   directory.survives(error);
   const reason = diskProblemOf(error)?.reason ?? error.message;
   return {
@@ -29,9 +30,9 @@ export function offlineAppend({ name, directory }: FailedLog): RefusedAppend {
   );
 }
 
-export function reportDamage({ name }: FailedLog, error: unknown, logger: Logger): void {
+export function reportDamage({ name, directory }: FailedLog, error: unknown, logger: Logger): void {
   if (!(error instanceof MoldauError)) throw error;
-  logger.error(`${name}: ${error.message}`);
+  if (!directory.checksFileOf(error)) logger.error(`${name}: ${error.message}`);
 }
 
 /**

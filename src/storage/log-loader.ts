@@ -8,7 +8,6 @@ import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { leaderEpochAt, magicAt } from "../records/record-batch.ts";
 import { CorruptRecordsError } from "../records/errors.ts";
 import { BatchScan } from "./segments/batch-scan.ts";
-import { offsetOfFileName, SegmentSuffix, segmentFileName } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
@@ -26,9 +25,12 @@ import { writePartitionMetadata } from "./partition-metadata.ts";
 import { ProducerSnapshots } from "./producers/producer-snapshot.ts";
 import { KeptCopy } from "./regions/kept-copy.ts";
 import { SentRegions } from "./regions/sent-regions.ts";
-import { DamagedFileError, LogDirectoryError } from "./storage-error.ts";
+import { indicatesDamage, LogDirectoryError, noValidBatch } from "./storage-error.ts";
 import { settleTemporaryFiles } from "./temporary-files.ts";
 import { addEarlierEpochs, refuseLostEpochs } from "./tiered/tiered-epochs.ts";
+import { LoadAudit } from "./damage/load-audit.ts";
+import type { InventoryEntry } from "./inventory/inventory-entry.ts";
+import { bareSummary, UNKNOWN } from "./segments/segment-summary.ts";
 
 /** The place of a log, and what the checkpoint files say about it. */
 export interface LogToLoad {
@@ -45,6 +47,12 @@ export interface LogToLoad {
   readonly recoveryPoint: number | undefined;
   readonly logStartOffset: number;
   readonly highWatermark: number;
+  /** What the log had synced, if the inventory knows it. */
+  readonly entry?: InventoryEntry | undefined;
+  /** No other program has used the folder since the last process that kept an inventory. */
+  readonly isContinued?: boolean;
+  /** The log ends before its first damaged batch. This is for the metadata log, whose owner looks for damage first. */
+  readonly cutsAtDamage?: boolean;
 }
 
 /** Creates the folder and the files of an empty log. A failure leaves no folder: the next attempt may be in another directory. */
@@ -93,8 +101,8 @@ const NEW_LOG = {
 /**
  * Opens the log in a folder. After a crash it reads every segment from the one with the recovery
  * point on, and rebuilds indexes, leader epochs and producer state. The log then ends before the
- * first damaged batch. After a clean stop it reads only the newest batches; if one is damaged, the
- * log is recovered as after a crash.
+ * first invalid batch that is not known to have been synced. After a clean stop it reads only the
+ * newest batches. Synced records that are invalid or missing become holes in their segments.
  */
 export function loadLog(environment: LogEnvironment, log: LogToLoad): Log {
   return new Loading(environment, log).load();
@@ -107,9 +115,8 @@ class Loading {
   readonly #producers: LogProducers;
   readonly #sent: SentRegions;
   readonly epochs: LeaderEpochCache;
-  #segments: LogSegment[] = [];
-  /** Segments with missing or impossible indexes. */
-  readonly #suspects = new Set<LogSegment>();
+  readonly #segments: LogSegment[] = [];
+  readonly #audit: LoadAudit;
   readonly #recovered: LogSegment[] = [];
   #recoveredBytes = 0;
   #recoveredEpoch = 0;
@@ -127,6 +134,12 @@ class Loading {
       now: () => clock.nowMs(),
       expirationMs: () => environment.producerIdExpirationMs,
     });
+    const { directory } = log;
+    const segments = { all: this.#segments };
+    this.#audit = new LoadAudit(
+      { environment, directory, segments, epochs: this.epochs, producers: this.#producers },
+      log,
+    );
   }
 
   load(): Log {
@@ -134,8 +147,8 @@ class Loading {
     const names = settleTemporaryFiles(disk, openFiles, this.#log.folder);
     const hasEpochs = this.epochs.load(logger);
     this.#producers.snapshots.load(names);
-    this.#openSegments(names);
-    if (this.#log.config.tiered && !hasEpochs)
+    this.#audit.openSegments(names, (base, createdMs) => this.segmentAt(base, createdMs));
+    if (this.#log.config.tiered && !hasEpochs && this.#log.entry === undefined)
       refuseLostEpochs(this.#log, this.#segments[0]?.baseOffset ?? 0);
     this.#removeStraySnapshots();
     return this.#complete(this.#recover());
@@ -165,6 +178,7 @@ class Loading {
       epochs: this.epochs,
       producers: this.#producers,
       sent: this.#sent,
+      marker: this.#audit.marker,
       logStartOffset,
       logEndOffset,
       highWatermark: Math.max(highWatermark, logStartOffset, loaded.first.baseOffset),
@@ -175,49 +189,13 @@ class Loading {
     return log;
   }
 
-  /** Opens all segments. Finds those that must be recovered even after a clean stop. */
-  #openSegments(names: readonly string[]): void {
-    const { disk, logger } = this.#environment;
-    const { folder } = this.#log;
-    const bases: number[] = [];
-    for (const name of names) {
-      const base = offsetOfFileName(name);
-      if (base !== undefined && name === segmentFileName(base, SegmentSuffix.log)) bases.push(base);
-    }
-    bases.sort((a, b) => a - b);
-    for (const base of bases) {
-      const status = disk.status(`${folder}/${segmentFileName(base, SegmentSuffix.log)}`);
-      const segment = this.segmentAt(base, Math.floor(status?.modifiedMs ?? 0));
-      segment.loadFile(status?.sizeBytes ?? 0);
-      this.#segments.push(segment);
-      if (segment.loadIndexes()) continue;
-      if (this.#log.wasClosed) logger.warn(`recovering ${segment.file.path}: its index is missing`);
-      this.#suspects.add(segment);
-    }
-  }
-
   /** Recovers the segments that need it. Returns the log end offset. */
   #recover(): number {
-    const from = this.#log.wasClosed ? this.#segments.length : this.#recoveryIndex();
-    for (let i = 0; i < this.#segments.length; i++) {
-      if (i < from && !this.#suspects.has(this.#segments[i]!)) continue;
-      const isWhole = this.#recoverSegment(i) && !this.#endsEarly(i);
+    for (let i = this.#audit.recoveryIndex; i < this.#segments.length; i++) {
+      const isWhole = this.#audit.retrying(() => this.#recoverSegment(i)) && !this.#endsEarly(i);
       if (!isWhole || i === this.#segments.length - 1) return this.#producers.state.endOffset;
     }
     return this.#findEnd();
-  }
-
-  /**
-   * Index of the segment with the last record before the recovery point. If the segment ends there,
-   * its records are on the disk, but its indexes may not be finished.
-   */
-  #recoveryIndex(): number {
-    const { recoveryPoint = 0 } = this.#log;
-    let index = 0;
-    for (let i = 0; i < this.#segments.length; i++) {
-      if (this.#segments[i]!.baseOffset < recoveryPoint) index = i;
-    }
-    return index;
   }
 
   /**
@@ -230,12 +208,19 @@ class Loading {
     const { sizeBytes } = segment;
     const start = this.#resume(index) ?? this.#startOver(index);
     const scan = new BatchScan(segment.file, start.position, sizeBytes, "whole");
+    const synced = { sizeBytes: segment.digest.sizeBytes, endOffset: segment.digest.endOffset };
     let nextOffset = segment.baseOffset;
     while (scan.next()) {
+      const isFirst = scan.position === start.position && start.position > 0;
+      if (!this.#audit.fits(segment, scan, isFirst ? scan.baseOffset : nextOffset)) break;
       if (!this.#takeIn(segment, scan, nextOffset, start.offset)) break;
       nextOffset = scan.lastOffset + 1;
     }
     const validBytes = scan.position;
+    if (validBytes < synced.sizeBytes) throw noValidBatch(segment.file.path, validBytes);
+    nextOffset = Math.max(nextOffset, synced.endOffset);
+    if (segment.loss !== undefined && segment.file.holes.at(-1)!.toOffset > start.offset)
+      segment.loss.areAbortsUnknown = true;
     this.#recoveredBytes += validBytes - start.position;
     this.#recovered.push(segment);
     const isWhole = validBytes === sizeBytes;
@@ -266,7 +251,7 @@ class Loading {
   #resume(index: number): { readonly position: number; readonly offset: number } | undefined {
     const segment = this.#segments[index]!;
     const { recoveryPoint, logStartOffset } = this.#log;
-    if (recoveryPoint === undefined || this.#suspects.has(segment)) return undefined;
+    if (recoveryPoint === undefined || this.#audit.hasBadIndexes(segment)) return undefined;
     if (recoveryPoint <= segment.baseOffset) return undefined;
     try {
       const entry = segment.keepIndexesBelow(recoveryPoint);
@@ -276,8 +261,7 @@ class Loading {
       this.#producers.rebuild(this.#upTo(index), logStartOffset, recoveryPoint);
       return { position: entry.position, offset: recoveryPoint };
     } catch (error) {
-      if (error instanceof DamagedFileError || error instanceof UnsafeIntegerError)
-        return undefined;
+      if (indicatesDamage(error) || error instanceof UnsafeIntegerError) return undefined;
       throw error;
     }
   }
@@ -285,12 +269,21 @@ class Loading {
   /** Resets the indexes to read a segment from its start. */
   #startOver(index: number): { readonly position: number; readonly offset: number } {
     const segment = this.#segments[index]!;
-    const { baseOffset } = segment;
-    if (this.#producers.state.endOffset !== baseOffset || baseOffset === 0) {
-      this.#producers.rebuild(this.#upTo(index), this.#log.logStartOffset, baseOffset);
+    const { baseOffset, transactionIndex, synced, digest } = segment;
+    const { recoveryPoint = 0, logStartOffset } = this.#log;
+    // The synced aborts and the snapshot also know the records that are lost or only in the bucket.
+    const keepsAborts =
+      transactionIndex.isUsable &&
+      synced?.indexedBytes !== UNKNOWN &&
+      recoveryPoint > baseOffset &&
+      recoveryPoint <= digest.endOffset;
+    const offset = keepsAborts ? recoveryPoint : baseOffset;
+    segment.resetIndexes({ keepsAborts });
+    transactionIndex.truncateTo(offset);
+    if (this.#producers.state.endOffset !== offset || offset === 0) {
+      this.#producers.rebuild(this.#upTo(index), logStartOffset, offset);
     }
-    segment.resetIndexes();
-    return { position: 0, offset: baseOffset };
+    return { position: 0, offset };
   }
 
   #upTo(index: number): SegmentList {
@@ -312,8 +305,9 @@ class Loading {
       if (error instanceof CorruptRecordsError) return false;
       throw error;
     }
+    const isListed = this.#log.entry !== undefined && scan.position < segment.digest.sizeBytes;
     segment.indexBatch(bytes, at, scan.position);
-    if (magicAt(bytes, at) >= 2) this.#recoverEpoch(leaderEpochAt(bytes, at), scan);
+    if (magicAt(bytes, at) >= 2 && !isListed) this.#recoverEpoch(leaderEpochAt(bytes, at), scan);
     return true;
   }
 
@@ -338,6 +332,7 @@ class Loading {
     const end = this.#producers.state.endOffset;
     if (next === undefined || end === next.baseOffset || wasClosed || config.compact) return false;
     if (recoveryPoint === undefined || next.baseOffset <= recoveryPoint) return false;
+    if (next.baseOffset < (this.#log.entry?.endOffset ?? 0)) return false;
     this.#putAside(index + 1);
     return true;
   }
@@ -388,23 +383,14 @@ class Loading {
     this.#environment.unlinkLater(this.#log.directory, paths, fileDeleteDelayMs);
   }
 
-  /** Reads the batches behind the last index entry to find the log end. Cuts damaged ones. */
+  /** Finds the end of a log that was closed. Cuts invalid bytes behind its synced records. */
   #findEnd(): number {
     const last = this.#segments.at(-1);
     if (last === undefined) return this.#log.logStartOffset;
-    const entry = last.offsetIndex.lastEntry;
-    if (entry.position < last.sizeBytes || last.sizeBytes === 0) {
-      const scan = new BatchScan(last.file, entry.position, last.sizeBytes, "whole");
-      let nextOffset = last.baseOffset;
-      let fits = true;
-      while (fits && scan.next()) {
-        const isEntry = scan.position === entry.position && entry.position > 0;
-        fits = scan.baseOffset >= nextOffset && !(isEntry && scan.lastOffset > entry.offset);
-        nextOffset = scan.lastOffset + 1;
-      }
-      if (fits && scan.scanEnd === "whole") return nextOffset;
-    }
+    const end = this.#audit.endOfClosed(last);
+    if (end !== undefined) return end;
     this.#environment.logger.warn(`recovering ${last.file.path}: its end is damaged`);
+    last.loadFile(last.sizeBytes, bareSummary(last.baseOffset));
     this.#recoverSegment(this.#segments.length - 1);
     return this.#producers.state.endOffset;
   }
@@ -419,15 +405,15 @@ class Loading {
       );
       const paths = this.#segments.flatMap((segment) => segment.renameToDeleted());
       this.#environment.unlinkLater(directory, paths, this.#log.config.fileDeleteDelayMs);
-      this.#segments = [];
+      this.#segments.length = 0;
     }
     if (this.#segments.length === 0) {
-      logEndOffset = logStartOffset;
-      const segment = this.segmentAt(logStartOffset, clock.nowMs());
+      logEndOffset = Math.max(logStartOffset, this.#log.entry?.endOffset ?? 0);
+      const segment = this.segmentAt(logEndOffset, clock.nowMs());
       segment.create();
       this.#recovered.push(segment);
       this.#segments.push(segment);
-      this.#producers.restartAt(logStartOffset);
+      this.#producers.restartAt(logEndOffset);
     }
     // A log whose records were all deleted keeps its epoch, by which an unclean recovery ranks it.
     const firstOffset = this.#log.config.tiered ? 0 : this.#segments[0]!.baseOffset;
@@ -438,9 +424,12 @@ class Loading {
     const isReplayed = this.#recoveredBytes > 0 && state.endOffset === logEndOffset;
     if (isReplayed) state.removeExpired(clock.nowMs(), producerIdExpirationMs);
     else {
-      this.#producers.rebuild({ all: this.#segments }, logStartOffset, logEndOffset, {
-        trustAbsence: wasClosed,
-      });
+      const trustAbsence = wasClosed && this.#log.entry === undefined;
+      this.#audit.retrying(() =>
+        this.#producers.rebuild({ all: this.#segments }, logStartOffset, logEndOffset, {
+          trustAbsence,
+        }),
+      );
     }
     this.#segments.at(-1)!.resumeAppends();
     return this.finish(this.#segments, logEndOffset, {

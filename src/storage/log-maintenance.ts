@@ -14,11 +14,15 @@ const LOGS_PER_TURN = 64;
 /** Segments that retention deletes before other events are handled. */
 const SEGMENTS_PER_TURN = 4;
 
+/** Segments that leave the inventory with one write. */
+const UNLISTED_SEGMENTS_MAX = 64;
+
 interface MaintainedParts {
   readonly logs: ReadonlyMap<string, Log>;
   readonly logDirs: readonly LogDirectory[];
   readonly checkpoints: LogCheckpoints;
   readonly cleaner: LogCleaner;
+  readonly saveInventories: () => Promise<void>;
   readonly reserves: DirectoryReserves;
 }
 
@@ -45,14 +49,18 @@ export class LogMaintenance {
     };
     start(settings.retentionCheckIntervalMs, delayMs, async () => {
       await this.deleteOldSegments();
+      await this.#forEachLog((log) =>
+        log.checks.checkFiles([log.segments[0]!, log.segments.at(-1)!]),
+      );
     });
     this.#parts.cleaner.start();
     start(settings.recoveryPointCheckpointIntervalMs, delayMs, () =>
       this.#checkpointAll("recoveryPoints"),
     );
-    start(settings.logStartCheckpointIntervalMs, delayMs, () =>
-      this.#checkpointAll("logStartOffsets"),
-    );
+    start(settings.logStartCheckpointIntervalMs, delayMs, async () => {
+      await this.#parts.saveInventories();
+      await this.#checkpointAll("logStartOffsets");
+    });
     const highWatermarkMs = settings.highWatermarkCheckpointIntervalMs;
     start(highWatermarkMs, highWatermarkMs, async () => {
       await this.#checkpointAll("highWatermarks");
@@ -60,6 +68,8 @@ export class LogMaintenance {
       // recovery has to read.
       await this.#checkpointAll("recoveryPoints");
       await this.#syncNames();
+      await this.#forEachLog((log) => log.checks.checkAppends());
+      await this.#parts.saveInventories();
       this.#parts.reserves.forEach((reserve) => reserve.hold());
     });
     const expiryMs = settings.producerIdExpirationCheckIntervalMs;
@@ -80,6 +90,10 @@ export class LogMaintenance {
 
   async deleteOldSegments(): Promise<number> {
     let count = 0;
+    // So all logs share one write of the inventory.
+    await this.#forEachLog((log) =>
+      log.unlistOldSegments(this.#environment.clock.nowMs(), UNLISTED_SEGMENTS_MAX),
+    );
     await this.#forEachLog(async (log) => {
       count += await this.#applyRetention(log);
       if (!this.#isClosing) log.rollIfExpired(this.#environment.clock.nowMs());
@@ -113,13 +127,22 @@ export class LogMaintenance {
     if (log.config.tiered) await log.retention.prepare();
     let count = 0;
     while (!this.#isClosing) {
-      const deleted = log.deleteOldSegments(clock.nowMs(), SEGMENTS_PER_TURN, isDiskFull);
+      if (log.listing.unlistedCount === 0)
+        log.unlistOldSegments(clock.nowMs(), UNLISTED_SEGMENTS_MAX, isDiskFull);
+      const unlisting = isDiskFull ? undefined : log.listing.save();
+      if (unlisting !== undefined) await unlisting;
+      const deleted = log.deleteOldSegments(
+        clock.nowMs(),
+        Math.min(SEGMENTS_PER_TURN, Math.max(1, log.listing.unlistedCount)),
+        isDiskFull,
+      );
       const saving = log.retention.saveAwaitedSnapshots();
       const hasMore = saving !== undefined && (await saving);
       if (deleted === 0 && !hasMore) break;
       count += deleted;
       await yieldToEventLoop(clock);
     }
+    log.listing.keepFrom(0);
     if (count > 0) {
       const { name, logStartOffset, localStartOffset } = log;
       const local = log.config.tiered ? `, and on this disk at ${localStartOffset}` : "";

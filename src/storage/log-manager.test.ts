@@ -380,7 +380,8 @@ test("other events are handled while retention deletes many segments", async () 
   const look = (): void => {
     longest = Math.max(longest, left - log.segments.length);
     left = log.segments.length;
-    if (left > 1) world.clock.defer(look);
+    if (left > 1 && log.listing.save() !== undefined) void log.listing.save()!.then(look);
+    else if (left > 1) world.clock.defer(look);
   };
   look();
   assert.equal(await world.clock.wait(manager.deleteOldSegments()), 200);

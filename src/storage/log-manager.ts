@@ -36,7 +36,7 @@ import type { LogEnvironment, TruncatedLog } from "./log-environment.ts";
 import { OpenFiles } from "./segments/open-files.ts";
 import { createLog, loadLog } from "./log-loader.ts";
 import {
-  loadDirectory,
+  LogFolders,
   METADATA_FOLDER,
   putAside,
   type ConfigLookup,
@@ -50,9 +50,10 @@ import { PrefetchedReads } from "./reading/prefetched-reads.ts";
 import { COLD_READ_BYTES_MAX } from "./reading/file-reads.ts";
 import { ReadBuffers } from "./reading/read-buffers.ts";
 import { SparingDisk } from "./disk-space/sparing-disk.ts";
-import { LogDirectoryError } from "./storage-error.ts";
+import { indicatesDamage, LogDirectoryError } from "./storage-error.ts";
 import type { StorageSettings } from "./storage-settings.ts";
 import { TailCache } from "./reading/tail-cache.ts";
+import { Inventories } from "./inventory/inventories.ts";
 
 export interface LogManagerOptions {
   readonly platform: Platform;
@@ -90,6 +91,9 @@ export class LogManager {
   readonly clusterId: string;
   /** Where the last process was moving logs to, by the names of the logs. */
   readonly unfinishedMoves = new Map<string, LogDirectory>();
+  /** The listeners are called whenever the damage of a log changes, possibly in the middle of a read. */
+  readonly damageEvents = { listeners: new Set<(log: Log) => void>(), found: 0, rebuiltFiles: 0 };
+  readonly #inventories: Inventories;
   readonly #options: LogManagerOptions;
   readonly #directories: OpenedDirectories;
   readonly #environment: LogEnvironment;
@@ -125,9 +129,35 @@ export class LogManager {
     });
     this.#backgroundFlush = new BackgroundFlush(bounds.unflushedBytes);
     this.#checkpoints = new LogCheckpoints(platform.clock, this.#logs);
-    const poison = options.poisonReleasedMemory ?? false;
+    this.#environment = this.#makeEnvironment(disk, openFiles);
+    this.#cleaner = new LogCleaner(this.#environment, settings.cleaner, () => this.#logs.values());
+    this.#directories = openDirectories({
+      platform,
+      logger,
+      logDirs: settings.logDirs,
+      metadataLogDir: settings.metadataLogDir,
+      nodeId: options.nodeId,
+      format: options.format,
+      onFailure: (directory, cause) => options.onDirectoryFailure?.(directory, cause),
+    });
+    this.clusterId = this.#directories.clusterId;
+    this.#inventories = new Inventories(this.#environment, this.#logs, this.metadataFolder);
+    this.#maintenance = new LogMaintenance(this.#environment, {
+      logs: this.#logs,
+      logDirs: this.#directories.logDirs,
+      checkpoints: this.#checkpoints,
+      cleaner: this.#cleaner,
+      saveInventories: () => this.#inventories.save(),
+      reserves: this.#reserves,
+    });
+    this.#prepareDirectories();
+  }
+
+  #makeEnvironment(disk: Disk, openFiles: OpenFiles): LogEnvironment {
+    const { platform, logger, settings, bounds = {} } = this.#options;
+    const poison = this.#options.poisonReleasedMemory ?? false;
     const readBuffers = new ReadBuffers({ maxBytes: bounds.pooledReadBytes, poison });
-    this.#environment = {
+    return {
       disk,
       clock: platform.clock,
       random: platform.random,
@@ -147,37 +177,28 @@ export class LogManager {
       truncations: new Semaphore(TRUNCATIONS_MAX),
       lowerCheckpoints: (log) => this.#checkpoints.lower(log),
       onRetentionDue: (name) => void this.#maintenance.applyRetentionSoon(this.#logs.get(name)),
+      damageCounts: this.damageEvents,
+      onDamage: (name) => {
+        const log = this.#logs.get(name);
+        if (log !== undefined) for (const listener of this.damageEvents.listeners) listener(log);
+      },
       onTruncated: (truncated) => {
         const log = this.#logs.get(truncated.name);
         this.#cleaner.onTruncated(truncated.directory, log === undefined ? [] : [log]);
         this.#checkpointNow(truncated);
       },
     };
-    this.#cleaner = new LogCleaner(this.#environment, settings.cleaner, () => this.#logs.values());
-    this.#directories = openDirectories({
-      platform,
-      logger,
-      logDirs: settings.logDirs,
-      metadataLogDir: settings.metadataLogDir,
-      nodeId: options.nodeId,
-      format: options.format,
-      onFailure: (directory, cause) => options.onDirectoryFailure?.(directory, cause),
-    });
-    this.clusterId = this.#directories.clusterId;
-    this.#maintenance = new LogMaintenance(this.#environment, {
-      logs: this.#logs,
-      logDirs: this.#directories.logDirs,
-      checkpoints: this.#checkpoints,
-      cleaner: this.#cleaner,
-      reserves: this.#reserves,
-    });
-    this.#prepareDirectories();
   }
 
   #prepareDirectories(): void {
     const { clock, logger, disk } = this.#environment;
     for (const directory of [this.#directories.metadata, ...this.#directories.logDirs]) {
       directory.onShortage = (error) => this.#shortage.note(directory, error);
+      directory.checksFileOf = (error) => {
+        if (!indicatesDamage(error)) return false;
+        const [name = ""] = error.path.slice(directory.path.length + 1).split("/");
+        return this.#logs.get(name)?.checks.suspect(error) !== undefined;
+      };
       this.#throttles.set(directory, new WriteThrottle(clock, logger, directory.path));
       this.#reserves.add(disk, directory);
     }
@@ -195,6 +216,11 @@ export class LogManager {
    */
   static open(options: LogManagerOptions): LogManager {
     return new LogManager(options);
+  }
+
+  /** Changes when Apache Kafka or an earlier Moldau has used the directories, so that notes on their files are outdated. */
+  get inventoryId(): string {
+    return this.#inventories.id;
   }
 
   /** The disk for other files of the node: it closes unused segment files when no more can be opened. */
@@ -283,8 +309,10 @@ export class LogManager {
           recoveryPoint: undefined,
           logStartOffset: options.logStartOffset ?? 0,
           highWatermark: 0,
+          cutsAtDamage: true,
         })
       : createLog(this.#environment, log);
+    this.#inventories.writeId();
     return this.#metadataLog;
   }
 
@@ -296,13 +324,18 @@ export class LogManager {
   async loadLogs(
     lookup: ConfigLookup,
     directoryOf: DirectoryLookup = () => undefined,
+    topicIdOf: (topic: string) => Uuid | undefined = () => undefined,
   ): Promise<void> {
+    const loaded = new Map<LogDirectory, LogFolders>();
     for (const directory of this.#directories.logDirs) {
       if (directory.isOffline) continue;
       const wasClean = this.#cleanShutdowns.get(directory)?.wasClean ?? false;
       try {
-        await loadDirectory(this.#environment, directory, {
+        const folders = new LogFolders(this.#environment, directory, {
           lookup,
+          topicIdOf,
+          isContinued: this.#inventories.isContinued,
+          inventory: this.#inventories.of(directory),
           wasClean,
           isMetadataDirectory: directory === this.#directories.metadata,
           folderDeleteDelayMs: this.#options.settings.folderDeleteDelayMs,
@@ -310,14 +343,24 @@ export class LogManager {
           onLostRecords: () => this.#cleanShutdowns.delete(directory),
           onUnfinishedMove: (name) => this.unfinishedMoves.set(name, directory),
         });
-        directory.createCheckpoints();
-        this.#cleaner.load(directory);
-        directory.isLoaded = true;
+        await folders.loadExisting();
+        loaded.set(directory, folders);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
         directory.fail(error);
       }
     }
+    for (const [directory, folders] of loaded) {
+      onDisk(directory, () => {
+        // An operator may have moved a folder to another directory.
+        folders.loadMissing((name) => this.#logs.has(name));
+        directory.createCheckpoints();
+        this.#cleaner.load(directory);
+        directory.isLoaded = true;
+      });
+    }
+    this.#inventories.adoptLoaded();
+    for (const log of this.#logs.values()) if (log.damage.isDamaged) log.damage.update();
     await this.#flushRecovered();
     // Before producers use up the remaining space.
     this.#reserves.forEach((reserve) => {
@@ -380,6 +423,7 @@ export class LogManager {
     )) {
       try {
         this.#checkpoints.forgetNow(directory, name);
+        this.#inventories.forgetNow(directory, name);
         const log = createLog(this.#environment, {
           topicPartition: { topic, partition },
           topicId: options.topicId,
@@ -388,6 +432,7 @@ export class LogManager {
           config: options.config,
         });
         this.#logs.set(name, log);
+        this.#inventories.adopt(log);
         return log;
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
@@ -409,7 +454,11 @@ export class LogManager {
   /** If a deleted log of this name is still in a checkpoint, {@link createLog} blocks unless this has resolved. */
   forgetDeletedLog(name: string): Promise<unknown> | undefined {
     if (this.#logs.has(name)) return undefined;
-    return this.#checkpoints.forget(this.#directories.logDirs, name);
+    const writes = [
+      this.#checkpoints.forget(this.#directories.logDirs, name),
+      this.#inventories.forget(name),
+    ].filter((write) => write !== undefined);
+    return writes.length === 0 ? undefined : Promise.all(writes);
   }
 
   /** Renames the folder of a partition. It is deleted after a delay. */
@@ -460,6 +509,7 @@ export class LogManager {
     const recoveryPoint = future.safeRecoveryPoint;
     this.#release(future);
     this.#checkpoints.forgetNow(directory, name);
+    this.#inventories.forgetNow(directory, name);
     disk.rename(future.folder, folder);
     let moved: Log;
     try {
@@ -473,6 +523,7 @@ export class LogManager {
         recoveryPoint,
         logStartOffset: log.logStartOffset,
         highWatermark: log.highWatermark,
+        entry: future.listing.describe(),
       });
     } catch (error) {
       disk.rename(folder, future.folder);
@@ -480,6 +531,8 @@ export class LogManager {
     }
     this.#release(log);
     this.#logs.set(name, moved);
+    this.#inventories.adopt(moved);
+    if (moved.damage.isDamaged) moved.damage.update();
     moved.space.usesReserve = log.space.usesReserve;
     moved.tiering.onRoll = log.tiering.onRoll;
     moved.tiering.highestOffset = log.tiering.highestOffset;
@@ -496,6 +549,8 @@ export class LogManager {
   #release(log: Log): void {
     this.#backgroundFlush.forget(log);
     this.#cleaner.forget(log);
+    log.listing.dropAll();
+    log.listing.inventory = undefined;
     log.abandon();
   }
 
@@ -505,9 +560,14 @@ export class LogManager {
       const { disk, random } = this.#environment;
       const unique = uniqueOf(random.bytes(16));
       const aside = asideFolderName(topic, partition, unique, DELETE_FOLDER_SUFFIX);
+      if (disk.status(log.folder) === undefined) return;
       disk.rename(log.folder, `${directory.path}/${aside}`);
-      const delayMs = this.#folderDeleteDelayMs;
-      this.#removeLater(directory, [`${directory.path}/${aside}`], delayMs);
+      const remove = (): void =>
+        this.#removeLater(directory, [`${directory.path}/${aside}`], this.#folderDeleteDelayMs);
+      // Until the inventory has forgotten the log, the renamed folder shows that it is not lost.
+      const forgetting = this.#inventories.forget(log.name);
+      if (forgetting === undefined) remove();
+      else void forgetting.then(remove);
     });
   }
 
@@ -519,6 +579,11 @@ export class LogManager {
   /** Compacts all logs that need it now. */
   compactLogs(): Promise<void> {
     return this.#cleaner.cleanAll();
+  }
+
+  /** The logs with records that compaction cannot read, although they are not damaged. */
+  uncleanableLogs(): Log[] {
+    return [...this.#logs.values()].filter((log) => this.#cleaner.isUncleanable(log));
   }
 
   /** Deletes everything that retention does not keep, because the disk of the directory is full. */
@@ -542,8 +607,9 @@ export class LogManager {
     this.#remover.removeLater(directory, paths, this.#shortage.isShort(directory) ? 0 : delayMs);
   }
 
-  /** Writes the checkpoint files. */
+  /** Writes the inventories and the checkpoint files. */
   async checkpoint(): Promise<void> {
+    await this.#inventories.save();
     for (const directory of this.#directories.logDirs) {
       for (const kind of CHECKPOINTS) await this.#checkpoints.write(directory, kind);
     }
@@ -567,6 +633,7 @@ export class LogManager {
     await this.#maintenance.stop();
     await this.#backgroundFlush.stop();
     await this.#checkpoints.stop();
+    await this.#inventories.stop();
     if (clean) {
       this.#reserves.forEach((reserve) => reserve.release());
       await this.#closeLogs();
@@ -575,7 +642,11 @@ export class LogManager {
       for (const directory of this.#directories.logDirs) {
         if (!directory.isLoaded || directory.isOffline) continue;
         try {
-          directory.writeCleanShutdown(options.brokerEpoch ?? -1);
+          this.#inventories.of(directory).saveNow();
+          const isDamaged = (log: Log): boolean =>
+            log.directory === directory && log.damage.isDamaged;
+          if (![...this.#logs.values()].some(isDamaged))
+            directory.writeCleanShutdown(options.brokerEpoch ?? -1);
         } catch (error) {
           // Without the mark of a clean stop the next start recovers the logs.
           directory.survives(error);

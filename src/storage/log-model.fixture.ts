@@ -7,10 +7,17 @@ import { SimWorld, type SimHost } from "../platform/simulated/platform.ts";
 import type { SimRandom } from "../platform/simulated/random.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { OpenFiles } from "./segments/open-files.ts";
-import { LogManager } from "./log-manager.ts";
+import type { LogManager } from "./log-manager.ts";
 import { LogSegment } from "./segments/log-segment.ts";
 import type { Log } from "./log.ts";
-import { foundBy, logConfig, settings, TOPIC_ID } from "./storage.fixture.ts";
+import {
+  openWithInventory,
+  noAlarmLogger,
+  foundBy,
+  logConfig,
+  settings,
+  TOPIC_ID,
+} from "./storage.fixture.ts";
 
 /**
  * Compares a log with a list, through appends, reads, truncations, deletions, clean stops, kills
@@ -85,9 +92,9 @@ class Life {
   }
 
   async open(platform: Platform): Promise<void> {
-    this.manager = LogManager.open({
+    this.manager = openWithInventory({
       platform,
-      logger: silentLogger,
+      logger: noAlarmLogger,
       settings: settings(FOLDER),
       nodeId: 1,
       format: { clusterId: "c" },
@@ -149,6 +156,7 @@ class Life {
     };
     const rebuilt = new LogSegment(place, segment.baseOffset, { createdMs: 0, rollJitterMs: 0 });
     const bytes = disk.readFile(segment.file.path);
+    rebuilt.file.create();
     rebuilt.file.truncate(0);
     rebuilt.file.write(bytes, 0, bytes.length, 0);
     rebuilt.loadFile(bytes.length);

@@ -7,6 +7,7 @@ import type { LogProducers } from "./producers/log-producers.ts";
 import type { SentRegions } from "./regions/sent-regions.ts";
 import type { LogSegment, SegmentPlace } from "./segments/log-segment.ts";
 import type { LogSegments } from "./segments/log-segments.ts";
+import type { DamageMarker } from "./damage/damage-marker.ts";
 
 /** The parts of a log that was loaded or created. */
 export interface LogParts {
@@ -20,6 +21,7 @@ export interface LogParts {
   readonly epochs: LeaderEpochCache;
   readonly producers: LogProducers;
   readonly sent: SentRegions;
+  readonly marker: DamageMarker | undefined;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;

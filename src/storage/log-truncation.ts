@@ -7,6 +7,7 @@ import { loadIntoPageCache, type CachedLog } from "./page-cache.ts";
 import { KeptCopy } from "./regions/kept-copy.ts";
 import type { SentRegions } from "./regions/sent-regions.ts";
 import { CutRecords, type CutLog } from "./segments/cut-records.ts";
+import type { LogListing } from "./inventory/log-listing.ts";
 
 const START = { offset: 0, position: 0 } as const;
 
@@ -21,7 +22,11 @@ interface TruncatedParts {
 
 type TruncatingLog = CutLog &
   TruncatedLog &
-  CachedLog & { readonly isOffline: boolean; readonly producerSnapshotOffsets: readonly number[] };
+  CachedLog & {
+    readonly listing: LogListing;
+    readonly isOffline: boolean;
+    readonly producerSnapshotOffsets: readonly number[];
+  };
 
 /**
  * Truncates a log without blocking the event loop. Each step is on the disk before the next: the copy of the records, the
@@ -116,9 +121,12 @@ export class LogTruncation {
   }
 
   /** Writes the checkpoints that a truncation to `offset` would otherwise write on the event loop. */
-  lowerCheckpoints(offset: number): Promise<void> {
+  async lowerCheckpoints(offset: number): Promise<void> {
+    const { listing, localStartOffset } = this.#log;
     this.#parts.flusher.recoverFrom(offset);
-    return this.#environment.lowerCheckpoints(this.#log);
+    if (offset < localStartOffset) listing.dropAll();
+    else listing.dropEnd(offset);
+    await Promise.all([listing.save(), this.#environment.lowerCheckpoints(this.#log)]);
   }
 
   async #cut(offset: number, goesOn: () => boolean): Promise<boolean> {
@@ -192,6 +200,7 @@ export class LogTruncation {
       return;
     }
     if (!(error instanceof MoldauError)) throw error;
+    if (log.directory.checksFileOf(error)) return;
     if (error.message !== this.#reportedFailure) {
       this.#environment.logger.error(`${log.name}: ${error.message}`);
     }

@@ -34,9 +34,12 @@ import { LogPins } from "./tiered/log-pins.ts";
 import { LogTiering } from "./tiered/log-tiering.ts";
 import type { KeptCopy } from "./regions/kept-copy.ts";
 import type { SentRegions } from "./regions/sent-regions.ts";
-import { FlushRefusedError, OfflineDirectoryError } from "./storage-error.ts";
+import { FlushRefusedError, indicatesDamage, OfflineDirectoryError } from "./storage-error.ts";
 import type { ActiveProducer, ProducerState } from "./producers/producer-state.ts";
 import type { AbortedTransaction } from "./indexes/transaction-index.ts";
+import { LogChecks } from "./damage/log-checks.ts";
+import { LogDamage } from "./damage/log-damage.ts";
+import { LogListing } from "./inventory/log-listing.ts";
 
 /**
  * The records of one partition on this node. Appends are synchronous; flushes and fetches of old
@@ -57,6 +60,9 @@ export class Log implements TopicPartition {
   readonly tiering: LogTiering;
   readonly pins: LogPins;
   readonly space: LogSpace;
+  readonly damage: LogDamage;
+  readonly checks: LogChecks;
+  readonly listing: LogListing;
   /** Called when its offsets or settings change, or it is closed. The change may be under way, so the listener only takes note. */
   onChange: (() => void) | undefined;
   /** Whether all replicas of the partition are in sync, and so have the records below the high watermark. */
@@ -107,8 +113,37 @@ export class Log implements TopicPartition {
       ...parts,
       logEndOffset: () => this.#logEndOffset,
     });
-    this.#appender = new LogAppender(environment, this, {
-      ...flushed,
+    this.#appender = this.#makeAppender();
+    const invalidateReads = (): void => this.#queries.invalidate();
+    const checked = {
+      environment,
+      directory: this.directory,
+      segments,
+      epochs,
+      producers,
+      invalidateReads,
+    };
+    this.damage = new LogDamage(this, checked, parts.marker);
+    this.checks = new LogChecks(this, checked);
+    this.listing = new LogListing(this, this.#flusher);
+    this.retention = new LogRetention(this, segments);
+    this.pins = new LogPins(environment, this, parts);
+    this.tiering = this.#makeTiering();
+    this.truncation = new LogTruncation(environment, this, {
+      flusher: this.#flusher,
+      sync: this.#cutSync,
+      sent: parts.sent,
+      cutStep: (offset, copy) => this.#cutStep(offset, copy),
+    });
+    this.#flusher.appended(parts.unflushedBytes);
+    if (parts.unflushedBytes > 0) environment.onUnflushed(this, parts.unflushedBytes);
+  }
+
+  #makeAppender(): LogAppender {
+    return new LogAppender(this.#environment, this, {
+      segments: this.#segments,
+      epochs: this.#epochs,
+      producers: this.#producers,
       queries: this.#queries,
       flusher: this.#flusher,
       cutSync: this.#cutSync,
@@ -120,10 +155,11 @@ export class Log implements TopicPartition {
         this.onChange?.();
       },
     });
-    this.retention = new LogRetention(this, segments);
-    this.pins = new LogPins(environment, this, parts);
-    this.tiering = new LogTiering(environment, this, {
-      producers,
+  }
+
+  #makeTiering(): LogTiering {
+    return new LogTiering(this.#environment, this, {
+      producers: this.#producers,
       tryRoll: () => this.#guard(undefined, () => this.roll()),
       skipTo: (offset) => this.#restartAt(offset, { keepsStart: true }),
       setStart: (offset) => {
@@ -131,14 +167,6 @@ export class Log implements TopicPartition {
         this.onChange?.();
       },
     });
-    this.truncation = new LogTruncation(environment, this, {
-      flusher: this.#flusher,
-      sync: this.#cutSync,
-      sent: parts.sent,
-      cutStep: (offset, copy) => this.#cutStep(offset, copy),
-    });
-    this.#flusher.appended(parts.unflushedBytes);
-    if (parts.unflushedBytes > 0) environment.onUnflushed(this, parts.unflushedBytes);
   }
 
   /** The directory is offline, or the log was closed or deleted. */
@@ -369,8 +397,9 @@ export class Log implements TopicPartition {
       const index = this.#segments.floorIndex(offset);
       const last = this.#segments.at(index)!;
       const next = this.#segments.at(index + 1);
-      const end =
-        next?.baseOffset ?? Math.min(offset, last.findBatch(offset)?.baseOffset ?? offset);
+      const end = next?.baseOffset ?? this.checks.retrying(() => last.endBelow(offset));
+      this.listing.dropEnd(Math.min(end, offset));
+      this.listing.saveNow();
       isCut = true;
       this.#logEndOffset = end;
       this.#logStartOffset = Math.min(this.#logStartOffset, end);
@@ -380,10 +409,13 @@ export class Log implements TopicPartition {
       this.#beforeTruncation(end);
       if (next !== undefined) this.#discard(this.#segments.removeFrom(index + 1).reverse(), 0);
       this.#cutSync.owe(last, { withFolder: next !== undefined || copy !== undefined });
-      last.truncateTo(end, this.#environment.clock.nowMs(), copy);
-      this.#producers.rebuild(this.#segments, this.#logStartOffset, end);
+      this.checks.retrying(() => last.truncateTo(end, this.#environment.clock.nowMs(), copy));
+      this.checks.retrying(() =>
+        this.#producers.rebuild(this.#segments, this.#logStartOffset, end),
+      );
       this.#producers.state.onHighWatermark(this.#highWatermark);
     });
+    if (offset >= this.#logEndOffset) this.#updateDamage();
     return isCut;
   }
 
@@ -397,6 +429,8 @@ export class Log implements TopicPartition {
     this.#change(() => {
       this.#cutSync.finishNow();
       this.#queries.invalidate();
+      this.listing.dropAll();
+      this.listing.saveNow();
       if (keepsStart) this.#unlink(this.#segments.active.handOverTo(offset), 0);
       else for (const segment of this.#segments.all) this.#unlink(segment.renameToDeleted(), 0);
       this.#flusher.removed(this.#segments.all);
@@ -410,6 +444,19 @@ export class Log implements TopicPartition {
       }
       this.#flusher.restarted(offset);
       this.#beforeTruncation(0);
+    });
+    this.#updateDamage();
+  }
+
+  /** Damage ends with its records. The marker must not go before their removal is on the disk. */
+  #updateDamage(): void {
+    if (this.damage.ranges.length === 0) return;
+    this.#guard(undefined, () => {
+      this.#cutSync.finishNow();
+      this.#environment.disk.syncDirectory(this.folder);
+      this.listing.dropStart(0);
+      this.listing.saveNow();
+      this.damage.update();
     });
   }
 
@@ -428,6 +475,7 @@ export class Log implements TopicPartition {
     this.#highWatermark = Math.max(this.#highWatermark, offset);
     this.#epochs.truncateFromStart(offset);
     this.#producers.state.onLogStart(offset);
+    if (offset > (this.damage.ranges[0]?.fromOffset ?? offset)) this.#updateDamage();
     this.onChange?.();
   }
 
@@ -441,11 +489,20 @@ export class Log implements TopicPartition {
       const areAll = expired === this.#segments.length;
       const count = areAll && expired > 1 ? expired - 1 : expired;
       const isReplaced = count === this.#segments.length;
+      this.listing.dropStart(this.#segments.at(count)?.baseOffset ?? this.#logEndOffset);
+      this.listing.saveNow();
       if (isReplaced) this.#replaceActive();
       this.#deleteFirst(count);
       if (isReplaced) this.#flusher.flushInBackground();
       return count === expired ? count : count + this.deleteOldSegments(nowMs, 1, isDiskFull);
     });
+  }
+
+  /** Takes the segments that retention will delete out of the inventory. Once that is saved, deleting them needs no sync. */
+  unlistOldSegments(nowMs: number, segmentsMax: number, isDiskFull = false): void {
+    const count = this.#guard(0, () => this.retention.deletable(nowMs, segmentsMax, isDiskFull));
+    if (count > 0)
+      this.listing.keepFrom(this.#segments.at(count)?.baseOffset ?? this.#logEndOffset);
   }
 
   /** Raises the start of a tiered log on a full disk; see {@link LogRetention.expireUncopied}. */
@@ -475,13 +532,19 @@ export class Log implements TopicPartition {
     const index = this.#segments.all.indexOf(sources[0]!);
     const areThere = sources.every((source, i) => this.#segments.at(index + i) === source);
     if (this.isOffline || index < 0 || !areThere || this.pins.hasAny(sources)) return false;
+    if (sources.some(({ loss }) => loss !== undefined) && !this.damage.announce(cleaned))
+      return false;
     this.#change(() => {
+      this.listing.beginSwap(cleaned, sources);
+      this.listing.saveNow();
+      for (const source of sources) this.damage.replaced(source);
       this.#queries.invalidate();
       cleaned.renameSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
       this.#segments.replace(index, sources.length, cleaned);
       this.#discard(sources, this.#config.fileDeleteDelayMs, cleaned.baseOffset);
       cleaned.renameSuffix(SWAP_SUFFIX, "");
     });
+    this.listing.endSwap();
     return true;
   }
 
@@ -493,6 +556,7 @@ export class Log implements TopicPartition {
     if (!isLocal) this.advanceLogStartOffset(this.#segments.first.baseOffset);
     // With the delay a busy disk would hold far more than `local.retention.bytes`.
     this.#discard(deleted, isLocal ? 0 : this.#config.fileDeleteDelayMs);
+    this.#updateDamage();
   }
 
   /** Rolls the active segment because its records will be deleted. */
@@ -550,6 +614,7 @@ export class Log implements TopicPartition {
    */
   async close(options: { readonly keepIndexSize?: boolean } = {}): Promise<void> {
     if (this.#isClosed) return;
+    this.checks.checkAppends();
     this.#isClosed = true;
     this.onChange?.();
     this.#appender.cancelFlushTimer();
@@ -570,9 +635,14 @@ export class Log implements TopicPartition {
       }
       await this.#flusher.flush();
     } catch (error) {
-      if (error instanceof DiskError || error instanceof FlushRefusedError) {
+      if (
+        indicatesDamage(error) ||
+        error instanceof DiskError ||
+        error instanceof FlushRefusedError
+      ) {
         // The next start recovers the log.
-        if (this.directory.survives(error)) this.directory.isLoaded = false;
+        if (indicatesDamage(error) || this.directory.survives(error))
+          this.directory.isLoaded = false;
       } else if (!(error instanceof OfflineDirectoryError)) throw error;
     } finally {
       this.#closeFiles();

@@ -1,5 +1,5 @@
 import { uuidBytes, type Uuid } from "../core/uuid.ts";
-import type { Disk } from "../platform/disk.ts";
+import { parentOf, writeFileAtomically, type Disk } from "../platform/disk.ts";
 import { DamagedFileError } from "./storage-error.ts";
 
 /** The file in a partition folder with its topic id. */
@@ -26,7 +26,7 @@ export function readPartitionMetadata(disk: Disk, folder: string): Uuid | undefi
 
 /** Writes the file of a new folder. The log's next flush of names syncs it. */
 export function writePartitionMetadata(disk: Disk, folder: string, topicId: Uuid): void {
-  const content = Buffer.from(`version: 0\ntopic_id: ${topicId}`);
+  const content = formatPartitionMetadata(topicId);
   const file = disk.open(`${folder}/${PARTITION_METADATA_FILE}`, "write");
   try {
     file.write(content, 0, content.length, 0);
@@ -34,4 +34,19 @@ export function writePartitionMetadata(disk: Disk, folder: string, topicId: Uuid
   } finally {
     file.close();
   }
+}
+
+/** Writes the file again, durably, and creates the folder if that is lost too. */
+export function restorePartitionMetadata(disk: Disk, folder: string, topicId: Uuid): void {
+  disk.makeDirectory(folder);
+  writeFileAtomically(
+    disk,
+    `${folder}/${PARTITION_METADATA_FILE}`,
+    formatPartitionMetadata(topicId),
+  );
+  disk.syncDirectory(parentOf(folder));
+}
+
+function formatPartitionMetadata(topicId: Uuid): Buffer {
+  return Buffer.from(`version: 0\ntopic_id: ${topicId}`);
 }

@@ -4,10 +4,15 @@ import { buildBatch } from "../records/build.ts";
 import { batchesIn } from "../records/record-batch.ts";
 import { SimWorld, type SimHost } from "../platform/simulated/platform.ts";
 import type { LogConfig } from "../config/log-config.ts";
-import { silentLogger } from "../logging/logger.ts";
-import { LogManager } from "./log-manager.ts";
+import type { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
-import { logConfig, settings, TOPIC_ID } from "./storage.fixture.ts";
+import {
+  openWithInventory,
+  noAlarmLogger,
+  logConfig,
+  settings,
+  TOPIC_ID,
+} from "./storage.fixture.ts";
 
 const place = { topic: "orders", partition: 0 };
 const OLD_RECORDS = 30;
@@ -42,9 +47,9 @@ export class Scene {
   }
 
   async start(): Promise<void> {
-    this.#manager = LogManager.open({
+    this.#manager = openWithInventory({
       platform: this.host.start(() => undefined).platform,
-      logger: silentLogger,
+      logger: noAlarmLogger,
       settings: settings("/data"),
       nodeId: 1,
       format: { clusterId: "c" },

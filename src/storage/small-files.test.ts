@@ -186,7 +186,13 @@ test("after a crash a compaction that was writing is undone, and one that was sw
   const file = (base: number, suffix: string): string => segmentFileName(base, suffix);
   touch(disk, file(0, ".log"), file(0, ".index"), file(5, ".log"), file(9, ".log"));
   touch(disk, file(0, ".log.cleaned"), file(0, ".index.cleaned"), file(5, ".log.swap"));
-  touch(disk, file(9, ".log.deleted"), file(7, ".timeindex"), "leader-epoch-checkpoint");
+  touch(
+    disk,
+    file(9, ".log.deleted"),
+    file(7, ".log.deleted"),
+    file(7, ".timeindex"),
+    "leader-epoch-checkpoint",
+  );
   assert.deepEqual(settleTemporaryFiles(disk, new OpenFiles(), "/d"), [
     file(0, ".index"),
     file(0, ".log"),

@@ -13,6 +13,33 @@ export class DamagedFileError extends MoldauError {
   }
 }
 
+/** The answer depends on records that are known to be lost. */
+export class LostRecordsError extends MoldauError {
+  override readonly name = "LostRecordsError";
+
+  constructor(path: string) {
+    super(`${path} has lost records`, { code: "STORAGE_FILE_DAMAGED" });
+  }
+}
+
+export function noValidBatch(path: string, position: number): DamagedFileError {
+  return new DamagedFileError(path, `no valid batch at ${position}`);
+}
+
+export function isMissingFile(error: unknown): boolean {
+  return error instanceof DiskError && error.kind === "not-found";
+}
+
+/** Whether the device could not read a file, as with a bad sector. */
+export function isFailedRead(error: unknown): boolean {
+  return error instanceof DiskError && error.kind === "failed" && error.operation === "read";
+}
+
+/** Whether an error may concern only one file. A full disk, missing permissions and failed writes never do. */
+export function indicatesDamage(error: unknown): error is DamagedFileError | DiskError {
+  return error instanceof DamagedFileError || isMissingFile(error) || isFailedRead(error);
+}
+
 /** A log directory that cannot be used: wrong node, locked, unformatted, unknown folders. */
 export class LogDirectoryError extends MoldauError {
   override readonly name = "LogDirectoryError";

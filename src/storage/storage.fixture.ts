@@ -11,10 +11,12 @@ import { ErrorCode } from "../protocol/error-code.ts";
 import { buildBatch, buildControlBatch, type BatchOptions } from "../records/build.ts";
 import { promisesSettled } from "../platform/simulated/clock.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
-import { silentLogger } from "../logging/logger.ts";
+import { silentLogger, type Logger } from "../logging/logger.ts";
 import { LogManager, type LogManagerOptions } from "./log-manager.ts";
 import type { TimestampLookup } from "./reading/log-timestamps.ts";
 import type { StorageSettings } from "./storage-settings.ts";
+import { makeDurableDirectory } from "./directories/log-directory.ts";
+import { writeInventoryId } from "./inventory/inventory-id.ts";
 
 export const TOPIC_ID = "HE14e3UeSH6ELAgpE2hYkQ";
 /** The time of the records that tests write. */
@@ -131,6 +133,22 @@ export function openManager(
   });
   context.after(() => manager.close({ clean: false }));
   return manager;
+}
+
+/** Opens a manager whose inventory counts at the next start, as on a node with a metadata log. */
+export function openWithInventory(options: LogManagerOptions): LogManager {
+  const manager = LogManager.open(options);
+  makeDurableDirectory(manager.disk, manager.metadataFolder);
+  writeInventoryId(manager.disk, manager.metadataFolder, manager.inventoryId);
+  manager.disk.syncDirectory(manager.metadataFolder);
+  return manager;
+}
+
+/** For tests with crashes but without damage: a report of damage fails the test. */
+export const noAlarmLogger: Logger = { ...silentLogger, warn: refuseAlarm, error: refuseAlarm };
+
+function refuseAlarm(line: string): void {
+  assert.doesNotMatch(line, /damaged/, "a crash must not look like damage");
 }
 
 /** The result of a search by time that must not fail. */

@@ -9,16 +9,20 @@ import {
 } from "./file-names.ts";
 import { LogFile } from "./segments/log-file.ts";
 import type { OpenFiles } from "./segments/open-files.ts";
+import { isInventoryIdFile } from "./inventory/inventory-id.ts";
 
 /**
  * Cleans up a partition folder after a crash during deletion or compaction. It deletes `.deleted`
  * files and unfinished compactions, finishes a compaction that was being swapped in, and deletes
- * indexes without records. Returns the names of the remaining files.
+ * the indexes of deleted segments. Returns the names of the remaining files.
  */
 export function settleTemporaryFiles(disk: Disk, openFiles: OpenFiles, folder: string): string[] {
-  const names = disk.list(folder);
-  const all = new Set(names);
-  if (!names.some((name) => isUnsettled(name, all))) return names;
+  const all = disk.list(folder);
+  const names = new Set(all.filter((name) => isUnsettled(name) && !isInventoryIdFile(name)));
+  if (names.size === 0) return all;
+  // These go first, because without the `.deleted` files they would look like the indexes of lost segments.
+  for (const name of orphansAmong(all))
+    if (names.has(logNameOf(name) + DELETED_SUFFIX)) disk.remove(`${folder}/${name}`);
   let lowestCleaned = Infinity;
   for (const name of names) {
     const offset = offsetOfFileName(name);
@@ -35,19 +39,13 @@ export function settleTemporaryFiles(disk: Disk, openFiles: OpenFiles, folder: s
     if (offset >= lowestCleaned) disk.remove(`${folder}/${name}`);
   }
   finishSwap(disk, openFiles, folder);
-  removeOrphans(disk, folder);
   return disk.list(folder);
 }
 
-function isUnsettled(name: string, all: ReadonlySet<string>): boolean {
-  if (
-    name.endsWith(DELETED_SUFFIX) ||
-    name.endsWith(CLEANED_SUFFIX) ||
-    name.endsWith(SWAP_SUFFIX)
-  ) {
-    return true;
-  }
-  return isIndexName(name) && !all.has(logNameOf(name));
+function isUnsettled(name: string): boolean {
+  return (
+    name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX)
+  );
 }
 
 /** Replaces all segments in the range of the compacted ones. */
@@ -87,11 +85,10 @@ function nextOffsetOf(disk: Disk, openFiles: OpenFiles, path: string, base: numb
   }
 }
 
-function removeOrphans(disk: Disk, folder: string): void {
-  const names = new Set(disk.list(folder));
-  for (const name of names) {
-    if (isIndexName(name) && !names.has(logNameOf(name))) disk.remove(`${folder}/${name}`);
-  }
+/** The indexes whose records are missing. */
+export function orphansAmong(names: readonly string[]): string[] {
+  const all = new Set(names);
+  return names.filter((name) => isIndexName(name) && !all.has(logNameOf(name)));
 }
 
 function isIndexName(name: string): boolean {

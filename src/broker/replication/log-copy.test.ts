@@ -64,7 +64,7 @@ type Fault = (logs: ReturnType<typeof logsOf>) => void;
 const faults: readonly [string, Fault, reason: string][] = [
   ["the log is offline", ({ log }) => log.directory.fail(new Error("failed")), "a log went offline"],
   ["the copy is offline", ({ copy }) => copy.directory.fail(new Error("failed")), "a log went offline"],
-  ["the log cannot be read", ({ host }) => host.disk.faults.plan({ operation: "read", path: "/a/" }), "KAFKA_STORAGE_ERROR"],
+  ["the log cannot be read", ({ host }) => host.disk.faults.plan({ operation: "read", path: "/a/", times: Infinity }), "KAFKA_STORAGE_ERROR"],
   ["the disk of the copy is full", ({ host }) => host.disk.faults.plan({ operation: "write", path: ".log", kind: "full" }), "KAFKA_STORAGE_ERROR"],
 ];
 for (const [event, fault, reason] of faults) {

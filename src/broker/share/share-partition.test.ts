@@ -152,9 +152,8 @@ test("a log that cannot be read gives its error, and locks nothing", (t) => {
 test("with read_committed nothing is delivered while the aborted transactions cannot be read", (t) => {
   const scene = new Scene(t, { log: ABORTED, isCommittedOnly: true });
   const { path } = scene.partition.log.segments[0]!.transactionIndex;
-  scene.host.disk.flipBits(path, 0, 1);
+  scene.host.disk.faults.plan({ operation: "read", path });
   assert.equal(scene.acquire("a"), "KAFKA_STORAGE_ERROR");
-  scene.host.disk.flipBits(path, 0, 1);
   assert.equal(scene.acquire("a"), "2-3, 6-7");
 });
 

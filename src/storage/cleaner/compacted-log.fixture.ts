@@ -5,9 +5,9 @@ import { buildBatch, type BatchOptions } from "../../records/build.ts";
 import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
 import { SimWorld, type SimHost } from "../../platform/simulated/platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
-import { LogManager } from "../log-manager.ts";
+import type { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
-import { logConfig, settings, TOPIC_ID } from "../storage.fixture.ts";
+import { openWithInventory, logConfig, settings, TOPIC_ID } from "../storage.fixture.ts";
 import type { CleanerSettings } from "./log-cleaner.ts";
 
 const topicPartition = { topic: "accounts", partition: 0 };
@@ -38,7 +38,7 @@ export class CompactedLog {
 
   /** Starts a process. Its cleaner runs only when a test asks for that, unless `enable` is given. */
   async open(cleaner: Partial<CleanerSettings> = {}, logDirs = ["/data"]): Promise<void> {
-    this.manager = LogManager.open({
+    this.manager = openWithInventory({
       platform: this.host.start().platform,
       logger: {
         ...silentLogger,

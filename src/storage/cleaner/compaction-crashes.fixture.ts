@@ -17,6 +17,7 @@ async function live(seed: number): Promise<void> {
   for (let life = 0; life < LIVES; life++) {
     await setting.open();
     const { log } = setting;
+    assert.deepEqual([log.damage.ranges, setting.manager.damageEvents.rebuiltFiles], [[], 0]);
     assert.ok(log.logEndOffset >= durable, `${log.logEndOffset} of ${durable} records are left`);
     history.length = log.logEndOffset;
     const left = new Set(setting.records().map(([offset]) => offset));

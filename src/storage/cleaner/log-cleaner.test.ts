@@ -40,7 +40,7 @@ async function checkpointOf({ world, host, log }: CompactedLog): Promise<string[
 }
 
 function hasCleanedFiles({ host }: CompactedLog): boolean {
-  return host.disk.files().some((path) => path.endsWith(".cleaned"));
+  return host.disk.files().some((path) => path.endsWith(".cleaned") && !path.includes("moldau-"));
 }
 
 /** A log with one clean and one dirty segment of the same size, each with a record that is 1000 ms old. */
@@ -280,10 +280,7 @@ test("a log with damaged records is reported once and not compacted, and the oth
   setting.host.disk.flipBits(file.path, 65, 1);
   assert.deepEqual([await round(setting), await round(setting)], [[1], []]);
   assert.equal(errorsOf(setting).length, 1);
-  assert.match(
-    errorsOf(setting)[0]!,
-    /^error: accounts-0 is not compacted until the next start: .*a batch does not match its checksum/,
-  );
+  assert.match(errorsOf(setting)[0]!, /^error: accounts-0 is damaged: the offsets 0 to 0 /);
   assert.deepEqual([setting.log.segments[0]!.sizeBytes, setting.log.isOffline], [sizeBytes, false]);
 });
 

@@ -7,6 +7,7 @@ import { PeriodicTask } from "../periodic-task.ts";
 import { cleanableRange, type CleanableRange } from "./cleanable-range.ts";
 import { CleanerPace, CleaningStoppedError } from "./cleaner-pace.ts";
 import { LogCompaction } from "./log-compaction.ts";
+import { guarded } from "../log-failures.ts";
 
 /** The `log.cleaner.*` settings that concern all logs. */
 export interface CleanerSettings {
@@ -35,7 +36,7 @@ export class LogCleaner {
   readonly #logs: () => Iterable<Log>;
   /** The offset up to which each log was compacted, by its name. */
   readonly #cleanedTo = new Map<string, number>();
-  /** Logs with damaged records. They are not compacted until the next start. */
+  /** Logs with records that have valid checksums but cannot be read. They are not compacted until the next start. */
   readonly #uncleanable = new WeakSet<Log>();
   readonly #underWay = new Map<Log, DueLog>();
   settings: CleanerSettings;
@@ -92,6 +93,10 @@ export class LogCleaner {
     if (this.#cleanedTo.delete(log.name)) this.#writeCheckpoint(log.directory);
   }
 
+  isUncleanable(log: Log): boolean {
+    return this.#uncleanable.has(log);
+  }
+
   /** Compacts all logs that need it. */
   async cleanAll(): Promise<void> {
     // A log that failed at once would be chosen again and again, and no other event would be handled.
@@ -118,9 +123,11 @@ export class LogCleaner {
     const nowMs = this.#environment.clock.nowMs();
     let dirtiest: DueLog | undefined;
     for (const log of this.#logs()) {
-      if (!log.config.compact || log.isOffline) continue;
+      if (!log.config.compact || log.isOffline || log.damage.isDamaged) continue;
       if (this.#uncleanable.has(log) || this.#underWay.has(log) || failed.has(log)) continue;
-      const range = cleanableRange(log, this.#cleanedTo.get(log.name), nowMs);
+      const range = guarded(log, this.#environment.logger, undefined, () =>
+        cleanableRange(log, this.#cleanedTo.get(log.name), nowMs),
+      );
       if (range === undefined) continue;
       if (!range.isOverdue && range.dirtyRatio <= log.config.minCleanableDirtyRatio) continue;
       if (dirtiest === undefined || range.dirtyRatio > dirtiest.range.dirtyRatio) {
@@ -136,7 +143,7 @@ export class LogCleaner {
     const before = log.sizeBytes;
     const pace = new CleanerPace(clock, {
       bytesPerSecondMax: () => this.settings.bytesPerSecondMax,
-      isStopped: () => this.#isStopped || log.isOffline || due.isTruncated,
+      isStopped: () => this.#isStopped || log.isOffline || log.damage.isDamaged || due.isTruncated,
     });
     const compaction = new LogCompaction(log, range, {
       pace,
@@ -160,6 +167,7 @@ export class LogCleaner {
   #goesOnAfter(error: unknown, { log, isTruncated }: DueLog): boolean {
     // The log may have been deleted or truncated during a read.
     if (error instanceof CleaningStoppedError || log.isOffline || isTruncated) return true;
+    if (log.directory.checksFileOf(error)) return true;
     if (error instanceof DiskError) {
       log.directory.survives(error);
       return false;

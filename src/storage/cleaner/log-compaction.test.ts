@@ -483,9 +483,10 @@ test("an aborted transaction below the log start does not become a committed one
   play(setting, "a@7 abort@7 b b");
   setting.log.advanceLogStartOffset(2);
   await setting.compact();
-  // The log start is not in the checkpoint yet, so it moves back.
   await setting.world.clock.wait(setting.log.flush({ complete: true }));
   setting.host.kill();
+  // Only the inventory has the log start yet, so without that file it moves back.
+  setting.host.disk.remove("/data/moldau-inventory");
   await setting.open();
   assert.equal(setting.log.logStartOffset, 0);
   assert.deepEqual(

@@ -1,4 +1,5 @@
 import {
+  baseOffsetAt,
   batchSizeAt,
   isControlAt,
   lastOffsetAt,
@@ -23,6 +24,9 @@ import type { CleanableRange } from "./cleanable-range.ts";
 import { CleanedTransactions } from "./cleaned-transactions.ts";
 import { CleaningStoppedError, type CleanerPace } from "./cleaner-pace.ts";
 import { OffsetMap } from "./offset-map.ts";
+import { hasUsableOffsets } from "../segments/batch-scan.ts";
+import { addHeader } from "../segments/header-digest.ts";
+import { UNKNOWN } from "../segments/segment-summary.ts";
 
 /** The most segments that are merged into one. Their files are renamed in one turn. */
 const SOURCES_MAX = 32;
@@ -165,8 +169,13 @@ export class LogCompaction {
       cleaned.transactionIndex.writePending();
       await cleaned.datasyncAll();
       this.#options.pace.throwIfStopped();
+      this.#throwIfDeleted(sources[0]!);
+      this.#log.listing.beginSwap(cleaned, sources);
+      await this.#log.listing.save();
+      this.#options.pace.throwIfStopped();
       isPlaced = this.#log.replaceSegments(sources, cleaned);
     } finally {
+      this.#log.listing.endSwap();
       if (!isPlaced) cleaned.remove();
     }
     if (!isPlaced) throw new CleaningStoppedError();
@@ -234,17 +243,32 @@ export class LogCompaction {
   ): AsyncGenerator<readonly [Buffer, number], void, undefined> {
     const { pace } = this.#options;
     this.#throwIfDeleted(segment);
+    // The new segment would make a wrong base offset or leader epoch look right.
+    const isKnown = segment.digest.sum !== UNKNOWN;
+    if (!isKnown && !(await this.#log.checks.scrub(segment))) throw new CleaningStoppedError();
+    let sum = 0;
+    let nextOffset = segment.baseOffset;
     for await (const window of batchWindows(segment)) {
       pace.moved(window.length);
       for (let at = 0; at < window.length; at += batchSizeAt(window, at)) {
-        if (!verifyChecksumAt(window, at)) {
-          throw new DamagedFileError(segment.file.path, "a batch does not match its checksum");
-        }
+        const isSound =
+          verifyChecksumAt(window, at) &&
+          hasUsableOffsets(window, at) &&
+          baseOffsetAt(window, at) >= nextOffset &&
+          lastOffsetAt(window, at) < segment.digest.endOffset;
+        if (!isSound) throw new DamagedFileError(segment.file.path, "a batch is not valid");
+        sum = addHeader(sum, window, at);
+        nextOffset = lastOffsetAt(window, at) + 1;
         yield [window, at];
         if (pace.isTurnOver) await pace.nextTurn();
       }
       this.#throwIfDeleted(segment);
     }
+    if (sum !== segment.digest.sum)
+      throw new DamagedFileError(
+        segment.file.path,
+        "the batch headers do not match their checksum",
+      );
   }
 
   /** Retention may delete a segment between two reads. Its missing file would look like damage. */

@@ -4,7 +4,7 @@ import { parentOf, writeFileAtomically, type Disk, type DiskLock } from "../../p
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { OffsetCheckpoint } from "../checkpoint-file.ts";
-import { DamagedFileError, LogDirectoryError } from "../storage-error.ts";
+import { indicatesDamage, LogDirectoryError } from "../storage-error.ts";
 
 export const LOCK_FILE = ".lock";
 export const CLEAN_SHUTDOWN_FILE = ".kafka_cleanshutdown";
@@ -39,6 +39,8 @@ export class LogDirectory {
   isLoaded = false;
   /** Called for every operation that failed for a temporary reason. */
   onShortage: ((error: unknown) => void) | undefined;
+  /** Has the file of a log checked that an error is about. Returns false if the error does not point to such a file. */
+  checksFileOf: (error: unknown) => boolean = () => false;
   /** Whether the disk has refused a write for lack of space, and has not had enough space since. */
   isFull = false;
   /** Called about once a second while the directory {@link isFull}, and once when that ends. */
@@ -120,15 +122,22 @@ export class LogDirectory {
 
   /**
    * Decides what a failed operation means for the directory. True for a temporary problem, after
-   * which everything that was written is still there. Any other failure takes it offline.
+   * which everything that was written is still there, and for damage to one file of a log. Any other failure takes
+   * it offline.
    */
   survives(error: unknown): boolean {
+    if (this.checksFileOf(error)) return true;
     if (!isTemporaryDiskError(error)) {
       this.fail(error);
       return false;
     }
     this.onShortage?.(error);
     return true;
+  }
+
+  /** Throws if not only one file, but the whole directory is gone or unreadable. */
+  checkDevice(): void {
+    this.#disk.readFile(`${this.path}/meta.properties`);
   }
 
   /** The free bytes and the size of the volume. */
@@ -153,8 +162,9 @@ export class LogDirectory {
     try {
       return checkpoint.read();
     } catch (error) {
-      if (!(error instanceof DamagedFileError)) throw error;
-      this.#logger.warn(`taken as empty: ${messageOf(error)}`);
+      if (!indicatesDamage(error)) throw error;
+      this.checkDevice();
+      this.#logger.warn(`a damaged checkpoint is taken as empty: ${messageOf(error)}`);
       return undefined;
     }
   }
@@ -166,7 +176,12 @@ export class LogDirectory {
   takeCleanShutdown(): { readonly wasClean: boolean; readonly brokerEpoch: number } {
     const path = `${this.path}/${CLEAN_SHUTDOWN_FILE}`;
     if (this.#disk.status(path) === undefined) return { wasClean: false, brokerEpoch: -1 };
-    const brokerEpoch = brokerEpochOf(this.#disk.readFile(path).toString());
+    let brokerEpoch = -1;
+    try {
+      brokerEpoch = brokerEpochOf(this.#disk.readFile(path).toString());
+    } catch (error) {
+      if (!indicatesDamage(error)) throw error;
+    }
     this.#disk.remove(path);
     this.#disk.syncDirectory(this.path);
     return { wasClean: true, brokerEpoch };

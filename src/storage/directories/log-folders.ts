@@ -1,5 +1,5 @@
 import { messageOf } from "../../core/errors.ts";
-import type { TopicPartition } from "../../core/topic-partition.ts";
+import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { LogConfig } from "../../config/log-config.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
@@ -15,10 +15,18 @@ import {
 } from "../file-names.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { LogEnvironment } from "../log-environment.ts";
-import { loadLog } from "../log-loader.ts";
+import { loadLog, type LogToLoad } from "../log-loader.ts";
 import type { Log } from "../log.ts";
-import { readPartitionMetadata } from "../partition-metadata.ts";
-import { DamagedFileError, LogDirectoryError } from "../storage-error.ts";
+import {
+  PARTITION_METADATA_FILE,
+  readPartitionMetadata,
+  restorePartitionMetadata,
+} from "../partition-metadata.ts";
+import { DamagedFileError, indicatesDamage, LogDirectoryError } from "../storage-error.ts";
+import { reportRebuilt } from "../damage/damage-events.ts";
+import type { Inventory } from "../inventory/inventory.ts";
+import type { InventoryEntry } from "../inventory/inventory-entry.ts";
+import { bareSummary } from "../segments/segment-summary.ts";
 
 export const METADATA_FOLDER = "__cluster_metadata-0";
 /** Folders in a log directory that are no partitions and are ignored. */
@@ -40,6 +48,11 @@ export type DirectoryLookup = (partition: TopicPartition) => Uuid | undefined;
 
 export interface LoadOptions {
   readonly lookup: ConfigLookup;
+  /** The id of the topic that has this name now. */
+  readonly topicIdOf: (topic: string) => Uuid | undefined;
+  readonly inventory: Inventory;
+  /** No other program has used the directory since the last process that kept an inventory. */
+  readonly isContinued: boolean;
   /** The last process stopped cleanly. */
   readonly wasClean: boolean;
   readonly isMetadataDirectory: boolean;
@@ -51,50 +64,163 @@ export interface LoadOptions {
   readonly onUnfinishedMove: (name: string) => void;
 }
 
-/** Opens the partition folders of a directory, and renames stray ones. */
-export async function loadDirectory(
-  environment: LogEnvironment,
-  directory: LogDirectory,
-  options: LoadOptions,
-): Promise<void> {
-  const { disk, clock } = environment;
-  const recoveryPoints = directory.readCheckpoint(directory.recoveryPoints);
-  const logStartOffsets = directory.readCheckpoint(directory.logStartOffsets);
-  const highWatermarks = directory.readCheckpoint(directory.highWatermarks);
-  let opened = 0;
-  for (const name of disk.list(directory.path)) {
-    const folder = `${directory.path}/${name}`;
-    if (disk.status(folder)?.kind !== "directory") continue;
-    if (isNoPartition(environment, directory, name, options)) continue;
-    const topicPartition = parsePartitionFolder(name);
-    if (topicPartition === undefined) throw notAPartition(folder);
-    const topicId = readTopicId(environment, folder);
-    const config =
-      topicId === undefined ? undefined : options.lookup({ ...topicPartition, topicId, directory });
-    if (config === undefined) {
-      const why =
-        topicId === undefined ? "has no readable topic id" : "is not assigned to this node";
-      putAside(environment, { directory, folder }, topicPartition, why);
-      continue;
+/** Opens the logs of one directory. */
+export class LogFolders {
+  readonly #environment: LogEnvironment;
+  readonly #directory: LogDirectory;
+  readonly #options: LoadOptions;
+  readonly #recoveryPoints: ReadonlyMap<string, number> | undefined;
+  readonly #logStartOffsets: ReadonlyMap<string, number> | undefined;
+  readonly #highWatermarks: ReadonlyMap<string, number> | undefined;
+  /** The names of logs whose folders were renamed on purpose. */
+  readonly #removed = new Set<string>();
+  readonly #wrongCheckpoints = new Set<string>();
+
+  constructor(environment: LogEnvironment, directory: LogDirectory, options: LoadOptions) {
+    this.#environment = environment;
+    this.#directory = directory;
+    this.#options = options;
+    options.inventory.load();
+    this.#recoveryPoints = directory.readCheckpoint(directory.recoveryPoints);
+    this.#logStartOffsets = directory.readCheckpoint(directory.logStartOffsets);
+    this.#highWatermarks = directory.readCheckpoint(directory.highWatermarks);
+  }
+
+  /** Opens the partition folders, and renames stray ones. */
+  async loadExisting(): Promise<void> {
+    const environment = this.#environment;
+    const directory = this.#directory;
+    const options = this.#options;
+    const { disk, clock } = environment;
+    let opened = 0;
+    for (const name of disk.list(directory.path)) {
+      const folder = `${directory.path}/${name}`;
+      if (disk.status(folder)?.kind !== "directory") continue;
+      if (!options.wasClean && isAsideFolder(name, DELETE_FOLDER_SUFFIX))
+        this.#removed.add(logNameOf(name));
+      if (isNoPartition(environment, directory, name, options)) continue;
+      const topicPartition = parsePartitionFolder(name);
+      if (topicPartition === undefined) throw notAPartition(folder);
+      const entry = options.inventory.get(name);
+      const topicId = this.#topicIdOf(folder, topicPartition, entry);
+      const config = this.#configOf(topicPartition, topicId);
+      if (config === undefined) {
+        const why =
+          topicId === undefined ? "has no readable topic id" : "is not assigned to this node";
+        putAside(environment, { directory, folder }, topicPartition, why);
+        if (topicId !== undefined) this.#removed.add(name);
+        continue;
+      }
+      this.#load(
+        { topicPartition, topicId, folder, config },
+        entry?.topicId === topicId ? entry : undefined,
+      );
+      if (!options.wasClean || ++opened % LOGS_PER_TURN === 0) await yieldToEventLoop(clock);
     }
-    const { topic, partition } = topicPartition;
-    const key = `${topic}-${partition}`;
-    const log = loadLog(environment, {
+    for (const path of this.#wrongCheckpoints) reportRebuilt(environment, path);
+  }
+
+  /** Opens the logs whose folders are lost as damaged ones. A new, empty log would inherit the trust in the old one. */
+  loadMissing(isLoaded: (name: string) => boolean): void {
+    const { inventory } = this.#options;
+    for (const name of new Set([...inventory.names(), ...(this.#recoveryPoints?.keys() ?? [])])) {
+      if (isLoaded(name) || this.#removed.has(name)) continue;
+      const topicPartition = parsePartitionFolder(name);
+      const entry =
+        topicPartition && (inventory.get(name) ?? this.#entryFromCheckpoints(topicPartition));
+      const config = topicPartition && this.#configOf(topicPartition, entry?.topicId);
+      if (topicPartition === undefined || entry === undefined || config === undefined) continue;
+      const folder = `${this.#directory.path}/${name}`;
+      restorePartitionMetadata(this.#environment.disk, folder, entry.topicId);
+      this.#load({ topicPartition, topicId: entry.topicId, folder, config }, entry);
+    }
+  }
+
+  /** After a clean stop the checkpoints name exactly the logs of the directory. Two of them must agree that a log had records. */
+  #entryFromCheckpoints({ topic, partition }: TopicPartition): InventoryEntry | undefined {
+    const name = topicPartitionName(topic, partition);
+    const topicId = this.#options.topicIdOf(topic);
+    const endOffset = this.#recoveryPoints?.get(name) ?? 0;
+    const logStartOffset = this.#logStartOffsets?.get(name) ?? 0;
+    const hadRecords = Math.min(endOffset, this.#highWatermarks?.get(name) ?? 0) > 0;
+    if (!this.#options.wasClean || topicId === undefined || !hadRecords) return undefined;
+    const segments = [bareSummary(logStartOffset)];
+    return {
+      name,
+      topicId,
+      logStartOffset,
+      endOffset,
+      recoveryPoint: endOffset,
+      epochs: [],
+      segments,
+      swaps: [],
+    };
+  }
+
+  #configOf(topicPartition: TopicPartition, topicId: Uuid | undefined): LogConfig | undefined {
+    if (topicId === undefined) return undefined;
+    return this.#options.lookup({ ...topicPartition, topicId, directory: this.#directory });
+  }
+
+  /** The topic id of a folder. If its file is damaged, the inventory has it. */
+  #topicIdOf(
+    folder: string,
+    topicPartition: TopicPartition,
+    entry: InventoryEntry | undefined,
+  ): Uuid | undefined {
+    const { disk, logger } = this.#environment;
+    let topicId: Uuid | undefined;
+    try {
+      topicId = readPartitionMetadata(disk, folder);
+    } catch (error) {
+      if (!(entry === undefined ? error instanceof DamagedFileError : indicatesDamage(error)))
+        throw error;
+      logger.warn(messageOf(error));
+    }
+    if (entry === undefined || entry.topicId === topicId) return topicId;
+    const isListed = this.#configOf(topicPartition, entry.topicId) !== undefined;
+    if (!isListed || this.#configOf(topicPartition, topicId) !== undefined) return topicId;
+    restorePartitionMetadata(disk, folder, entry.topicId);
+    reportRebuilt(this.#environment, `${folder}/${PARTITION_METADATA_FILE}`);
+    return entry.topicId;
+  }
+
+  /** The inventory has a checksum and the checkpoints have none, so its offsets count. */
+  #load(
+    {
+      topicPartition,
+      topicId,
+      folder,
+      config,
+    }: Pick<LogToLoad, "topicPartition" | "topicId" | "folder" | "config">,
+    entry: InventoryEntry | undefined,
+  ): void {
+    const directory = this.#directory;
+    const { wasClean } = this.#options;
+    const name = topicPartitionName(topicPartition.topic, topicPartition.partition);
+    const recoveryPoint = this.#recoveryPoints && (this.#recoveryPoints.get(name) ?? 0);
+    const logStartOffset = this.#logStartOffsets?.get(name);
+    const log = loadLog(this.#environment, {
       topicPartition,
       topicId,
       directory,
       folder,
       config,
-      wasClosed: options.wasClean,
-      recoveryPoint: recoveryPoints === undefined ? undefined : (recoveryPoints.get(key) ?? 0),
-      logStartOffset: logStartOffsets?.get(key) ?? 0,
-      highWatermark: highWatermarks?.get(key) ?? 0,
+      entry,
+      isContinued: this.#options.isContinued,
+      wasClosed: wasClean,
+      recoveryPoint: entry?.recoveryPoint ?? recoveryPoint,
+      logStartOffset: entry?.logStartOffset ?? logStartOffset ?? 0,
+      highWatermark: this.#highWatermarks?.get(name) ?? 0,
     });
-    if (log.logEndOffset < (recoveryPoints?.get(key) ?? 0)) options.onLostRecords();
-    options.add(log);
-    if (!options.wasClean || ++opened % LOGS_PER_TURN === 0) {
-      await yieldToEventLoop(clock);
+    if (wasClean && entry !== undefined && this.#logStartOffsets !== undefined) {
+      const start = logStartOffset ?? Math.min(log.segments[0]!.baseOffset, entry.logStartOffset);
+      if (start !== entry.logStartOffset)
+        this.#wrongCheckpoints.add(directory.logStartOffsets.path);
     }
+    if (log.logEndOffset < (recoveryPoint ?? 0) || log.damage.isDamaged)
+      this.#options.onLostRecords();
+    this.#options.add(log);
   }
 }
 
@@ -123,16 +249,6 @@ function isNoPartition(
     return true;
   }
   return false;
-}
-
-function readTopicId(environment: LogEnvironment, folder: string): Uuid | undefined {
-  try {
-    return readPartitionMetadata(environment.disk, folder);
-  } catch (error) {
-    if (!(error instanceof DamagedFileError)) throw error;
-    environment.logger.warn(messageOf(error));
-    return undefined;
-  }
 }
 
 /** Renames a stray folder. A folder is never deleted because it lacks metadata. */

@@ -58,6 +58,9 @@ export class LogFlusher {
   #folderChanged: boolean;
   #namesUnsynced: boolean;
   #truncations = 0;
+  /** Counts the removals of segments and records, and those of them that are on the disk. */
+  #removals = 0;
+  #syncedRemovals = 0;
   /** The least base offset of segments that were removed and never synced. */
   #removedBase = Infinity;
   #isAbandoned = false;
@@ -130,6 +133,11 @@ export class LogFlusher {
     return this.#folderChanged || this.#namesUnsynced || areEpochsUnsynced;
   }
 
+  /** Whether the folder exists after a power loss, and no removed segment returns. */
+  get areRemovalsSynced(): boolean {
+    return !this.#namesUnsynced && this.#removals === this.#syncedRemovals;
+  }
+
   /** The files will be deleted. From now on a failure does not take the directory offline. */
   abandon(): void {
     this.#isAbandoned = true;
@@ -153,6 +161,7 @@ export class LogFlusher {
   /** Segments were removed. Until the folder is synced, a power failure may restore them. */
   removed(segments: readonly LogSegment[]): void {
     this.#isUncut = false;
+    this.#removals++;
     for (const segment of segments) {
       if (!this.#unsynced.delete(segment)) continue;
       this.#removedBase = Math.min(this.#removedBase, segment.baseOffset);
@@ -184,6 +193,7 @@ export class LogFlusher {
 
   #lowerTo(offset: number): void {
     this.#isUncut = false;
+    this.#removals++;
     this.#recoveryPoint = Math.min(this.#recoveryPoint, offset);
     this.#requestedTo = Math.min(this.#requestedTo, offset);
     this.recoverFrom(offset);
@@ -234,7 +244,8 @@ export class LogFlusher {
       await this.#syncFolder();
     } catch (error) {
       // A failed sync is never temporary, but a failed write or open before it may be.
-      if (isTemporaryDiskError(error) && error instanceof Error && !this.#isAbandoned) {
+      const isRefused = isTemporaryDiskError(error) || this.#directory.checksFileOf(error);
+      if (isRefused && error instanceof Error && !this.#isAbandoned) {
         this.#directory.survives(error);
         throw new FlushRefusedError(error);
       }
@@ -323,6 +334,7 @@ export class LogFlusher {
   async #syncFolder(): Promise<void> {
     if (!this.#folderChanged && !this.#namesUnsynced) return;
     const removedBase = this.#removedBase;
+    const removals = this.#removals;
     this.#folderChanged = false;
     try {
       await this.#syncNames();
@@ -331,6 +343,7 @@ export class LogFlusher {
       throw error;
     }
     if (this.#removedBase === removedBase) this.#removedBase = Infinity;
+    this.#syncedRemovals = removals;
     this.#namesUnsynced = false;
   }
 

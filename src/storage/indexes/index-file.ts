@@ -3,6 +3,8 @@ import { putInt32, int32At } from "../../core/bytes.ts";
 import type { Disk, DiskFile } from "../../platform/disk.ts";
 import { fileAt, readNow, type FileReads } from "../reading/file-reads.ts";
 import { DamagedFileError } from "../storage-error.ts";
+import { crc32c } from "../../core/crc32c.ts";
+import { UNKNOWN } from "../segments/segment-summary.ts";
 
 /** Entries that are kept in memory before {@link IndexFile.isWriteDue} asks for a write. */
 const PENDING_ENTRIES_MAX = 512;
@@ -40,6 +42,10 @@ export class IndexFile {
   #pending: Buffer | undefined;
   /** The present size of the file. */
   #fileBytes = 0;
+  #checksum = 0;
+  #isVerified = true;
+  /** Counts the removals of written entries. */
+  #cuts = 0;
 
   constructor(disk: Disk, path: string, entryBytes: number, maxBytes: number) {
     this.#disk = disk;
@@ -54,6 +60,42 @@ export class IndexFile {
 
   get count(): number {
     return this.#count;
+  }
+
+  /** The number of entries in the file. */
+  get writtenCount(): number {
+    return this.#pendingFrom;
+  }
+
+  /** The CRC-32C of the entries in the file, or {@link UNKNOWN}. */
+  get checksum(): number {
+    return this.#checksum;
+  }
+
+  /** Whether this process has written or verified all entries. */
+  get isVerified(): boolean {
+    return this.#isVerified;
+  }
+
+  /** Takes only the first `count` entries of a loaded file, which must have this checksum. False if it has another number. */
+  expect(count: number, checksum: number): boolean {
+    const isSame = count === this.#count;
+    this.#count = count;
+    this.#pendingFrom = count;
+    this.#checksum = checksum;
+    this.#isVerified = count === 0;
+    return isSame;
+  }
+
+  /** Compares the file with its checksum, or learns an unknown one. Throws {@link DamagedFileError}. */
+  *verify(): FileReads<void> {
+    const [count, expected, cuts] = [this.#pendingFrom, this.#checksum, this.#cuts];
+    const checksum = crc32c(yield* this.bytesOf(count));
+    if (cuts !== this.#cuts) return;
+    if (expected !== UNKNOWN && checksum !== expected)
+      throw new DamagedFileError(this.#path, "the entries do not match their checksum");
+    if (count === this.#pendingFrom) this.#checksum = checksum;
+    this.#isVerified = true;
   }
 
   /** Entries that the file can have. */
@@ -85,7 +127,7 @@ export class IndexFile {
     if (status === undefined) return false;
     this.#fileBytes = status.sizeBytes;
     this.#count = Math.floor(status.sizeBytes / this.#entryBytes);
-    this.#pendingFrom = this.#count;
+    this.expect(this.#count, this.#count === 0 ? 0 : UNKNOWN);
     return status.sizeBytes % this.#entryBytes === 0;
   }
 
@@ -118,6 +160,9 @@ export class IndexFile {
     });
     if (count === this.#count) return;
     if (count < this.#pendingFrom) {
+      if (this.#checksum !== UNKNOWN) readNow(this.verify());
+      this.#checksum = crc32c(readNow(this.bytesOf(count)));
+      this.#cuts++;
       this.#pendingFrom = count;
       this.#pending = undefined;
       // Behind the entries a full-size file must have zeroes, and no old entries.
@@ -206,6 +251,7 @@ export class IndexFile {
       this.#allocate(file);
       file.write(pending, 0, length, this.#pendingFrom * this.#entryBytes);
     });
+    if (this.#checksum !== UNKNOWN) this.#checksum = crc32c(pending, 0, length, this.#checksum);
     this.#pendingFrom = this.#count;
     if (pending.length > PENDING_ENTRIES_FIRST * this.#entryBytes) this.#pending = undefined;
   }
@@ -234,6 +280,9 @@ export class IndexFile {
   }
 
   #forget(): void {
+    this.#checksum = 0;
+    this.#isVerified = true;
+    this.#cuts++;
     this.#count = 0;
     this.#pendingFrom = 0;
     this.#pending = undefined;

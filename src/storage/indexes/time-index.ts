@@ -1,7 +1,7 @@
 import { bigInt64At, int64At, putInt64 } from "../../core/bytes.ts";
 import type { Disk } from "../../platform/disk.ts";
 import { IndexFile, putRelativeOffset, relativeOffsetAt } from "./index-file.ts";
-import type { FileReads } from "../reading/file-reads.ts";
+import { readNow, type FileReads } from "../reading/file-reads.ts";
 
 /** An entry of `.timeindex`: timestamp (8), offset relative to the base (4). */
 const ENTRY_BYTES = 12;
@@ -36,6 +36,7 @@ export class TimeIndex {
   /** The newest entry. Its timestamp is −1 when there is none. */
   get lastEntry(): TimestampOffset {
     if (this.#file.count === 0) return { timestamp: -1, offset: this.#baseOffset };
+    if (this.#last === undefined) readNow(this.#file.verify());
     this.#last ??= this.entry(this.#file.count - 1);
     return this.#last;
   }
@@ -76,6 +77,7 @@ export class TimeIndex {
   /** The file of a finished segment with this greatest timestamp. */
   *bytesUpTo({ timestamp, offset }: TimestampOffset): FileReads<Buffer> {
     if (timestamp < 0) return Buffer.alloc(0);
+    yield* this.#file.verify();
     const { n } = yield* this.#file.search((bytes, at) => int64At(bytes, at) >= timestamp);
     const last = Buffer.alloc(ENTRY_BYTES);
     putInt64(last, 0, timestamp);
@@ -84,6 +86,8 @@ export class TimeIndex {
   }
 
   *#lastUnless(isAbove: (bytes: Buffer, at: number) => boolean): FileReads<TimestampOffset> {
+    // Unlike an entry of the offset index, a wrong entry cannot be told from the batch that it leads to.
+    yield* this.#file.verify();
     const found = yield* this.#file.search(isAbove);
     return found.n < 0
       ? { timestamp: -1, offset: this.#baseOffset }

@@ -1,8 +1,9 @@
-import { int16At, int64At, putInt16, putInt64 } from "../../core/bytes.ts";
+import { int16At, int64At, putInt16, putInt64, UnsafeIntegerError } from "../../core/bytes.ts";
 import type { Disk, DiskFile } from "../../platform/disk.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
-import { DamagedFileError } from "../storage-error.ts";
+import { DamagedFileError, indicatesDamage } from "../storage-error.ts";
 import { fileAt, readNow, type FileReads } from "../reading/file-reads.ts";
+import { crc32c } from "../../core/crc32c.ts";
 
 /** An entry of `.txnindex`: version 0 (2), then four 64-bit numbers. */
 export const ENTRY_BYTES = 34;
@@ -28,7 +29,10 @@ export interface AbortedTransaction {
 export class TransactionIndex {
   readonly #disk: Disk;
   #path: string;
-  #count = 0;
+  /** For each entry in the file, the CRC-32C of the file up to its end. A wrong entry would show aborted records as committed. */
+  #checksums: number[] = [];
+  /** The file was damaged when it was loaded, and is not rebuilt yet. */
+  #isUnusable = false;
   /** Entries that could not be written to a full disk. They follow those in the file. */
   #pending: AbortedTransaction[] = [];
 
@@ -42,32 +46,82 @@ export class TransactionIndex {
   }
 
   get count(): number {
-    return this.#count + this.#pending.length;
+    return this.writtenCount + this.#pending.length;
+  }
+
+  /** The number of entries in the file. */
+  get writtenCount(): number {
+    return this.#checksums.length;
+  }
+
+  get checksum(): number {
+    return this.#checksums.at(-1) ?? 0;
+  }
+
+  get isUsable(): boolean {
+    return !this.#isUnusable;
   }
 
   /**
-   * Loads the file. Returns false if its entries cannot belong to a segment with this base offset.
+   * Loads the file. Returns false if its entries cannot belong to a segment with this base offset, or if it does not begin with
+   * the `synced` ones. Entries after those are cut, because recovery finds them again.
    */
-  load(baseOffset: number): boolean {
-    const status = this.#disk.status(this.#path);
-    this.#count = Math.floor((status?.sizeBytes ?? 0) / ENTRY_BYTES);
-    if (status === undefined) return true;
-    if (status.sizeBytes % ENTRY_BYTES !== 0) return false;
+  load(
+    baseOffset: number,
+    synced?: { readonly count: number; readonly checksum: number },
+  ): boolean {
+    this.#checksums = [];
     try {
-      return this.entries().every((entry) => entry.lastOffset >= baseOffset);
+      this.#isUnusable = !this.#load(baseOffset, synced);
     } catch (error) {
-      if (error instanceof DamagedFileError) return false;
-      throw error;
+      if (!indicatesDamage(error) && !(error instanceof UnsafeIntegerError)) throw error;
+      this.#isUnusable = true;
     }
+    return this.isUsable;
+  }
+
+  #load(baseOffset: number, synced: Parameters<TransactionIndex["load"]>[1]): boolean {
+    if (this.#disk.status(this.#path) === undefined) return (synced?.count ?? 0) === 0;
+    const all = this.#disk.readFile(this.#path);
+    const bytes = all.subarray(0, synced === undefined ? all.length : synced.count * ENTRY_BYTES);
+    this.#written(bytes);
+    if (bytes.length < all.length) this.#withFile((file) => file.truncate(bytes.length));
+    if (synced !== undefined)
+      return this.writtenCount === synced.count && this.checksum === synced.checksum;
+    return (
+      bytes.length % ENTRY_BYTES === 0 &&
+      this.#checksums.every((_, n) => this.#decode(bytes, n * ENTRY_BYTES).lastOffset >= baseOffset)
+    );
+  }
+
+  #written(bytes: Buffer): void {
+    for (let at = 0; at + ENTRY_BYTES <= bytes.length; at += ENTRY_BYTES)
+      this.#checksums.push(crc32c(bytes, at, at + ENTRY_BYTES, this.checksum));
+  }
+
+  /** Reads all entries. Throws {@link DamagedFileError}. */
+  *verify(): FileReads<void> {
+    if (this.#isUnusable) throw new DamagedFileError(this.#path, "entries are wrong or missing");
+    yield* this.collect(-Infinity, Infinity, []);
+  }
+
+  replaceAll(transactions: readonly AbortedTransaction[]): void {
+    this.reset();
+    this.#pending = [...transactions];
+    this.#tryWrite();
   }
 
   /** Adds an entry. On a full disk it stays in memory for {@link writePending}. */
   append(transaction: AbortedTransaction): void {
     this.#pending.push(transaction);
+    this.#tryWrite();
+  }
+
+  #tryWrite(): void {
     try {
       this.writePending();
     } catch (error) {
-      if (!isTemporaryDiskError(error)) throw error;
+      if (!isTemporaryDiskError(error) && !indicatesDamage(error)) throw error;
     }
   }
 
@@ -75,8 +129,8 @@ export class TransactionIndex {
   writePending(): void {
     if (this.#pending.length === 0) return;
     const bytes = Buffer.concat(this.#pending.map(encode));
-    this.#withFile((file) => file.write(bytes, 0, bytes.length, this.#count * ENTRY_BYTES));
-    this.#count += this.#pending.length;
+    this.#withFile((file) => file.write(bytes, 0, bytes.length, this.writtenCount * ENTRY_BYTES));
+    this.#written(bytes);
     this.#pending = [];
   }
 
@@ -121,23 +175,24 @@ export class TransactionIndex {
   /** Removes transactions that ended at `offset` or above. */
   truncateTo(offset: number): void {
     this.#pending = this.#pending.filter((entry) => entry.lastOffset < offset);
-    if (this.#count === 0) return;
+    if (this.writtenCount === 0) return;
     const kept = this.entries().findIndex((entry) => entry.lastOffset >= offset);
-    if (kept < 0 || kept >= this.#count) return;
-    this.#count = kept;
+    if (kept < 0 || kept >= this.writtenCount) return;
+    this.#checksums = this.#checksums.slice(0, kept);
     this.#withFile((file) => file.truncate(kept * ENTRY_BYTES));
   }
 
   /** Removes all entries, and the file. */
   reset(): void {
-    this.#count = 0;
-    this.#pending = [];
     this.#disk.remove(this.#path);
+    this.#checksums = [];
+    this.#isUnusable = false;
+    this.#pending = [];
   }
 
   /** Resolves when the written entries are on the disk. */
   async datasync(): Promise<void> {
-    if (this.#count === 0) return;
+    if (this.writtenCount === 0) return;
     const file = this.#disk.open(this.#path, "write");
     try {
       await file.datasync();
@@ -154,7 +209,7 @@ export class TransactionIndex {
   /** A number of entries that all end below `offset`. One read from there reaches the first that does not. */
   *#skipBelow(offset: number): FileReads<number> {
     let low = 0;
-    for (let high = this.#count; high - low >= READ_ENTRIES;) {
+    for (let high = this.writtenCount; high - low >= READ_ENTRIES;) {
       const middle = (low + high) >>> 1;
       const [entry] = yield* this.#read(middle, 1);
       if (entry !== undefined && entry.lastOffset < offset) low = middle + 1;
@@ -164,12 +219,15 @@ export class TransactionIndex {
   }
 
   *#read(first: number, countMax: number): FileReads<AbortedTransaction[]> {
-    if (first >= this.#count) return this.#pending.slice(first - this.#count);
-    const count = Math.min(countMax, this.#count - first);
+    if (first >= this.writtenCount) return this.#pending.slice(first - this.writtenCount);
+    const count = Math.min(countMax, this.writtenCount - first);
     const target = Buffer.allocUnsafe(count * ENTRY_BYTES);
     const file = fileAt(this.#disk, this.#path);
     const length = yield { file, target, length: target.length, position: first * ENTRY_BYTES };
     if (length < target.length) throw new DamagedFileError(this.#path, "entries are missing");
+    const checksum = crc32c(target, 0, length, this.#checksums[first - 1] ?? 0);
+    if (checksum !== this.#checksums[first + count - 1])
+      throw new DamagedFileError(this.#path, "the entries do not match their checksum");
     return Array.from({ length: count }, (_, n) => this.#decode(target, n * ENTRY_BYTES));
   }
 

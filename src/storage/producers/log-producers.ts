@@ -16,7 +16,6 @@ import type { ProducerSnapshots } from "./producer-snapshot.ts";
 import { ProducerState } from "./producer-state.ts";
 import { UnwrittenBatches } from "./unwritten-batches.ts";
 import { DamagedFileError } from "../storage-error.ts";
-import { readNow } from "../reading/file-reads.ts";
 
 /** Segments by rising base offset. */
 export interface SegmentList {
@@ -199,14 +198,13 @@ export class LogProducers {
   #replaySegment(segment: LogSegment, fromOffset: number, endOffset: number): void {
     const position = segment.findBatch(fromOffset)?.position;
     if (position === undefined) return;
-    const scan = new BatchScan(segment.file, position, segment.sizeBytes, "headers");
+    const scan = new BatchScan(segment.file, position, segment.sizeBytes, "whole");
     while (scan.next()) {
       const { bytes, at } = scan;
       if (lastOffsetAt(bytes, at) >= endOffset) return;
-      if (producerIdAt(bytes, at) <= NO_PRODUCER_ID) continue;
-      // Of a control batch the body matters too.
-      if (isControlAt(bytes, at)) readNow(scan.readWhole());
-      this.apply(scan.bytes, scan.at, undefined);
+      if (producerIdAt(bytes, at) > NO_PRODUCER_ID) this.apply(bytes, at, undefined);
+      // After a crash the next batch may be torn.
+      if (lastOffsetAt(bytes, at) === endOffset - 1) return;
     }
     if (scan.scanEnd !== "whole") {
       throw new DamagedFileError(segment.file.path, `no valid batch at ${scan.position}`);

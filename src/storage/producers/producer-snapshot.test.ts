@@ -102,10 +102,10 @@ test("damaged snapshots are removed with a warning, and the newest sound one is 
   assert.equal(snapshots.readLatest(logger), undefined);
 });
 
-test("a snapshot that the disk fails to read is not removed", () => {
+test("a snapshot that the disk fails to read once is not removed", () => {
   const { disk, snapshots, found } = folderWith(10);
   disk.faults.plan({ operation: "read" });
-  assert.throws(() => snapshots.readLatest(silentLogger), { name: "DiskError" });
+  assert.equal(snapshots.readLatest(silentLogger)?.offset, 10);
   assert.deepEqual(found(), [10]);
 });
 

@@ -1,13 +1,13 @@
 import { int16At, putInt16, putInt32, uint32At } from "../../core/bytes.ts";
 import { crc32c } from "../../core/crc32c.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
-import { DiskError, type Disk } from "../../platform/disk.ts";
+import type { Disk } from "../../platform/disk.ts";
 import { decodeMessage, encodeMessage } from "../../protocol/codec.ts";
 import { producerSnapshot } from "../../protocol/records/storage/producer-snapshot.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { DELETED_SUFFIX, offsetOfFileName, SegmentSuffix, segmentFileName } from "../file-names.ts";
 import type { SnapshotEntry } from "./producer-entry.ts";
-import { DamagedFileError } from "../storage-error.ts";
+import { DamagedFileError, indicatesDamage } from "../storage-error.ts";
 
 /**
  * A snapshot file has the version (2 bytes), the CRC-32C of everything after the CRC (4), then the
@@ -99,10 +99,24 @@ export class ProducerSnapshots {
     try {
       return await this.#read(offset);
     } catch (error) {
-      const isMissing = error instanceof DiskError && error.kind === "not-found";
-      if (isMissing || error instanceof DamagedFileError) return undefined;
+      if (indicatesDamage(error)) return undefined;
       throw error;
     }
+  }
+
+  /** The same on the event loop. */
+  readIfSoundNow(offset: number): readonly SnapshotEntry[] | undefined {
+    try {
+      return this.#readNow(offset);
+    } catch (error) {
+      if (indicatesDamage(error)) return undefined;
+      throw error;
+    }
+  }
+
+  #readNow(offset: number): readonly SnapshotEntry[] {
+    const path = this.#path(offset);
+    return decodeProducerSnapshot(this.#disk.readFile(path), path);
   }
 
   async #read(offset: number): Promise<readonly SnapshotEntry[]> {
@@ -124,10 +138,10 @@ export class ProducerSnapshots {
       const offset = this.latestOffset;
       if (offset === undefined) return undefined;
       try {
-        const path = this.#path(offset);
-        return { offset, entries: decodeProducerSnapshot(this.#disk.readFile(path), path) };
+        // The second read tells a bad sector from a transient error, and gives the reason.
+        return { offset, entries: this.readIfSoundNow(offset) ?? this.#readNow(offset) };
       } catch (error) {
-        if (!(error instanceof DamagedFileError)) throw error;
+        if (!indicatesDamage(error)) throw error;
         logger.warn(`removed an unreadable producer snapshot: ${messageOf(error)}`);
         this.remove(offset);
       }
@@ -148,6 +162,7 @@ export class ProducerSnapshots {
     if (this.#offsets[this.#indexOf(offset)] !== offset) return undefined;
     this.#forget(offset);
     const path = this.#path(offset);
+    if (this.#disk.status(path) === undefined) return undefined;
     this.#disk.rename(path, path + DELETED_SUFFIX);
     return path + DELETED_SUFFIX;
   }

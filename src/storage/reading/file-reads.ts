@@ -30,7 +30,29 @@ export function readNow<T>(reads: FileReads<T>): T {
   let step = reads.next();
   while (step.done !== true) {
     const { file, target, length, position } = step.value;
-    step = reads.next(file.read(target, 0, length, position));
+    let count: number;
+    try {
+      count = file.read(target, 0, length, position);
+    } catch (error) {
+      step = reads.throw(error);
+      continue;
+    }
+    step = reads.next(count);
+  }
+  return step.value;
+}
+
+/** Does the reads on other threads. Resolves with `undefined` once `goesOn` is false after a read. */
+export async function readWhile<T>(
+  reads: FileReads<T>,
+  goesOn: () => boolean,
+): Promise<T | undefined> {
+  let step = reads.next();
+  while (step.done !== true) {
+    const { file, target, length, position } = step.value;
+    const [read] = await Promise.allSettled([file.readAsync(target, length, position)]);
+    if (!goesOn()) return undefined;
+    step = read.status === "fulfilled" ? reads.next(read.value) : reads.throw(read.reason);
   }
   return step.value;
 }
@@ -78,7 +100,7 @@ async function finish<T>(read: ColdRead<T>, reads: FileReads<T>, first = reads.n
 export function fileAt(disk: Disk, path: string): ReadableFile {
   return {
     read(...range) {
-      const file = disk.open(path, "write");
+      const file = disk.open(path, "read");
       try {
         return file.read(...range);
       } finally {
@@ -86,7 +108,7 @@ export function fileAt(disk: Disk, path: string): ReadableFile {
       }
     },
     async readAsync(target, length, position) {
-      const file = disk.open(path, "write");
+      const file = disk.open(path, "read");
       try {
         return await file.readAsync(target, 0, length, position);
       } finally {

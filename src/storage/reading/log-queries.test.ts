@@ -139,13 +139,17 @@ test("aborted transactions are listed only on request, and are found in later se
   assert.equal(scene.read(0).aborted, undefined);
 });
 
-test("no records are returned if the index of aborted transactions is truncated", async (t) => {
+test("a truncated index of aborted transactions is rebuilt before records are returned", async (t) => {
   const { log, disk, clock } = await oldLog(t);
-  disk.open(log.segments[0]!.file.path.replace(/log$/, "txnindex"), "write").truncate(10);
+  const { aborted } = log.read(12, LIMITS);
+  assert.equal(aborted?.length, 3);
+  const { path } = log.segments[0]!.transactionIndex;
+  disk.open(path, "write").truncate(10);
   const { mock } = t.mock.method(ReadBuffers.prototype, "give");
-  assert.deepEqual(log.read(12, LIMITS), emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, 12));
+  assert.deepEqual(log.read(12, LIMITS).aborted, aborted);
   assert.equal(mock.callCount(), 1);
-  assert.equal(await clock.wait(log.abortedTransactions(12, 13)), undefined);
+  disk.open(path, "write").truncate(10);
+  assert.deepEqual(await clock.wait(log.abortedTransactions(12, 13)), aborted.slice(0, 1));
 });
 
 for (const [kind, isOffline] of [

@@ -19,10 +19,19 @@ import {
 } from "./log-reader.ts";
 import { lookUp, type TimestampLookup, type TimestampSearch } from "./log-timestamps.ts";
 import { RecentRecords } from "./recent-records.ts";
+import { ReadVerifier } from "./read-verifier.ts";
+import type { LogChecks } from "../damage/log-checks.ts";
+import type { LogDamage } from "../damage/log-damage.ts";
+import { indicatesDamage, isFailedRead, LostRecordsError } from "../storage-error.ts";
+
+/** A search may cross several segments that this process has not checked yet. */
+const CHECKS_MAX = 4;
 
 interface QueriedLog {
   readonly name: string;
   readonly directory: LogDirectory;
+  readonly checks: LogChecks;
+  readonly damage: LogDamage;
   readonly isOffline: boolean;
   readonly localStartOffset: number;
   readonly logEndOffset: number;
@@ -36,20 +45,22 @@ export class LogQueries {
   readonly #segments: LogSegments;
   readonly #environment: LogEnvironment;
   readonly #reader: LogReader;
+  readonly #verifier: ReadVerifier;
   readonly #sent: SentRegions;
   #recent: RecentRecords | undefined;
   #reportedDamage: string | undefined;
 
   constructor(
     log: QueriedLog,
-    { segments, sent }: Pick<LogParts, "segments" | "sent">,
+    { segments, sent, epochs }: Pick<LogParts, "segments" | "sent" | "epochs">,
     environment: LogEnvironment,
   ) {
     this.#sent = sent;
     this.#log = log;
     this.#segments = segments;
     this.#environment = environment;
-    this.#reader = new LogReader(log, segments, environment);
+    this.#verifier = new ReadVerifier(epochs, environment);
+    this.#reader = new LogReader(log, segments, environment, this.#verifier);
   }
 
   /** Batches were written at `position`, and the end of the log has not moved yet. */
@@ -57,6 +68,7 @@ export class LogQueries {
     const nowMs = this.#environment.clock.monotonicMs();
     this.#recent ??= new RecentRecords();
     this.#recent.appended(this.#log.logEndOffset, bytes.length, nowMs);
+    segment.verified.written(position, position + bytes.length, nowMs);
     this.#reader.appended(segment, position, bytes);
   }
 
@@ -71,23 +83,41 @@ export class LogQueries {
 
   read(fromOffset: number, options: ReadOptions): ReadResult {
     try {
-      return readNow(this.#read(fromOffset, options, true));
+      return this.#log.checks.retrying(() => readNow(this.#read(fromOffset, options, true)));
     } catch (error) {
       return emptyRead(this.#failed(error), fromOffset);
     }
   }
 
-  fetch(fromOffset: number, options: ReadOptions): ReadResult | Promise<ReadResult> {
+  fetch(fromOffset: number, options: ReadOptions, checks = 0): ReadResult | Promise<ReadResult> {
     const prefetching = this.#reader.prefetching(fromOffset);
-    if (prefetching !== undefined) return prefetching.then(() => this.fetch(fromOffset, options));
-    if (this.isRecent(fromOffset)) return this.read(fromOffset, options);
-    const failed = (error: unknown): ReadResult => emptyRead(this.#failed(error), fromOffset);
+    if (prefetching !== undefined)
+      return prefetching.then(() => this.fetch(fromOffset, options, checks));
     try {
+      if (this.isRecent(fromOffset)) return readNow(this.#read(fromOffset, options, true));
       const result = this.#readCold(() => this.#read(fromOffset, options, false), options.maxBytes);
-      return result instanceof Promise ? result.catch(failed) : result;
+      if (!(result instanceof Promise)) return result;
+      return result.catch((error: unknown) => this.#fetchAgain(error, fromOffset, options, checks));
     } catch (error) {
-      return failed(error);
+      return this.#fetchAgain(error, fromOffset, options, checks);
     }
+  }
+
+  #fetchAgain(
+    error: unknown,
+    fromOffset: number,
+    options: ReadOptions,
+    checks: number,
+  ): ReadResult | Promise<ReadResult> {
+    const failed = (): ReadResult => emptyRead(this.#failed(error), fromOffset);
+    // A device that fails may take very long for the check.
+    const checking =
+      checks < CHECKS_MAX && !isFailedRead(error) ? this.#log.checks.suspect(error) : undefined;
+    return (
+      checking?.then((isChecked) =>
+        isChecked ? this.fetch(fromOffset, options, checks + 1) : failed(),
+      ) ?? failed()
+    );
   }
 
   /** Gives the size of the log instead of reading records that are not recent. */
@@ -114,6 +144,7 @@ export class LogQueries {
   lookUp(find: TimestampSearch): TimestampLookup | Promise<TimestampLookup> {
     return lookUp(find, {
       segments: this.#segments,
+      verifier: this.#verifier,
       clock: this.#environment.clock,
       decompressedBytesMax: this.#log.config.maxDecompressedMessageBytes,
       isOffline: () => this.#log.isOffline,
@@ -123,14 +154,23 @@ export class LogQueries {
   }
 
   /** Runs work that may read anywhere in the log. */
-  #search<T>(begin: () => FileReads<T>): T | Promise<T> {
+  #search<T>(begin: () => FileReads<T>, checks = 0): T | Promise<T> {
     const checked = (): FileReads<T> => {
       if (this.#log.isOffline) throw new Error("the log went offline during a search");
       return begin();
     };
-    return this.isRecent(this.#log.localStartOffset)
-      ? readNow(checked())
-      : this.#readCold(checked, 0);
+    const again = async (error: unknown): Promise<T> => {
+      if (checks === CHECKS_MAX || (await this.#log.checks.suspect(error)) !== true) throw error;
+      return this.#search(begin, checks + 1);
+    };
+    try {
+      if (this.isRecent(this.#log.localStartOffset)) return readNow(checked());
+      const result = this.#readCold(checked, 0);
+      return result instanceof Promise ? result.catch(again) : result;
+    } catch (error) {
+      if (!indicatesDamage(error)) throw error;
+      return again(error);
+    }
   }
 
   #readCold<T>(begin: () => FileReads<T>, bytes: number): T | Promise<T> {
@@ -141,8 +181,17 @@ export class LogQueries {
   *#read(fromOffset: number, options: ReadOptions, isRecent: boolean): FileReads<ReadResult> {
     const before = this.#withoutRecords(fromOffset, options);
     if (before !== undefined) return before;
-    const found = yield* this.#reader.read(fromOffset, options, isRecent);
+    const lostFrom = this.#log.damage.rangeFrom(fromOffset)?.fromOffset ?? Infinity;
+    const isLimited = lostFrom < options.upToOffset;
+    const found = yield* this.#reader.read(
+      fromOffset,
+      isLimited ? { ...options, upToOffset: lostFrom } : options,
+      isRecent,
+    );
     const isRegion = "end" in found;
+    // Only a gap of compaction lies before the lost records.
+    if (isLimited && !isRegion && found.sizeBytes === 0 && options.minOneBatch)
+      return emptyRead(this.#lostCode, fromOffset);
     const release = isRegion ? undefined : found.release;
     let aborted: AbortedTransaction[] | undefined;
     if (options.withAborted === true) {
@@ -151,9 +200,7 @@ export class LogQueries {
         aborted = yield* this.#aborted(fromOffset, isRegion ? found.end.offset : found.nextOffset);
       } catch (error) {
         release?.();
-        this.#failed(error);
-        // The records are sound, so the client should try again.
-        return emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, fromOffset);
+        throw error;
       }
     }
     // DeleteRecords may have moved the start of the log meanwhile.
@@ -190,10 +237,19 @@ export class LogQueries {
       return emptyRead(ErrorCode.OFFSET_OUT_OF_RANGE, fromOffset);
     }
     const isAtEnd = fromOffset >= upToOffset || fromOffset === logEndOffset;
-    return isAtEnd ? emptyRead(ErrorCode.NONE, fromOffset) : undefined;
+    if (isAtEnd) return emptyRead(ErrorCode.NONE, fromOffset);
+    const isLost = (this.#log.damage.rangeFrom(fromOffset)?.fromOffset ?? Infinity) <= fromOffset;
+    return isLost ? emptyRead(this.#lostCode, fromOffset) : undefined;
+  }
+
+  get #lostCode(): ReadResult["errorCode"] {
+    return this.#log.damage.isRepairable
+      ? ErrorCode.KAFKA_STORAGE_ERROR
+      : ErrorCode.CORRUPT_MESSAGE;
   }
 
   *#aborted(fromOffset: number, upToOffset: number): FileReads<AbortedTransaction[]> {
+    if (this.#log.damage.hidesTransactions) throw new LostRecordsError(this.#log.name);
     const found: AbortedTransaction[] = [];
     for (let i = Math.max(0, this.#segments.floorIndex(fromOffset)); ; i++) {
       const index = this.#segments.at(i)?.transactionIndex;
@@ -224,6 +280,8 @@ export class LogQueries {
       this.#log.directory.survives(error);
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
+    if (error instanceof LostRecordsError) return this.#lostCode;
+    if (this.#log.directory.checksFileOf(error)) return ErrorCode.KAFKA_STORAGE_ERROR;
     if (!(error instanceof MoldauError)) throw error;
     // A client asks for the damaged place again and again.
     if (error.message !== this.#reportedDamage) {

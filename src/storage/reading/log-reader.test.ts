@@ -174,16 +174,17 @@ for (const length of [-100, 0, 1000]) {
       assert.equal(scene.read(2, { maxBytes }).errorCode, ErrorCode.CORRUPT_MESSAGE);
     }
     assert.equal(scene.errors.length, 1);
-    assert.match(scene.errors[0]!, /^cannot read orders-0: .*no valid batch at 400/);
+    assert.match(scene.errors[0]!, /^orders-0 is damaged: the offsets 2 to 2 /);
   });
 }
 
 test("a file that ends too early is an error, and no uninitialized memory is returned", (t) => {
   const scene = new ReadingScene(t);
-  scene.append(repeated(5, 200));
+  const stored = scene.append(repeated(5, 200));
   scene.read(0, { maxBytes: 200 });
   scene.disk.open(scene.log.segments[0]!.file.path, "write").truncate(700);
-  const { errorCode, chunks } = scene.read(1);
+  assertBatches(scene.read(1), stored, [1, 3]);
+  const { errorCode, chunks } = scene.read(3);
   assert.deepEqual([errorCode, chunks], [ErrorCode.CORRUPT_MESSAGE, []]);
-  assert.match(scene.errors.join(), /ends at 700, before 1000/);
+  assert.match(scene.errors.join(), /offsets 3 to 4 .* too short/);
 });

@@ -4,14 +4,21 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { decompressInParts } from "../../records/decompress-parts.ts";
 import { CompressionError } from "../../records/errors.ts";
 import { anyBatchesIn } from "../../records/legacy.ts";
-import { leaderEpochAt, magicAt, RecordBatchView } from "../../records/record-batch.ts";
+import {
+  lastOffsetAt,
+  leaderEpochAt,
+  magicAt,
+  RecordBatchView,
+} from "../../records/record-batch.ts";
 import { RecordStream } from "../../records/record-stream.ts";
 import { STEP_BYTES_MAX } from "../../records/validate.ts";
-import { BatchScan } from "../segments/batch-scan.ts";
 import type { ReadResult } from "./log-reader.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { LogSegments } from "../segments/log-segments.ts";
 import type { FileReads } from "./file-reads.ts";
+import type { ReadVerifier } from "./read-verifier.ts";
+import { UNKNOWN } from "../segments/segment-summary.ts";
+import { LostRecordsError } from "../storage-error.ts";
 
 /** The timestamp and the offset of a record. */
 export interface TimestampAndOffset {
@@ -31,6 +38,7 @@ export interface TimestampLookup {
 /** The log in which {@link lookUp} searches. */
 export interface SearchedLog {
   readonly segments: LogSegments;
+  readonly verifier: ReadVerifier;
   readonly clock: Clock;
   /** The most bytes to which a batch may decompress. */
   readonly decompressedBytesMax: number;
@@ -43,7 +51,7 @@ export interface SearchedLog {
 
 interface TimestampSearchOptions extends Pick<
   SearchedLog,
-  "segments" | "decompressedBytesMax" | "read"
+  "segments" | "verifier" | "decompressedBytesMax" | "read"
 > {
   /** Resolves after the events that are ready now. Rejects if the log cannot be read any more. */
   readonly pause: () => Promise<void>;
@@ -61,7 +69,7 @@ export function lookUp(
   find: TimestampSearch,
   log: SearchedLog,
 ): TimestampLookup | Promise<TimestampLookup> {
-  const { segments, decompressedBytesMax, clock, read } = log;
+  const { segments, verifier, decompressedBytesMax, clock, read } = log;
   const failed = (error: unknown): TimestampLookup =>
     log.isOffline() ? OFFLINE : { errorCode: log.errorCodeOf(error), found: undefined };
   const pause = async (): Promise<void> => {
@@ -70,7 +78,7 @@ export function lookUp(
   };
   if (log.isOffline()) return OFFLINE;
   try {
-    const found = find({ segments, decompressedBytesMax, pause, read });
+    const found = find({ segments, verifier, decompressedBytesMax, pause, read });
     if (!(found instanceof Promise)) return { errorCode: ErrorCode.NONE, found };
     return found.then((later) => ({ errorCode: ErrorCode.NONE, found: later }), failed);
   } catch (error) {
@@ -155,7 +163,10 @@ function* look(
       return { kind: "interruption", offset: Math.max(fromOffset, segment.baseOffset) };
     }
     if (!segment.isMaxTimestampKnown) yield* segment.loadMaxTimestamp();
-    if (segment.maxTimestamp.timestamp < timestamp) continue;
+    const lost = segment.loss?.expected;
+    const mayBeLost =
+      lost !== undefined && (lost.maxTimestampOffset === UNKNOWN || lost.maxTimestamp >= timestamp);
+    if (segment.maxTimestamp.timestamp < timestamp && !mayBeLost) continue;
     const found = yield* lookInSegment(options, segment, timestamp, fromOffset);
     if (found !== undefined) return found;
   }
@@ -169,25 +180,22 @@ function* lookInSegment(
   fromOffset: number,
 ): FileReads<Step> {
   const known = yield* segment.timeIndex.lookup(timestamp);
-  const { position } = yield* segment.offsetIndex.lookup(Math.max(known.offset, fromOffset));
-  const scan = new BatchScan(segment.file, position, segment.sizeBytes, "headers");
-  while (yield* scan.nextHeader()) {
-    if (scan.maxTimestamp < timestamp || scan.lastOffset < fromOffset) continue;
-    const found = yield* lookInBatch(options, scan, timestamp, fromOffset);
+  // The first record of that time may have been in a hole, so only the records before it give an answer.
+  const hole = segment.file.holes.find(
+    (one) => one.toOffset > Math.max(fromOffset, one.fromOffset),
+  );
+  const end = hole?.position ?? segment.sizeBytes;
+  for (let offset = Math.max(known.offset, fromOffset); ;) {
+    const position = (yield* segment.searchBatch(offset))?.position ?? end;
+    if (position >= end) break;
+    const batch = yield* options.verifier.verifyFile({ segment, position, offset }, end, timestamp);
+    if (batch === undefined) break;
+    const found = lookInBytes(options, batch, timestamp, fromOffset);
     if (found !== undefined) return found;
+    offset = lastOffsetAt(batch, 0) + 1;
   }
+  if (hole !== undefined) throw new LostRecordsError(segment.file.path);
   return undefined;
-}
-
-function* lookInBatch(
-  options: TimestampSearchOptions,
-  scan: BatchScan,
-  timestamp: number,
-  fromOffset: number,
-): FileReads<Step> {
-  yield* scan.readWhole();
-  const { bytes, at, sizeBytes } = scan;
-  return lookInBytes(options, bytes.subarray(at, at + sizeBytes), timestamp, fromOffset);
 }
 
 type BatchSearchOptions = Pick<TimestampSearchOptions, "decompressedBytesMax" | "pause">;

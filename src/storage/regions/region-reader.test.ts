@@ -107,12 +107,13 @@ test("loads become small again if their pages were evicted before their use", as
   assert.ok(Math.max(...mock.calls.map((call) => call.arguments[1])) < 150_000);
 });
 
-test("a disk error during a load is reported like that of any read", async () => {
+test("a device that fails during a load takes the directory offline", async () => {
   const scene = await RegionsScene.open();
   scene.append(repeated(10, 1000));
   await age(scene);
-  scene.host.disk.faults.plan({ operation: "read", kind: "failed", path: ".log", times: 2 });
+  scene.host.disk.faults.plan({ operation: "read", kind: "failed", times: 100 });
   assert.equal((await scene.fetch(0)).errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+  await age(scene);
   assert.ok(scene.log.isOffline);
 });
 
@@ -121,8 +122,9 @@ test("a file that is too short gives an error instead of a region", async () => 
   scene.append(repeated(10, 1000));
   const { file, sizeBytes } = scene.log.segments[0]!;
   file.truncate(sizeBytes - 1);
-  assert.equal((await scene.fetch(0)).errorCode, ErrorCode.CORRUPT_MESSAGE);
-  assert.match(scene.errors.join(), /ends at/);
+  const { nextOffset } = await scene.fetch(0);
+  assert.equal((await scene.fetch(nextOffset)).errorCode, ErrorCode.CORRUPT_MESSAGE);
+  assert.match(scene.errors.join(), /too short/);
 });
 
 test("a reader that reaches a batch with a damaged length gets an error", async () => {

@@ -43,6 +43,7 @@ export class SentRegions {
         // With the high watermark, a reader that catches up causes one write instead of one for each fetch.
         const offset = String(highWatermark).padStart(OFFSET_DIGITS, "0");
         const line = Buffer.from(`${offset} ${this.#bootId}\n`);
+        file.createOpen();
         file.write(line, 0, line.length, 0);
         this.#savedOffset = highWatermark;
       }

@@ -18,6 +18,16 @@ import { readNow, type FileReads, type ReadableFile } from "../reading/file-read
 /** The file that a scan reads. */
 export interface ScanSource extends ReadableFile {
   readonly path: string;
+  /** The scan skips them. */
+  readonly holes?: readonly Hole[];
+}
+
+/** Damaged bytes of a segment, and the offsets that they had. Both ends are exclusive. */
+export interface Hole {
+  readonly position: number;
+  readonly endPosition: number;
+  readonly fromOffset: number;
+  readonly toOffset: number;
 }
 
 /** Bytes of one read when the scan needs only headers. */
@@ -45,14 +55,21 @@ export class BatchScan {
   position: number;
   sizeBytes = 0;
 
-  constructor(source: ScanSource, start: number, end: number, mode: "headers" | "whole") {
+  constructor(
+    source: ScanSource,
+    start: number,
+    end: number,
+    mode: "headers" | "whole",
+    buffer?: Buffer,
+  ) {
     this.#source = source;
     this.#whole = mode === "whole";
     this.#end = end;
     this.#windowStart = start;
     this.position = start;
     const window = this.#whole ? WHOLE_WINDOW_BYTES : HEADER_WINDOW_BYTES;
-    this.bytes = Buffer.allocUnsafe(Math.max(BATCH_HEADER_BYTES, Math.min(window, end - start)));
+    this.bytes =
+      buffer ?? Buffer.allocUnsafe(Math.max(BATCH_HEADER_BYTES, Math.min(window, end - start)));
   }
 
   /** Why the scan ended. Known when {@link next} has returned false. */
@@ -63,7 +80,7 @@ export class BatchScan {
 
   /** Moves to the next batch. False at the end, and at a cut or damaged batch: see {@link scanEnd}. */
   next(): boolean {
-    this.position += this.sizeBytes;
+    this.position = this.#nextPosition;
     this.sizeBytes = 0;
     const left = this.#end - this.position;
     if (left === 0) return this.#stop("whole");
@@ -83,10 +100,41 @@ export class BatchScan {
 
   /** Like {@link next} in `headers` mode, but yields its read. */
   *nextHeader(): FileReads<boolean> {
-    const position = this.position + this.sizeBytes;
+    const position = this.#nextPosition;
     const length = Math.min(this.#end - position, BATCH_HEADER_BYTES);
     if (length > 0 && !this.#has(position, length)) yield* this.#load(position, length);
     return this.next();
+  }
+
+  /** Like {@link next} in `whole` mode, but yields its reads. */
+  *nextWhole(): FileReads<boolean> {
+    // The first read gives the size of the batch.
+    for (let reads = 0; reads < 2 && !this.isNextLoaded; reads++)
+      yield* this.#load(this.#nextPosition, this.#neededBytes(this.#nextPosition));
+    return this.next();
+  }
+
+  /** Whether {@link next} needs no read. That spares a loop over small batches a generator for each. */
+  get isNextLoaded(): boolean {
+    const position = this.#nextPosition;
+    return position >= this.#end || this.#has(position, this.#neededBytes(position));
+  }
+
+  #neededBytes(position: number): number {
+    const left = this.#end - position;
+    const header = Math.min(left, BATCH_HEADER_BYTES);
+    if (!this.#whole || left < BATCH_PEEK_BYTES || !this.#has(position, header)) return header;
+    const size = batchSizeAt(this.bytes, position - this.#windowStart);
+    return size > left ? header : Math.max(size, header);
+  }
+
+  get #nextPosition(): number {
+    let position = this.position + this.sizeBytes;
+    const { holes } = this.#source;
+    if (holes === undefined || holes.length === 0) return position;
+    for (const hole of holes)
+      if (hole.position <= position && position < hole.endPosition) position = hole.endPosition;
+    return Math.min(position, this.#end);
   }
 
   /** Reads all of the current batch into {@link bytes}. Its position there may change. */
@@ -136,7 +184,12 @@ export class BatchScan {
 
   *#load(position: number, lengthMin: number): FileReads<void> {
     if (lengthMin > this.bytes.length) this.bytes = Buffer.allocUnsafe(lengthMin);
-    const length = Math.min(this.bytes.length, this.#end - position);
+    // A hole may be a bad sector.
+    const hole = this.#source.holes?.find((one) => one.position >= position + lengthMin);
+    const length = Math.min(
+      this.bytes.length,
+      Math.min(this.#end, hole?.position ?? Infinity) - position,
+    );
     this.#windowStart = position;
     this.#windowLength = yield { file: this.#source, target: this.bytes, length, position };
   }
@@ -162,7 +215,7 @@ function isSound(bytes: Buffer, at: number, size: number): boolean {
   return new LegacyBatchView(bytes, at, at + size).verifyChecksum();
 }
 
-function hasUsableOffsets(bytes: Buffer, at: number): boolean {
+export function hasUsableOffsets(bytes: Buffer, at: number): boolean {
   try {
     const baseOffset = baseOffsetAt(bytes, at);
     greatestTimestampAt(bytes, at);

@@ -2,6 +2,9 @@ import { assert } from "../../core/assert.ts";
 import { DiskError, type Disk, type DiskFile } from "../../platform/disk.ts";
 import type { FileRegion, FileRegions } from "../../platform/file-region.ts";
 import type { CountedFile, OpenFiles } from "./open-files.ts";
+import type { Hole } from "./batch-scan.ts";
+
+const NO_HOLES: readonly Hole[] = [];
 
 /** A region whose file stays open until `release` is called. */
 export interface PinnedRegion {
@@ -74,9 +77,11 @@ class Handle implements CountedFile {
 
 /**
  * The file with the records of a segment. It is opened when it is used, and closed when other files
- * are needed.
+ * are needed. Opening never creates it, because an empty file would hide its loss.
  */
 export class LogFile {
+  /** The damaged parts of the file, in ascending order. */
+  holes = NO_HOLES;
   readonly #disk: Disk;
   readonly #openFiles: OpenFiles;
   #path: string;
@@ -159,6 +164,19 @@ export class LogFile {
     this.#disk.open(this.#path, "write").close();
   }
 
+  /** Creates the file if it does not exist, and keeps it open. */
+  createOpen(): void {
+    this.#use(true);
+  }
+
+  /** The file has lost its name, and a new one may get it. Regions and operations under way keep the old one. */
+  detach(): void {
+    this.close();
+    this.#handle = undefined;
+    this.#sentBytes = 0;
+    this.#isReplaced = true;
+  }
+
   truncate(sizeBytes: number): void {
     assert(sizeBytes >= this.#sentBytes, "bytes that were sent as a region must not be truncated");
     this.#truncations++;
@@ -196,7 +214,7 @@ export class LogFile {
   }
 
   rename(to: string): void {
-    this.#disk.rename(this.#path, to);
+    if (this.#disk.status(this.#path) !== undefined) this.#disk.rename(this.#path, to);
     this.#path = to;
   }
 
@@ -216,8 +234,10 @@ export class LogFile {
     }
   }
 
-  #use(): Handle {
+  #use(mayCreate = false): Handle {
     if (this.#handle?.isOpen === true) this.#handle.noteUse();
+    else if (!mayCreate && this.#disk.status(this.#path) === undefined)
+      throw new DiskError("not-found", "open", this.#path);
     else this.#handle = new Handle(this.#disk.open(this.#path, "write"), this.#openFiles);
     return this.#handle;
   }

@@ -4,16 +4,19 @@ import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import type { Random } from "../../platform/random.ts";
 import { batchSizeAt, lastOffsetAt } from "../../records/record-batch.ts";
 import type { Logger } from "../../logging/logger.ts";
-import { BatchScan, greatestTimestampAt } from "./batch-scan.ts";
+import { BatchScan, greatestTimestampAt, HEADER_WINDOW_BYTES } from "./batch-scan.ts";
 import { DELETED_SUFFIX, SegmentSuffix, segmentFileName } from "../file-names.ts";
 import { LogFile } from "./log-file.ts";
 import type { OpenFiles } from "./open-files.ts";
 import { OffsetIndex, type OffsetPosition } from "../indexes/offset-index.ts";
-import { DamagedFileError } from "../storage-error.ts";
+import { DamagedFileError, indicatesDamage, noValidBatch } from "../storage-error.ts";
 import { TimeIndex, type TimestampOffset } from "../indexes/time-index.ts";
 import { TransactionIndex } from "../indexes/transaction-index.ts";
 import type { KeptCopy } from "../regions/kept-copy.ts";
 import { readNow, type FileReads } from "../reading/file-reads.ts";
+import { HeaderDigest } from "./header-digest.ts";
+import { bareSummary, UNKNOWN, type SegmentSummary } from "./segment-summary.ts";
+import { VerifiedRanges } from "./verified-ranges.ts";
 
 /**
  * The greatest offset in a segment relative to its base offset. Index entries have 31 bits for it.
@@ -57,6 +60,15 @@ export interface FoundBatch {
   readonly sizeBytes: number;
 }
 
+/** What is known of a segment whose file has holes. */
+export interface SegmentLoss {
+  /** The segment before the damage. */
+  readonly expected: SegmentSummary;
+  readonly reason: string;
+  /** A transaction index was rebuilt without the markers in the holes. */
+  areAbortsUnknown: boolean;
+}
+
 /** A segment of a log: the records from {@link baseOffset} on in one file, and their indexes. */
 export class LogSegment {
   readonly baseOffset: number;
@@ -64,10 +76,16 @@ export class LogSegment {
   readonly offsetIndex: OffsetIndex;
   readonly timeIndex: TimeIndex;
   readonly transactionIndex: TransactionIndex;
+  readonly verified = new VerifiedRanges();
+  digest: HeaderDigest;
+  /** The segment at its last sync. */
+  synced: SegmentSummary | undefined;
+  loss: SegmentLoss | undefined;
+  /** If the records are sound nevertheless, the offset index is wrong. */
+  hasSearchFailed = false;
   readonly #place: SegmentPlace;
   readonly #disk: Disk;
   readonly #rollJitterMs: number;
-  #damage: { readonly offset: number; readonly truncations: number } | undefined;
   #sizeBytes = 0;
   /** A flush that is under way must not sync the files any more: that would create them again, or keep them open. */
   #isDeleted = false;
@@ -98,6 +116,7 @@ export class LogSegment {
     const suffix = options.suffix ?? "";
     const { segmentIndexBytes } = place.config;
     this.baseOffset = baseOffset;
+    this.digest = new HeaderDigest(bareSummary(baseOffset));
     this.#place = place;
     this.#disk = place.disk;
     this.file = new LogFile(place.disk, place.openFiles, path + SegmentSuffix.log + suffix);
@@ -134,6 +153,7 @@ export class LogSegment {
     const { preallocate, segmentBytes } = this.#place.config;
     this.#sizeBytes = 0;
     this.#isPreallocated = preallocate;
+    if (preallocate || !isFresh) this.file.createOpen();
     if (preallocate) this.file.truncate(segmentBytes);
     else if (isFresh) this.file.create();
     else this.file.truncate(0);
@@ -142,24 +162,94 @@ export class LogSegment {
     this.#maxTimestamp = { timestamp: -1, offset: this.baseOffset };
   }
 
-  /** Loads a segment whose records need no check. */
-  loadFile(sizeBytes: number): void {
-    this.#sizeBytes = sizeBytes;
-    this.#maxTimestamp = undefined;
+  /** Loads a segment whose beginning, or all of which, `summary` describes. A shorter file has a hole at its end. */
+  loadFile(sizeBytes: number, summary = bareSummary(this.baseOffset, sizeBytes)): void {
+    const { maxTimestamp: timestamp, maxTimestampOffset: offset } = summary;
+    this.#sizeBytes = Math.max(sizeBytes, summary.sizeBytes);
+    this.digest = new HeaderDigest(summary);
+    this.synced = summary;
+    const isKnown = offset !== UNKNOWN && summary.sizeBytes === this.#sizeBytes;
+    this.#maxTimestamp = isKnown ? { timestamp, offset } : undefined;
     this.#firstBatchTimestamp = undefined;
   }
 
   /**
-   * Loads the indexes. False when their sizes or last entries cannot be right, so that the segment
-   * must be recovered. `.timeindex` may be missing.
+   * Loads the indexes. False when their sizes or entries cannot be right, so that they must be rebuilt. After a crash the files
+   * may have more than their synced entries.
    */
-  loadIndexes(): boolean {
-    if (!this.offsetIndex.load()) return false;
-    if (this.#disk.status(this.timeIndex.file.path) === undefined) this.timeIndex.reset();
-    else if (!this.timeIndex.load()) return false;
+  loadIndexes({ mayHaveGrown } = { mayHaveGrown: false }): boolean {
+    const { offsetIndex, timeIndex, transactionIndex, synced, baseOffset } = this;
+    const hasOffsets = offsetIndex.load();
+    const hasTimes = timeIndex.load();
+    if (
+      synced !== undefined &&
+      (mayHaveGrown ? synced.indexedBytes !== UNKNOWN : synced.indexedBytes === this.#sizeBytes)
+    ) {
+      const areOffsetsSame = offsetIndex.file.expect(synced.offsetEntries, synced.offsetChecksum);
+      const areTimesSame = timeIndex.file.expect(synced.timeEntries, synced.timeChecksum);
+      const aborts = { count: synced.abortEntries, checksum: synced.abortChecksum };
+      const hasAborts = transactionIndex.load(baseOffset, aborts);
+      const areSame = mayHaveGrown || this.#sizeBytes === 0 || (areOffsetsSame && areTimesSame);
+      return hasOffsets && hasTimes && hasAborts && areSame;
+    }
+    const hasAborts = transactionIndex.load(baseOffset);
     // After a clean stop a power failure may restore indexes of the full size.
-    if (this.#sizeBytes === 0 && this.offsetIndex.file.count > 0) this.resetIndexes();
-    return this.transactionIndex.load(this.baseOffset);
+    if (this.#sizeBytes === 0 && offsetIndex.file.count > 0)
+      this.resetIndexes({ keepsAborts: true });
+    return hasOffsets && hasTimes && hasAborts;
+  }
+
+  /** Describes the segment as it is now, with the index entries that are written. */
+  summary(): SegmentSummary {
+    const { digest, offsetIndex, timeIndex, transactionIndex } = this;
+    const greatest = digest.sizeBytes === this.#sizeBytes ? this.#maxTimestamp : undefined;
+    return {
+      baseOffset: this.baseOffset,
+      sizeBytes: digest.sizeBytes,
+      endOffset: digest.endOffset,
+      headerSum: digest.sum,
+      isRegular: digest.regularBytes === Infinity,
+      maxTimestamp: greatest?.timestamp ?? -1,
+      maxTimestampOffset: greatest?.offset ?? UNKNOWN,
+      indexedBytes: digest.sizeBytes,
+      offsetEntries: offsetIndex.file.writtenCount,
+      offsetChecksum: offsetIndex.file.checksum,
+      timeEntries: timeIndex.file.writtenCount,
+      timeChecksum: timeIndex.file.checksum,
+      abortEntries: transactionIndex.writtenCount,
+      abortChecksum: transactionIndex.checksum,
+    };
+  }
+
+  /** A check has found out checksums, or has rebuilt indexes. If a crash undoes that, they are rebuilt again. */
+  renewSynced(): void {
+    const { synced, transactionIndex } = this;
+    const isWritten = transactionIndex.count === transactionIndex.writtenCount;
+    if (synced?.indexedBytes === this.#sizeBytes && isWritten) this.synced = this.summary();
+  }
+
+  /** Takes the digest that a check has made, and adds the batches that were appended during the check. */
+  adoptDigest(digest: HeaderDigest): void {
+    const { sizeBytes, sum, regularBytes } = this.digest;
+    const isSame = sum !== UNKNOWN && regularBytes === Infinity && digest.regularBytes === Infinity;
+    if (isSame && digest.sizeBytes < sizeBytes) return;
+    const scan = new BatchScan(this.file, digest.sizeBytes, sizeBytes, "headers");
+    while (scan.next()) digest.add(scan.bytes, scan.at, scan.position);
+    if (scan.scanEnd === "whole") this.digest = digest;
+  }
+
+  /** Moves the file of the records into another folder, and leaves the segment empty. */
+  moveRecordsTo(folder: string): void {
+    const { path } = this.file;
+    this.file.detach();
+    if (this.#disk.status(path) !== undefined)
+      this.#disk.rename(path, `${folder}/${segmentFileName(this.baseOffset, SegmentSuffix.log)}`);
+    this.file.create();
+    this.file.holes = [];
+    this.loss = undefined;
+    this.verified.clear();
+    this.loadFile(0);
+    this.resetIndexes();
   }
 
   /** Prepares a loaded segment for appends: continues counting from the last index entry. */
@@ -190,6 +280,7 @@ export class LogSegment {
 
   /** Reads what {@link appended} needs, so that it cannot fail after the records are written. */
   prepareAppend(): void {
+    if (!this.offsetIndex.file.isVerified) readNow(this.offsetIndex.file.verify());
     void this.maxTimestamp;
     void this.offsetIndex.lastEntry;
     void this.timeIndex.lastEntry;
@@ -221,6 +312,7 @@ export class LogSegment {
   indexBatch(bytes: Buffer, at: number, position: number): void {
     const lastOffset = lastOffsetAt(bytes, at);
     const timestamp = greatestTimestampAt(bytes, at);
+    this.digest.add(bytes, at, position);
     if (position === 0) this.#firstBatchTimestamp = timestamp;
     if (timestamp > this.maxTimestamp.timestamp) {
       this.#maxTimestamp = { timestamp, offset: lastOffset };
@@ -277,6 +369,9 @@ export class LogSegment {
   /** The greatest timestamp of the records, else the time at which the file was last changed. */
   largestTimestampMs(): number {
     const { timestamp } = this.maxTimestamp;
+    // The lost records may have been newer than the others.
+    if (this.loss?.expected.maxTimestampOffset === UNKNOWN)
+      return Math.max(timestamp, this.modifiedMs());
     return timestamp >= 0 ? timestamp : this.modifiedMs();
   }
 
@@ -295,65 +390,69 @@ export class LogSegment {
 
   /**
    * The position of the first batch that ends at `offset` or above; `undefined` if there is none.
-   * Rebuilds an index that does not match the records. Throws {@link DamagedFileError} for damaged
-   * records.
+   * Throws `DamagedFileError` if the index or the records are damaged.
    */
   findBatch(offset: number): FoundBatch | undefined {
     return readNow(this.searchBatch(offset));
   }
 
   /** Like {@link findBatch}, but yields its reads. */
-  *searchBatch(offset: number): FileReads<FoundBatch | undefined> {
+  *searchBatch(offset: number, mayBeEvicted = false): FileReads<FoundBatch | undefined> {
     const entry = yield* this.offsetIndex.lookup(offset);
+    const isWithin =
+      entry.position === 0 || (entry.position > 0 && entry.position < this.#sizeBytes);
     try {
+      if (!isWithin) throw noValidBatch(this.file.path, entry.position);
+      if (mayBeEvicted) this.noticeEviction(entry.position, HEADER_WINDOW_BYTES);
       return yield* this.#findFrom(entry, offset);
     } catch (error) {
-      if (!(error instanceof DamagedFileError) || entry.position === 0) throw error;
-      const damagedOffset = this.#firstDamagedOffset();
-      if (damagedOffset !== undefined) {
-        // Only the index leads to the records behind the damage. Without it the next start would truncate them.
-        if (offset >= damagedOffset) throw error;
-        return yield* this.#findFrom({ offset: this.baseOffset, position: 0 }, offset);
-      }
-      this.#place.logger.warn(
-        `rebuilding the indexes of ${this.file.path}: they do not match its records`,
-      );
-      this.rebuildIndexes();
-      this.finish();
-      return yield* this.#findFrom(yield* this.offsetIndex.lookup(offset), offset);
+      this.hasSearchFailed ||= error instanceof DamagedFileError && entry.position !== 0;
+      throw error;
     }
   }
 
-  /** The first offset that a scan of the headers cannot reach. The answer is kept, because clients retry without a pause. */
-  #firstDamagedOffset(): number | undefined {
-    const { truncations } = this.file;
-    if (this.#damage?.truncations === truncations) return this.#damage.offset;
-    const scan = new BatchScan(this.file, 0, this.#sizeBytes, "headers");
-    let offset = this.baseOffset;
-    while (scan.next()) offset = scan.lastOffset + 1;
-    if (scan.scanEnd === "whole") return undefined;
-    this.#damage = { offset, truncations };
-    return offset;
+  /** Forgets which bytes are verified if these have left the page cache, because the device may return other ones. */
+  noticeEviction(position: number, length: number): void {
+    const bytes = Math.min(length, this.#sizeBytes - position);
+    if (bytes > 0 && this.file.regions?.isCached(position, bytes) !== true) this.verified.clear();
+  }
+
+  /** The offset after the last batch that ends below `offset`. A log that ended in a gap would never fetch the records there. */
+  endBelow(offset: number): number {
+    const found = this.findBatch(offset);
+    if (found !== undefined && found.position < this.digest.regularBytes) return found.baseOffset;
+    const { position } = readNow(this.offsetIndex.lookup(offset - 1));
+    const scan = new BatchScan(this.file, position, found?.position ?? this.#sizeBytes, "headers");
+    let end = this.baseOffset;
+    while (scan.next()) end = scan.lastOffset + 1;
+    if (scan.scanEnd !== "whole") throw noValidBatch(this.file.path, scan.position);
+    return end;
   }
 
   /** Rebuilds the offset and time index from the records. */
   rebuildIndexes(): void {
-    this.offsetIndex.reset();
-    this.timeIndex.reset();
-    this.#beginIndexing();
-    const scan = new BatchScan(this.file, 0, this.#sizeBytes, "headers");
+    this.resetIndexes({ keepsAborts: true });
+    const scan = new BatchScan(this.file, 0, this.#sizeBytes, "whole");
     while (scan.next()) this.indexBatch(scan.bytes, scan.at, scan.position);
-    if (scan.scanEnd !== "whole") throw damaged(this.file.path, scan.position);
+    if (scan.scanEnd !== "whole") throw noValidBatch(this.file.path, scan.position);
+    const { maxTimestamp: timestamp = -1, maxTimestampOffset: offset = 0 } =
+      this.loss?.expected ?? {};
+    if (timestamp > this.maxTimestamp.timestamp) this.#maxTimestamp = { timestamp, offset };
   }
 
   /** Drops the batches from `offset` on, where a batch must begin. A `copy` of the other batches replaces the file. */
   truncateTo(offset: number, nowMs: number, copy?: KeptCopy): void {
-    const found = this.findBatch(offset);
+    const hole = this.file.holes.find(({ toOffset }) => toOffset > offset);
+    const position = Math.min(
+      this.findBatch(offset)?.position ?? this.#sizeBytes,
+      hole?.position ?? Infinity,
+    );
+    this.#verifyIndexes();
     this.offsetIndex.truncateTo(offset);
     this.timeIndex.truncateTo(offset);
     this.transactionIndex.truncateTo(offset);
-    if (found !== undefined) this.#sizeBytes = found.position;
-    this.truncateFile(this.#sizeBytes, copy);
+    this.truncateFile(position, copy);
+    this.#forgetFrom({ offset, position });
     if (this.#sizeBytes === 0) {
       this.#createdMs = nowMs;
       this.#firstBatchTimestamp = undefined;
@@ -362,6 +461,25 @@ export class LogSegment {
     this.offsetIndex.file.maxBytes = this.#place.config.segmentIndexBytes;
     this.timeIndex.file.maxBytes = this.#place.config.segmentIndexBytes;
     this.resumeAppends();
+  }
+
+  #forgetFrom({ offset, position }: OffsetPosition): void {
+    const { digest, file, synced, loss } = this;
+    digest.truncate(position, offset);
+    this.verified.clear();
+    const isRegular = digest.regularBytes === Infinity;
+    const rest = { ...bareSummary(this.baseOffset, position), endOffset: offset, isRegular };
+    if (synced !== undefined && synced.sizeBytes > position) this.synced = rest;
+    if (loss === undefined) return;
+    file.holes = file.holes.filter(({ toOffset }) => toOffset <= offset);
+    digest.endOffset = Math.min(digest.endOffset, offset);
+    if (file.holes.length === 0) this.loss = undefined;
+    else if (loss.expected.endOffset > offset) this.loss = { ...loss, expected: rest };
+  }
+
+  #verifyIndexes(): void {
+    for (const { file } of [this.offsetIndex, this.timeIndex])
+      if (file.checksum !== UNKNOWN) readNow(file.verify());
   }
 
   /** Cuts the file, or replaces it by a `copy` of that size. */
@@ -410,6 +528,7 @@ export class LogSegment {
    * are unusable.
    */
   keepIndexesBelow(offset: number): OffsetPosition | undefined {
+    this.#verifyIndexes();
     const isUsable =
       this.offsetIndex.keepBelow(offset) &&
       this.timeIndex.keepBelow(offset) &&
@@ -423,21 +542,40 @@ export class LogSegment {
   }
 
   /** Empties the indexes before they are rebuilt. */
-  resetIndexes(): void {
+  resetIndexes({ keepsAborts } = { keepsAborts: false }): void {
     this.offsetIndex.reset();
     this.timeIndex.reset();
-    this.transactionIndex.reset();
+    if (!keepsAborts) this.transactionIndex.reset();
     this.#beginIndexing();
   }
 
   /** Resolves when the records are on the disk. */
-  datasync(): Promise<void> {
-    return this.#isDeleted ? Promise.resolve() : this.file.datasync();
+  async datasync(): Promise<void> {
+    if (this.#isDeleted) return;
+    const { truncations } = this.file;
+    const { sizeBytes, endOffset, headerSum, isRegular, maxTimestamp, maxTimestampOffset } =
+      this.summary();
+    await this.file.datasync();
+    const before = this.synced ?? bareSummary(this.baseOffset);
+    if (truncations !== this.file.truncations || sizeBytes < before.sizeBytes) return;
+    this.synced = {
+      ...before,
+      sizeBytes,
+      endOffset,
+      headerSum,
+      isRegular,
+      maxTimestamp,
+      maxTimestampOffset,
+    };
   }
 
   /** Resolves when the records and the written index entries are on the disk. */
   async datasyncAll(): Promise<void> {
+    const { truncations } = this.file;
+    const summary = this.summary();
     for (const file of this.#files()) if (!this.#isDeleted) await file.datasync();
+    if (truncations === this.file.truncations) this.synced = summary;
+    else if (this.synced !== undefined) this.synced = { ...this.synced, indexedBytes: UNKNOWN };
   }
 
   close(): void {
@@ -447,7 +585,8 @@ export class LogSegment {
   /** Deletes the files of a segment that could not be created completely. */
   remove(): void {
     this.file.close();
-    for (const file of this.#files()) this.#disk.remove(file.path);
+    // An index without its records would look like a lost segment.
+    for (const file of this.#files().toReversed()) this.#disk.remove(file.path);
   }
 
   /** Renames the files to `.deleted`. Returns the new names, for a later deletion. */
@@ -459,8 +598,9 @@ export class LogSegment {
   /** The same for an empty segment, whose file of records becomes that of a new segment. A crash leaves exactly one of them. */
   handOverTo(baseOffset: number): string[] {
     this.file.close();
+    const indexes = this.#markDeleted(this.#files().slice(1));
     this.file.rename(`${this.#place.folder}/${segmentFileName(baseOffset, SegmentSuffix.log)}`);
-    return this.#markDeleted(this.#files().slice(1));
+    return indexes;
   }
 
   #markDeleted(files: readonly Pick<LogFile, "path" | "rename">[]): string[] {
@@ -483,11 +623,12 @@ export class LogSegment {
     try {
       this.writeIndexes();
     } catch (error) {
-      if (!isTemporaryDiskError(error)) throw error;
+      if (!isTemporaryDiskError(error) && !indicatesDamage(error)) throw error;
     }
   }
 
   #beginIndexing(): void {
+    this.hasSearchFailed = false;
     this.#bytesSinceIndexEntry = 0;
     this.#maxTimestamp = { timestamp: -1, offset: this.baseOffset };
     this.#firstBatchTimestamp = undefined;
@@ -496,22 +637,25 @@ export class LogSegment {
   *#findFrom(entry: OffsetPosition, offset: number): FileReads<FoundBatch | undefined> {
     const { position } = entry;
     const scan = new BatchScan(this.file, position, this.#sizeBytes, "headers");
+    const { digest, file } = this;
+    let next = position === 0 ? this.baseOffset : undefined;
     while (yield* scan.nextHeader()) {
-      const { lastOffset } = scan;
-      if (scan.position === position && position > 0 && lastOffset > entry.offset) {
-        throw damaged(this.file.path, position);
-      }
-      if (lastOffset >= offset) {
-        return {
-          position: scan.position,
-          baseOffset: scan.baseOffset,
-          sizeBytes: scan.sizeBytes,
-        };
-      }
+      const { baseOffset, lastOffset, sizeBytes } = scan;
+      const isRegular = scan.position < Math.min(digest.regularBytes, digest.sizeBytes);
+      const isInOrder =
+        next === undefined
+          ? baseOffset >= this.baseOffset && lastOffset <= entry.offset
+          : baseOffset === next || (baseOffset > next && !isRegular);
+      if (!isInOrder) throw noValidBatch(file.path, scan.position);
+      if (lastOffset >= offset) return { position: scan.position, baseOffset, sizeBytes };
+      next = lastOffset + 1;
     }
-    if (scan.scanEnd !== "whole") throw damaged(this.file.path, scan.position);
+    if (scan.scanEnd !== "whole") throw noValidBatch(file.path, scan.position);
     // The segment may have grown during a read.
-    return scan.position < this.#sizeBytes ? yield* this.#findFrom(entry, offset) : undefined;
+    if (scan.position < this.#sizeBytes) return yield* this.#findFrom(entry, offset);
+    if (Math.max(offset, this.baseOffset) < digest.endOffset && file.holes.length === 0)
+      throw noValidBatch(file.path, scan.position);
+    return undefined;
   }
 
   #ageMax(config: SegmentConfig): number {
@@ -544,10 +688,6 @@ export class LogSegment {
     }
     return greatest;
   }
-}
-
-function damaged(path: string, position: number): DamagedFileError {
-  return new DamagedFileError(path, `no valid batch at ${position}`);
 }
 
 /** By how much a segment is rolled earlier than `segment.ms` says. */

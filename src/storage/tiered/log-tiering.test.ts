@@ -6,6 +6,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { ending } from "../producers/producer-batches.fixture.ts";
 import { batchOf } from "../storage.fixture.ts";
 import { TieredScene } from "./tiered-scene.fixture.ts";
+import { silentLogger } from "../../logging/logger.ts";
 
 const EPOCH_FILE = "/data/orders-0/leader-epoch-checkpoint";
 const SEGMENT_BYTES = 2 * batchOf(1).length;
@@ -200,15 +201,22 @@ for (const [state, damage] of [
   ["missing", ({ host }) => host.disk.remove(EPOCH_FILE)],
   ["damaged", ({ host }) => host.disk.flipBits(EPOCH_FILE, 0, 0x40)],
 ] as const satisfies readonly (readonly [string, (scene: TieredScene) => void])[]) {
-  test(`a ${state} file of epochs is rebuilt if all records are local, and refused otherwise`, async () => {
+  test(`a ${state} file of epochs is rebuilt from local records or the inventory, and refused otherwise`, async () => {
     const scene = await TieredScene.filled();
+    scene.logger = silentLogger;
     await scene.stop();
     damage(scene);
+    scene.host.disk.remove("/data/moldau-inventory");
     await scene.start();
     assert.equal(scene.epochs, "0@0 1@2 2@4 3@6");
     await scene.copiedUpTo(3);
     await scene.stop();
     damage(scene);
+    await scene.start();
+    assert.equal(scene.epochs, "0@0 1@2 2@4 3@6");
+    await scene.stop();
+    damage(scene);
+    scene.host.disk.remove("/data/moldau-inventory");
     await assert.rejects(scene.start(), { code: "LEADER_EPOCHS_LOST" });
   });
 }

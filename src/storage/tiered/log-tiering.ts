@@ -73,8 +73,12 @@ export class LogTiering {
    * could leave a log with a gap. On a full disk it uses the reserve. False if the disk refuses.
    */
   async saveLogStart(): Promise<boolean> {
-    const { leaderEpochs, directory } = this.#log;
+    const { leaderEpochs, directory, listing } = this.#log;
     const { reserves } = this.#environment;
+    listing.dropStart(0);
+    const listed = listing.save();
+    if (listed !== undefined && !(await this.#onDisk(() => listed.then(() => listing.saveNow()))))
+      return false;
     if (await this.#onDisk(() => leaderEpochs.persist())) return true;
     return this.#onDisk(() => {
       const reserveRest = reserves.hasSpare(directory) ? reserves.release(directory) : undefined;
@@ -129,6 +133,7 @@ export class LogTiering {
     );
     const goesOn = (): boolean => !log.isOffline && log.config.tiered && isWanted();
     return log.truncation.alone(async () => {
+      log.listing.dropAll();
       await log.truncation.lowerCheckpoints(logStartOffset);
       if (!goesOn()) return false;
       log.truncateFullyAndStartAt(logStartOffset);

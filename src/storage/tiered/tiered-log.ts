@@ -5,6 +5,7 @@ import type { LogTruncation } from "../log-truncation.ts";
 import type { CachedLog } from "../page-cache.ts";
 import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
+import type { LogListing } from "../inventory/log-listing.ts";
 
 /** The members of a log that the files of this folder and retention use. */
 export interface TieredLog extends CachedLog {
@@ -16,6 +17,7 @@ export interface TieredLog extends CachedLog {
   readonly segments: readonly LogSegment[];
   readonly leaderEpochs: LeaderEpochCache;
   readonly truncation: LogTruncation;
+  readonly listing: LogListing;
   readonly pins: { producersAt(offset: number): Promise<readonly SnapshotEntry[] | undefined> };
   readonly logStartOffset: number;
   readonly highWatermark: number;

@@ -1,17 +1,25 @@
 import assert from "node:assert/strict";
 import type { LogConfig } from "../../config/log-config.ts";
-import { silentLogger } from "../../logging/logger.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
 import { SimWorld, type SimHost } from "../../platform/simulated/platform.ts";
-import { LogManager } from "../log-manager.ts";
+import type { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
 import { transactional } from "../producers/producer-batches.fixture.ts";
-import { batchOf, logConfig, NOW_MS, settings, TOPIC_ID } from "../storage.fixture.ts";
+import {
+  openWithInventory,
+  noAlarmLogger,
+  batchOf,
+  logConfig,
+  NOW_MS,
+  settings,
+  TOPIC_ID,
+} from "../storage.fixture.ts";
 
 const place = { topic: "orders", partition: 0 };
 
 /** A tiered log on a simulated disk. By default it keeps no copied segment. */
 export class TieredScene {
+  logger = noAlarmLogger;
   readonly host: SimHost;
   readonly clock: SimWorld["clock"];
   readonly world: SimWorld;
@@ -51,9 +59,9 @@ export class TieredScene {
   }
 
   async start(): Promise<void> {
-    this.manager = LogManager.open({
+    this.manager = openWithInventory({
       platform: this.host.start(() => undefined).platform,
-      logger: silentLogger,
+      logger: this.logger,
       settings: settings("/data"),
       nodeId: 1,
       format: { clusterId: "c" },

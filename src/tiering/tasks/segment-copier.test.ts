@@ -79,7 +79,7 @@ test("closed segments below the last stable offset are announced, uploaded and f
   );
   assert.deepEqual([await copy(), copier.awaitedOffset], [false, 4]);
   await scene.settle();
-  assert.deepEqual([await copy(), copier.waitingMs], [false, 1000]);
+  assert.deepEqual([await copy(), Math.round(copier.waitingMs)], [false, 1000]);
   scene.append(ending("abort"));
   log.tiering.roll();
   for (const expected of [true, true, true, false]) assert.equal(await copy(), expected);

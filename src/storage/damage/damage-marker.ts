@@ -1,0 +1,65 @@
+/** A file in the folder of a log says that the log has lost records. Apache Kafka ignores it. */
+import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
+import { decodeMessage, encodeMessage } from "../../protocol/codec.ts";
+import { array, bool, int64, message, struct, type ValueOf } from "../../protocol/schema.ts";
+import {
+  FORMAT_TRAITS,
+  FORMAT_VERSION,
+  formatCheckedFile,
+  readCheckedFile,
+} from "../inventory/checked-file.ts";
+import type { LogSegment } from "../segments/log-segment.ts";
+import { segmentSummary } from "../segments/segment-summary.ts";
+
+export const DAMAGE_MARKER_FILE = "moldau-damage";
+
+const damageMarker = message("DamageMarker", FORMAT_TRAITS, {
+  sinceMs: int64("0+"),
+  /** What the damaged segments should be. Each start compares them with their files again. */
+  segments: array("0+", struct("Loss", { ...segmentSummary.fields, areAbortsUnknown: bool("0+") })),
+  /** Segments that may have replaced damaged ones. */
+  rebuilt: array("0+", segmentSummary),
+  /** The end of the log before segments were set aside, or −1. */
+  refetchTo: int64("0+"),
+  /** The names of the folders with those segments. */
+  keptFolders: array("0+", "string"),
+});
+export type DamageMarker = ValueOf<typeof damageMarker>;
+
+export function newMarker(sinceMs: number): DamageMarker {
+  return {
+    sinceMs: Math.floor(sinceMs),
+    segments: [],
+    rebuilt: [],
+    refetchTo: -1,
+    keptFolders: [],
+  };
+}
+
+export function lossesOf(segments: readonly Pick<LogSegment, "loss">[]): DamageMarker["segments"] {
+  return segments.flatMap(({ loss }) =>
+    loss === undefined ? [] : { ...loss.expected, areAbortsUnknown: loss.areAbortsUnknown },
+  );
+}
+
+/** `undefined` if the file cannot be read. */
+export function readDamageMarker(disk: Disk, folder: string): DamageMarker | undefined {
+  const bytes = readCheckedFile(disk, `${folder}/${DAMAGE_MARKER_FILE}`);
+  return typeof bytes === "string" ? undefined : decodeMessage(damageMarker, FORMAT_VERSION, bytes);
+}
+
+/** Writes or removes the file, durably. */
+export function writeDamageMarker(
+  disk: Disk,
+  folder: string,
+  marker: DamageMarker | undefined,
+): void {
+  const path = `${folder}/${DAMAGE_MARKER_FILE}`;
+  if (marker === undefined) {
+    disk.remove(path);
+    disk.syncDirectory(folder);
+  } else {
+    const bytes = formatCheckedFile([encodeMessage(damageMarker, FORMAT_VERSION, marker)]);
+    writeFileAtomically(disk, path, bytes);
+  }
+}

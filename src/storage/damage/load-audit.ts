@@ -1,0 +1,324 @@
+import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
+import { leaderEpochAt } from "../../records/record-batch.ts";
+import { offsetOfFileName, SegmentSuffix, segmentFileName } from "../file-names.ts";
+import type { InventoryEntry } from "../inventory/inventory-entry.ts";
+import { LEADER_EPOCH_FILE } from "../leader-epoch-cache.ts";
+import { readNow } from "../reading/file-reads.ts";
+import { BatchScan } from "../segments/batch-scan.ts";
+import type { LogSegment } from "../segments/log-segment.ts";
+import { bareSummary, UNKNOWN } from "../segments/segment-summary.ts";
+import { indicatesDamage } from "../storage-error.ts";
+import { orphansAmong } from "../temporary-files.ts";
+import { reportRebuilt } from "./damage-events.ts";
+import {
+  DAMAGE_MARKER_FILE,
+  lossesOf,
+  newMarker,
+  readDamageMarker,
+  writeDamageMarker,
+  type DamageMarker,
+} from "./damage-marker.ts";
+import { auditSegments, restoreEpochs, type ExpectedSegment } from "./folder-audit.ts";
+import {
+  applyFindings,
+  inspectRecords,
+  repairIndexes,
+  segmentOfError,
+  type CheckedLog,
+} from "./segment-check.ts";
+import { replayFrom } from "./transaction-replay.ts";
+
+/** What the inventory and the checkpoints say about a log. */
+interface AuditedLog {
+  readonly folder: string;
+  readonly wasClosed: boolean;
+  readonly recoveryPoint: number | undefined;
+  readonly logStartOffset: number;
+  readonly highWatermark: number;
+  readonly entry?: InventoryEntry | undefined;
+  readonly isContinued?: boolean;
+  readonly cutsAtDamage?: boolean;
+}
+
+type LoadedParts = CheckedLog & { readonly segments: { readonly all: LogSegment[] } };
+
+/** Tells damage from the torn end of a crash while a log is loaded. It writes the marker before any evidence is destroyed. */
+export class LoadAudit {
+  marker: DamageMarker | undefined;
+  /** The index of the first segment that recovery reads. */
+  recoveryIndex = 0;
+  readonly #parts: LoadedParts;
+  readonly #log: AuditedLog;
+  readonly #badIndexes: LogSegment[] = [];
+  readonly #checked: LogSegment[] = [];
+  #reachedOffset = 0;
+  #lastEpoch = -1;
+
+  constructor(parts: LoadedParts, log: AuditedLog) {
+    this.#parts = parts;
+    this.#log = log;
+  }
+
+  /** Opens the segments that the log should have, and checks those whose files differ from the inventory. */
+  openSegments(
+    names: readonly string[],
+    segmentAt: (baseOffset: number, createdMs: number) => LogSegment,
+  ): void {
+    const { environment, epochs, segments } = this.#parts;
+    const { disk, clock } = environment;
+    const { folder, entry, wasClosed, recoveryPoint = 0 } = this.#log;
+    const sizes = new Map<number, number>();
+    const times = new Map<number, number>();
+    for (const name of names) {
+      const base = name.endsWith(SegmentSuffix.log) ? offsetOfFileName(name) : undefined;
+      if (base === undefined || name !== segmentFileName(base, SegmentSuffix.log)) continue;
+      const status = disk.status(`${folder}/${name}`);
+      sizes.set(base, status?.sizeBytes ?? 0);
+      times.set(base, Math.floor(status?.modifiedMs ?? 0));
+    }
+    if (entry !== undefined && restoreEpochs(epochs, entry) && wasClosed && sizes.size > 0)
+      reportRebuilt(environment, `${folder}/${LEADER_EPOCH_FILE}`);
+    const expected = this.#expect(names, sizes);
+    // If a segment ends at the recovery point, its records are on the disk, but its indexes may not be finished.
+    const lastSynced = expected.findLastIndex(({ baseOffset }) => baseOffset < recoveryPoint);
+    this.recoveryIndex = wasClosed ? expected.length : Math.max(0, lastSynced);
+    for (const [i, { baseOffset, summary }] of expected.entries()) {
+      const segment = segmentAt(baseOffset, times.get(baseOffset) ?? clock.nowMs());
+      const sizeBytes = sizes.get(baseOffset) ?? 0;
+      const mayHaveGrown = i >= this.recoveryIndex;
+      if (mayHaveGrown) segment.loadFile(sizeBytes, summary ?? bareSummary(baseOffset));
+      else segment.loadFile(sizeBytes, sizeBytes > (summary?.sizeBytes ?? 0) ? undefined : summary);
+      if (!segment.loadIndexes({ mayHaveGrown })) this.#badIndexes.push(segment);
+      else if (!mayHaveGrown && segment.synced?.indexedBytes !== segment.sizeBytes)
+        segment.synced = segment.summary();
+      segments.all.push(segment);
+    }
+    const isDue = (segment: LogSegment, i: number): boolean =>
+      expected[i]!.isSuspect || (i < this.recoveryIndex && this.hasBadIndexes(segment));
+    this.#check(
+      segments.all.filter((segment, i) => isDue(segment, i) && !this.#hasUnknownEnd(segment)),
+    );
+  }
+
+  hasBadIndexes(segment: LogSegment): boolean {
+    return this.#badIndexes.includes(segment);
+  }
+
+  /** Runs a step of the loading. If it meets damage, the segment gets its holes, and the step is repeated. */
+  retrying<T>(step: () => T): T {
+    for (;;) {
+      try {
+        return step();
+      } catch (error) {
+        const segment = segmentOfError(error, this.#log.folder, this.#parts.segments.all);
+        if (
+          segment === undefined ||
+          this.#checked.includes(segment) ||
+          this.#log.cutsAtDamage === true
+        )
+          throw error;
+        this.#parts.producers.state.clear(0);
+        this.#check([segment]);
+      }
+    }
+  }
+
+  /** Whether the batch of a recovery's scan can continue at `nextOffset`. No checksum covers its base offset and its epoch. */
+  fits(segment: LogSegment, scan: BatchScan, nextOffset: number): boolean {
+    const { digest } = segment;
+    const { bytes, at, position, baseOffset, lastOffset } = scan;
+    const isGap = baseOffset > nextOffset;
+    const epochBefore = this.#lastEpoch;
+    this.#lastEpoch = leaderEpochAt(bytes, at);
+    if (position < digest.sizeBytes) {
+      if (position < digest.regularBytes && (isGap || this.#parts.epochs.contradicts(bytes, at)))
+        return false;
+      return digest.endOffset === UNKNOWN || lastOffset < digest.endOffset;
+    }
+    if (!isGap && this.#lastEpoch === epochBefore) return true;
+    const next = new BatchScan(
+      segment.file,
+      position + scan.sizeBytes,
+      segment.sizeBytes,
+      "headers",
+    );
+    const isListed = this.#log.entry !== undefined;
+    if (next.next()) {
+      const isLoneEpoch =
+        this.#lastEpoch !== epochBefore &&
+        epochBefore >= 0 &&
+        leaderEpochAt(next.bytes, next.at) === epochBefore;
+      return !(isGap && next.baseOffset <= lastOffset) && !(isListed && isLoneEpoch);
+    }
+    if (!isGap) return true;
+    const later = this.#parts.segments.all.find((one) => one.baseOffset > segment.baseOffset);
+    if (later !== undefined) return lastOffset < later.baseOffset;
+    // Only a follower appends after a gap, and it can fetch that batch again.
+    return !isListed || digest.regularBytes < Infinity || lastOffset + 1 === this.#reachedOffset;
+  }
+
+  /** The end of a log that was closed; `undefined` if its last segment has invalid bytes that are not known to be records. */
+  endOfClosed(last: LogSegment): number | undefined {
+    if (this.#checked.includes(last)) return last.digest.endOffset;
+    const { recoveryPoint = 0, highWatermark, entry } = this.#log;
+    const found = this.hasBadIndexes(last) ? undefined : readEnd(last, this.#parts);
+    if (last.digest.endOffset !== UNKNOWN && entry !== undefined) {
+      if (found !== last.digest.endOffset) this.#check([last]);
+      return last.digest.endOffset;
+    }
+    // Without an inventory two checkpoints must agree that the log was longer.
+    const syncedTo = entry?.endOffset ?? Math.min(recoveryPoint, highWatermark);
+    const isWhole = found !== undefined && found >= syncedTo;
+    last.digest.endOffset = isWhole ? found : Math.max(recoveryPoint, last.baseOffset);
+    if (!isWhole) {
+      const { holes } = readNow(inspectRecords(this.#parts, last));
+      if (holes.length > 0 && !holes.some(({ fromOffset }) => fromOffset < syncedTo))
+        return undefined;
+      this.#badIndexes.push(last);
+      this.#check([last]);
+    }
+    last.synced = last.summary();
+    return last.digest.endOffset;
+  }
+
+  #hasUnknownEnd(segment: LogSegment): boolean {
+    return segment === this.#parts.segments.all.at(-1) && segment.digest.endOffset === UNKNOWN;
+  }
+
+  #expect(names: readonly string[], sizes: ReadonlyMap<number, number>): ExpectedSegment[] {
+    const { environment, producers } = this.#parts;
+    const { disk, clock } = environment;
+    const { folder, entry, logStartOffset, highWatermark, isContinued, wasClosed } = this.#log;
+    const isMarked = names.includes(DAMAGE_MARKER_FILE);
+    const marker = isMarked ? readDamageMarker(disk, folder) : undefined;
+    if (isMarked) this.marker = marker ?? newMarker(clock.nowMs());
+    const indexes = orphansAmong(names);
+    // Apache Kafka sometimes leaves the index of a deleted segment behind, but never a log without segments.
+    const areEvidence = isContinued === true || (wasClosed && sizes.size === 0);
+    const orphans = indexes
+      .filter((name) => areEvidence && name.endsWith(SegmentSuffix.offsetIndex))
+      .map((name) => offsetOfFileName(name)!);
+    const reachedOffset = Math.max(
+      highWatermark,
+      entry?.endOffset ?? 0,
+      producers.snapshots.latestOffset ?? 0,
+    );
+    this.#reachedOffset = reachedOffset;
+    const expected = auditSegments({
+      sizes,
+      orphans,
+      entry,
+      marker,
+      logStartOffset,
+      reachedOffset,
+    });
+    for (const name of indexes)
+      if (!expected.some(({ baseOffset }) => baseOffset === offsetOfFileName(name)))
+        disk.remove(`${folder}/${name}`);
+    // A marker that is damaged itself may have named any segment.
+    return isMarked && marker === undefined
+      ? expected.map((one) => ({ ...one, isSuspect: true }))
+      : expected;
+  }
+
+  #check(suspects: readonly LogSegment[]): void {
+    if (suspects.length === 0) return;
+    const parts = this.#parts;
+    const healed = suspects.filter((segment) => this.#inspect(segment));
+    this.#mark();
+    for (const segment of suspects) segment.file.create();
+    for (const segment of suspects) {
+      if (parts.segments.all.indexOf(segment) >= this.recoveryIndex) {
+        this.#badIndexes.push(segment);
+        continue;
+      }
+      const isReported = this.retrying(() =>
+        readNow(repairIndexes(parts, segment, { mustRebuild: true })),
+      );
+      if (
+        !isReported &&
+        segment.loss === undefined &&
+        segment.sizeBytes > 0 &&
+        !healed.includes(segment)
+      )
+        reportRebuilt(parts.environment, segment.offsetIndex.file.path);
+      segment.synced = segment.summary();
+    }
+    for (const segment of healed) {
+      parts.environment.logger.info(`${segment.file.path} is whole again`);
+      this.retrying(() => readNow(replayFrom(parts, segment)));
+    }
+  }
+
+  /** Gives a segment its holes. Returns whether it was damaged before, and is whole now. */
+  #inspect(segment: LogSegment): boolean {
+    const { baseOffset, file } = segment;
+    const marked = this.marker?.segments.find((one) => one.baseOffset === baseOffset);
+    const sizeBytes = this.#parts.environment.disk.status(file.path)?.sizeBytes ?? 0;
+    const rebuilt =
+      marked &&
+      this.marker?.rebuilt.findLast(
+        (one) => one.baseOffset === baseOffset && one.sizeBytes === sizeBytes,
+      );
+    this.#checked.push(segment);
+    const { synced } = segment;
+    if (rebuilt !== undefined) {
+      segment.loadFile(sizeBytes, rebuilt);
+      if (readNow(inspectRecords(this.#parts, segment)).holes.length === 0) return true;
+      segment.loadFile(sizeBytes, synced);
+    }
+    const expected = marked ?? {
+      ...(synced ?? segment.summary()),
+      endOffset: segment.digest.endOffset,
+    };
+    segment.loss = { expected, areAbortsUnknown: marked?.areAbortsUnknown ?? false, reason: "" };
+    applyFindings(segment, readNow(inspectRecords(this.#parts, segment)));
+    return marked !== undefined && file.holes.length === 0;
+  }
+
+  #mark(): void {
+    const { environment, segments, directory } = this.#parts;
+    const hasLost = ({ file }: LogSegment): boolean =>
+      file.holes.some(
+        ({ fromOffset, toOffset }) => toOffset > Math.max(fromOffset, this.#log.logStartOffset),
+      );
+    const marker = this.marker ?? newMarker(environment.clock.nowMs());
+    const isNew = ({ baseOffset }: LogSegment): boolean =>
+      !marker.segments.some((one) => one.baseOffset === baseOffset);
+    const found = segments.all.filter((segment) => hasLost(segment) && isNew(segment));
+    if (found.length === 0) return;
+    this.marker = { ...marker, segments: [...marker.segments, ...lossesOf(found)] };
+    try {
+      writeDamageMarker(environment.disk, this.#log.folder, this.marker);
+    } catch (error) {
+      if (!isTemporaryDiskError(error)) throw error;
+      directory.survives(error);
+      // The log writes the marker as soon as it can, because its segments differ from these.
+      this.marker = marker;
+    }
+  }
+}
+
+/** Reads the batches from the last index entry on. Returns the offset after them, or `undefined` if they are not valid. */
+function readEnd(last: LogSegment, { epochs }: CheckedLog): number | undefined {
+  try {
+    const entry = last.offsetIndex.lastEntry;
+    if (entry.position < 0 || (entry.position >= last.sizeBytes && last.sizeBytes > 0))
+      return undefined;
+    const scan = new BatchScan(last.file, entry.position, last.sizeBytes, "whole");
+    let nextOffset = last.baseOffset;
+    while (scan.next()) {
+      const isEntry = scan.position === entry.position && entry.position > 0;
+      if (scan.baseOffset < nextOffset || (isEntry && scan.lastOffset > entry.offset))
+        return undefined;
+      if (scan.position < last.digest.regularBytes && epochs.contradicts(scan.bytes, scan.at))
+        return undefined;
+      nextOffset = scan.lastOffset + 1;
+    }
+    const isEntryWithin = entry.position === 0 || entry.offset < nextOffset;
+    return scan.scanEnd === "whole" && isEntryWithin ? nextOffset : undefined;
+  } catch (error) {
+    if (indicatesDamage(error)) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,190 @@
+import type { Uuid } from "../../core/uuid.ts";
+import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { PARTITION_METADATA_FILE, restorePartitionMetadata } from "../partition-metadata.ts";
+import { readNow, readWhile, type FileReads, type ReadableFile } from "../reading/file-reads.ts";
+import type { LogSegment } from "../segments/log-segment.ts";
+import { DamagedFileError } from "../storage-error.ts";
+import type { TieredLog } from "../tiered/tiered-log.ts";
+import { reportRebuilt } from "./damage-events.ts";
+import type { LogDamage } from "./log-damage.ts";
+import {
+  applyFindings,
+  inspectRecords,
+  repairIndexes,
+  segmentOfError,
+  type CheckedLog,
+} from "./segment-check.ts";
+
+interface VerifiedLog extends TieredLog {
+  readonly topicId: Uuid | undefined;
+  readonly damage: LogDamage;
+}
+
+export interface CheckedParts extends CheckedLog {
+  /** Makes the reads under way begin again. */
+  readonly invalidateReads: () => void;
+}
+
+/** Checks the segments of a log that is in use, and passes lost records on to its {@link LogDamage}. */
+export class LogChecks {
+  readonly #log: VerifiedLog;
+  readonly #parts: CheckedParts;
+  #underWay: Map<LogSegment, Promise<boolean>> | undefined;
+  #checkedEndOffset: number;
+
+  constructor(log: VerifiedLog, parts: CheckedParts) {
+    this.#log = log;
+    this.#parts = parts;
+    this.#checkedEndOffset = log.logEndOffset;
+  }
+
+  /** Checks that the files of segments exist with their sizes. It reads only a file that does not. */
+  checkFiles(segments = this.#log.segments): void {
+    if (!this.#keepsLosses || this.#log.isOffline) return;
+    const { disk } = this.#parts.environment;
+    try {
+      for (const segment of segments) {
+        const { path, holes } = segment.file;
+        const hole = holes.find(({ endPosition }) => endPosition === segment.sizeBytes);
+        if ((disk.status(path)?.sizeBytes ?? -1) >= (hole?.position ?? segment.sizeBytes)) continue;
+        // Files are seldom deleted alone.
+        if (segments !== this.#log.segments) return this.checkFiles();
+        readNow(this.#check(segment, segment.file));
+      }
+    } catch (error) {
+      this.#failed(error);
+    }
+  }
+
+  /** Checks the file of the active segment if it has grown, because appends to a deleted file succeed. */
+  checkAppends(): void {
+    const log = this.#log;
+    log.damage.saveAgain();
+    if (log.logEndOffset !== this.#checkedEndOffset) this.checkFiles(log.segments.slice(-1));
+    this.#checkedEndOffset = log.logEndOffset;
+  }
+
+  /**
+   * Verifies all records and indexes of a segment on other threads, and resolves with whether it is sound and still in the log.
+   * `read` supplies the bytes of its file instead.
+   */
+  async scrub(segment: LogSegment, read?: ReadableFile["readAsync"]): Promise<boolean> {
+    const file = read === undefined ? segment.file : { read: () => 0, readAsync: read };
+    return (
+      (await this.#run(segment, () => this.#check(segment, file))) && segment.loss === undefined
+    );
+  }
+
+  /**
+   * Checks the segment that an error is about, on other threads. Resolves with whether the failed operation can be repeated.
+   * `undefined` if the error does not point to damage of this log.
+   */
+  suspect(error: unknown): Promise<boolean> | undefined {
+    const segment = this.#suspectOf(error);
+    if (segment === undefined) return undefined;
+    const underWay = (this.#underWay ??= new Map<LogSegment, Promise<boolean>>());
+    let checking = underWay.get(segment);
+    if (checking === undefined) {
+      // The failed operation ends first.
+      checking = Promise.resolve()
+        .then(() => this.#run(segment, () => this.#checkAfterError(segment)))
+        .finally(() => underWay.delete(segment));
+      underWay.set(segment, checking);
+    }
+    return checking;
+  }
+
+  /** Runs work that cannot wait. If it meets damage, the segment is checked on the event loop, and the work is repeated. */
+  retrying<T>(work: () => T): T {
+    for (const checked = new Set<LogSegment>(); ;) {
+      try {
+        return work();
+      } catch (error) {
+        const segment = this.#suspectOf(error);
+        if (segment === undefined || checked.has(segment)) throw error;
+        checked.add(segment);
+        if (!readNow(this.#checkAfterError(segment))) throw error;
+      }
+    }
+  }
+
+  /** The metadata log and the copy of a moving replica only rebuild their indexes. Their owners handle lost records. */
+  get #keepsLosses(): boolean {
+    return this.#log.listing.inventory !== undefined;
+  }
+
+  #suspectOf(error: unknown): LogSegment | undefined {
+    const { folder, segments, isOffline } = this.#log;
+    if (isOffline || (error instanceof DiskError && !this.#keepsLosses)) return undefined;
+    return segmentOfError(error, folder, segments);
+  }
+
+  async #run(segment: LogSegment, begin: () => FileReads<boolean>): Promise<boolean> {
+    const log = this.#log;
+    const isThere = (): boolean => !log.isOffline && log.segments.includes(segment);
+    while (isThere()) {
+      const { truncations, holes } = segment.file;
+      const isUnchanged = (): boolean =>
+        isThere() && segment.file.truncations === truncations && segment.file.holes === holes;
+      try {
+        const result = await readWhile(begin(), isUnchanged);
+        if (result !== undefined) return result;
+      } catch (error) {
+        this.#failed(error);
+        return false;
+      }
+    }
+    return false;
+  }
+
+  *#checkAfterError(segment: LogSegment): FileReads<boolean> {
+    this.checkFiles();
+    return yield* this.#check(segment, segment.file);
+  }
+
+  /** Returns false for lost records of a log that keeps no losses. */
+  *#check(segment: LogSegment, file: ReadableFile): FileReads<boolean> {
+    const log = this.#log;
+    const findings = yield* inspectRecords(this.#parts, segment, file);
+    if (findings.holes.length > 0 && !this.#keepsLosses) return false;
+    const isHealed = segment.loss !== undefined && findings.holes.length === 0;
+    if (isHealed) log.damage.replaced(segment);
+    const isChanged = applyFindings(segment, findings);
+    try {
+      if (this.#keepsLosses) this.#restoreFolder();
+      if (isChanged) this.#parts.invalidateReads();
+    } finally {
+      if (isChanged) log.damage.update();
+    }
+    if (log.isOffline || !log.segments.includes(segment)) return true;
+    segment.file.create();
+    const repair = repairIndexes(this.#parts, segment, { mustRebuild: isChanged });
+    if (isChanged ? readNow(repair) : yield* repair) this.#parts.invalidateReads();
+    if (log.damage.isDamaged) log.damage.update();
+    if (isHealed) void log.damage.mended();
+    return true;
+  }
+
+  /** Without its topic id, the next start would take the folder for a stray one. */
+  #restoreFolder(): void {
+    const { folder, topicId, leaderEpochs } = this.#log;
+    const { environment } = this.#parts;
+    const path = `${folder}/${PARTITION_METADATA_FILE}`;
+    if (topicId === undefined || environment.disk.status(path) !== undefined) return;
+    this.#log.directory.checkDevice();
+    restorePartitionMetadata(environment.disk, folder, topicId);
+    leaderEpochs.markUnsynced();
+    reportRebuilt(environment, path);
+  }
+
+  #failed(error: unknown): void {
+    const log = this.#log;
+    if (!(error instanceof DiskError || error instanceof DamagedFileError)) throw error;
+    if (log.isOffline) return;
+    if (isTemporaryDiskError(error)) log.directory.survives(error);
+    else if (error instanceof DiskError) log.directory.fail(error);
+    // The replay of transactions has met damage in another segment.
+    else void this.suspect(error);
+  }
+}

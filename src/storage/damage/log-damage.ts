@@ -1,0 +1,300 @@
+import { MoldauError } from "../../core/errors.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { asideFolderName, STRAY_FOLDER_SUFFIX, uniqueOf } from "../file-names.ts";
+import { guarded } from "../log-failures.ts";
+import { readWhile, type FileReads } from "../reading/file-reads.ts";
+import type { LogSegment } from "../segments/log-segment.ts";
+import type { TieredLog } from "../tiered/tiered-log.ts";
+import { lossesOf, newMarker, writeDamageMarker, type DamageMarker } from "./damage-marker.ts";
+import type { CheckedLog } from "./segment-check.ts";
+import { replayFrom, usesTransactions } from "./transaction-replay.ts";
+
+/** Offsets that a segment has lost. */
+export interface DamagedRange {
+  /** The base offset of the segment. */
+  readonly baseOffset: number;
+  readonly fromOffset: number;
+  /** The offset after the last lost one. */
+  readonly toOffset: number;
+  readonly path: string;
+  readonly reason: string;
+}
+
+interface DamagedLog extends TieredLog {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+interface DamagedSegment extends Pick<LogSegment, "baseOffset" | "loss"> {
+  readonly file: Pick<LogSegment["file"], "path" | "holes">;
+}
+
+const NO_RANGES: readonly DamagedRange[] = [];
+
+/** The records that a log has lost, from the moment they are found until they are stored again. */
+export class LogDamage {
+  /** Whether a repair is expected, so that reads of damaged ranges get a retriable error. The broker sets it. */
+  isRepairable = false;
+  readonly #log: DamagedLog;
+  readonly #parts: CheckedLog;
+  #marker: DamageMarker | undefined;
+  #ranges = NO_RANGES;
+  #hidesTransactions = false;
+  #isSaved = true;
+  /** Damaged segments whose records are back. They count as damaged until {@link mended} has run. */
+  #replaced: readonly DamagedSegment[] = [];
+
+  constructor(log: DamagedLog, parts: CheckedLog, marker: DamageMarker | undefined) {
+    this.#log = log;
+    this.#parts = parts;
+    this.#marker = marker;
+  }
+
+  get isDamaged(): boolean {
+    return this.#marker !== undefined;
+  }
+
+  /** The lost offsets from the log start on, in ascending order. */
+  get ranges(): readonly DamagedRange[] {
+    return this.#ranges;
+  }
+
+  /** Whether the last records are lost. The log takes no appends then, because its producers may be unknown. */
+  get isEndLost(): boolean {
+    return this.#ranges.length > 0 && this.#ranges.at(-1)!.toOffset >= this.#log.logEndOffset;
+  }
+
+  /** Whether aborts may be unknown, so that aborted records would look committed. */
+  get hidesTransactions(): boolean {
+    return this.#hidesTransactions;
+  }
+
+  get sinceMs(): number | undefined {
+    return this.#marker?.sinceMs;
+  }
+
+  /** The end of the log before {@link setAside}; `undefined` unless it is being fetched again. */
+  get refetchTo(): number | undefined {
+    const offset = this.#marker?.refetchTo ?? -1;
+    return offset < 0 ? undefined : offset;
+  }
+
+  /** The first range that ends above `offset`. */
+  rangeFrom(offset: number): DamagedRange | undefined {
+    return this.#ranges.length === 0
+      ? undefined
+      : this.#ranges.find(({ toOffset }) => toOffset > offset);
+  }
+
+  /** Brings the ranges and the marker up to date with the segments, and reports new damage. */
+  update(): void {
+    const { segments, logStartOffset } = this.#log;
+    const { environment } = this.#parts;
+    const damaged = [...segments.filter(({ loss }) => loss !== undefined), ...this.#replaced];
+    const before = this.#ranges;
+    this.#ranges = damaged
+      .flatMap((segment) => rangesOf(segment, logStartOffset))
+      .sort((a, b) => a.fromOffset - b.fromOffset);
+    const areAbortsUnknown = damaged.some(({ loss }) => loss?.areAbortsUnknown === true);
+    this.#hidesTransactions =
+      this.#ranges.length > 0 &&
+      (areAbortsUnknown || this.#replaced.length > 0) &&
+      usesTransactions(this.#parts);
+    const isKnown = (range: DamagedRange): boolean =>
+      before.some((old) => old.fromOffset <= range.fromOffset && range.toOffset <= old.toOffset);
+    this.#report(this.#ranges.filter((range) => !isKnown(range)));
+    const old = this.#marker;
+    const isDamaged = this.#ranges.length > 0 || this.refetchTo !== undefined;
+    const marker = {
+      ...(old ?? newMarker(environment.clock.nowMs())),
+      segments: lossesOf(damaged),
+    };
+    this.#save(isDamaged ? marker : undefined);
+    const hasChanged =
+      JSON.stringify([old, before]) !== JSON.stringify([this.#marker, this.#ranges]);
+    if (hasChanged) environment.onDamage(this.#log.name);
+  }
+
+  /** Writes the marker if the disk has refused it before. */
+  saveAgain(): void {
+    if (!this.#isSaved) this.#save(this.#marker);
+  }
+
+  /**
+   * Moves the first damaged segment and all later ones to a folder beside the log, so that the log can be fetched again. It
+   * blocks the event loop. False if the disk refuses, or a truncation is under way.
+   */
+  setAside(): boolean {
+    const log = this.#log;
+    const { disk, random, logger } = this.#parts.environment;
+    const marker = this.#marker;
+    const offset = this.#ranges[0]?.baseOffset;
+    if (marker === undefined || offset === undefined) return marker !== undefined;
+    if (log.truncation.isUnderWay || log.isOffline) return false;
+    const name = asideFolderName(
+      log.topic,
+      log.partition,
+      uniqueOf(random.bytes(16)),
+      STRAY_FOLDER_SUFFIX,
+    );
+    const folder = `${log.directory.path}/${name}`;
+    const refetchTo = Math.max(marker.refetchTo, log.logEndOffset);
+    this.#save({ ...marker, refetchTo, keptFolders: [...marker.keptFolders, name] });
+    const isPrepared =
+      this.#isSaved &&
+      guarded(log, logger, false, () => {
+        disk.makeDirectory(folder);
+        disk.syncDirectory(log.directory.path);
+        return true;
+      });
+    if (!isPrepared) {
+      this.#save(marker);
+      return false;
+    }
+    try {
+      for (const segment of log.segments.toReversed())
+        if (segment.baseOffset >= offset) segment.moveRecordsTo(folder);
+      disk.syncDirectory(folder);
+      this.#replaced = [];
+      if (offset <= log.localStartOffset) log.truncateFullyAndStartAt(log.logStartOffset);
+      else log.truncation.runNow(offset);
+      disk.syncDirectory(log.folder);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      log.directory.fail(error);
+    }
+    if (log.isOffline) return false;
+    this.update();
+    return this.#ranges.length === 0;
+  }
+
+  /** Ends the repair of a log that has caught up with its leader. With `keepsFiles` the old segments stay. False if it is still damaged. */
+  async refetched({ keepsFiles } = { keepsFiles: false }): Promise<boolean> {
+    const log = this.#log;
+    const { environment } = this.#parts;
+    const marker = this.#marker;
+    if (marker === undefined) return true;
+    if (!(await this.#sync()) || this.#ranges.length > 0 || this.#marker !== marker)
+      return !this.isDamaged;
+    this.#save(undefined);
+    const folders = marker.keptFolders.map((name) => `${log.directory.path}/${name}`);
+    if (!keepsFiles && log.recoveryPoint >= marker.refetchTo)
+      environment.unlinkLater(log.directory, folders, 0);
+    else {
+      environment.logger.warn(
+        `${log.name} ends at offset ${log.logEndOffset} now, and ended at ${marker.refetchTo} when it was damaged. ` +
+          `Its old segments may have records that the leader lacks, so they are kept in ${folders.join(", ")}`,
+      );
+    }
+    environment.onDamage(log.name);
+    return true;
+  }
+
+  /** Notes a segment that will replace a damaged one, so that the next start accepts either. False if the disk refuses. */
+  announce(rebuilt: LogSegment): boolean {
+    const marker = this.#marker;
+    if (marker !== undefined)
+      this.#save({ ...marker, rebuilt: [...marker.rebuilt, rebuilt.summary()] });
+    return this.#isSaved;
+  }
+
+  /** The records of a damaged segment are back. Call {@link mended} next. */
+  replaced({ baseOffset, loss, file }: LogSegment): void {
+    const { path, holes } = file;
+    if (loss !== undefined)
+      this.#replaced = [...this.#replaced, { baseOffset, loss, file: { path, holes } }];
+  }
+
+  /** Rebuilds what depends on the records of replaced segments, syncs it, and ends their damage. False if it has to be repeated. */
+  async mended(): Promise<boolean> {
+    const replaced = this.#replaced;
+    try {
+      if (!(await this.#replay(replaced))) return false;
+    } catch (error) {
+      if (!(error instanceof MoldauError)) throw error;
+      if (!this.#log.isOffline) this.#log.directory.survives(error);
+      return false;
+    }
+    if (!(await this.#sync())) return false;
+    this.#replaced = this.#replaced.filter((one) => !replaced.includes(one));
+    this.update();
+    return true;
+  }
+
+  async #replay(replaced: readonly DamagedSegment[]): Promise<boolean> {
+    const log = this.#log;
+    const { producers, segments } = this.#parts;
+    const first = log.segments.find((one) =>
+      replaced.some(({ baseOffset }) => baseOffset === one.baseOffset),
+    );
+    const isInDoubt = ({ loss }: DamagedSegment): boolean =>
+      loss !== undefined && (loss.areAbortsUnknown || loss.expected.abortEntries > 0);
+    if (first === undefined || !(replaced.some(isInDoubt) || usesTransactions(this.#parts)))
+      return true;
+    const goesOn = (): boolean => !log.isOffline && log.segments.includes(first);
+    const parts = this.#parts;
+    const replay = function* (): FileReads<boolean> {
+      yield* replayFrom(parts, first);
+      producers.rebuild(segments, log.logStartOffset, log.logEndOffset);
+      producers.state.onHighWatermark(log.highWatermark);
+      return true;
+    };
+    if ((await readWhile(replay(), goesOn)) !== true) return false;
+    for (const segment of log.segments.slice(log.segments.indexOf(first)))
+      if (goesOn()) await segment.transactionIndex.datasync();
+    if (goesOn()) await producers.snapshots.sync();
+    if (goesOn()) await parts.environment.disk.syncDirectoryAsync(log.folder);
+    return true;
+  }
+
+  async #sync(): Promise<boolean> {
+    const log = this.#log;
+    try {
+      await log.flush({ complete: true });
+    } catch {
+      // The log directory handles the failure.
+      return false;
+    }
+    await log.listing.record();
+    return !log.isOffline;
+  }
+
+  #report(ranges: readonly DamagedRange[]): void {
+    const { logger, damageCounts } = this.#parts.environment;
+    for (const [path, ofFile] of Map.groupBy(ranges, (range) => range.path)) {
+      const offsets = ofFile.map(({ fromOffset, toOffset }) => `${fromOffset} to ${toOffset - 1}`);
+      damageCounts.found++;
+      logger.error(
+        `${this.#log.name} is damaged: the offsets ${offsets.join(", ")} cannot be read from ${path}, because ${ofFile[0]!.reason}`,
+      );
+    }
+  }
+
+  #save(marker: DamageMarker | undefined): void {
+    const log = this.#log;
+    const { disk, logger, reserves } = this.#parts.environment;
+    if (this.#isSaved && JSON.stringify(marker) === JSON.stringify(this.#marker)) return;
+    this.#marker = marker;
+    const reserveRest = log.directory.isFull ? reserves.release(log.directory) : undefined;
+    this.#isSaved = guarded(log, logger, false, () => {
+      writeDamageMarker(disk, log.folder, marker);
+      return true;
+    });
+    reserveRest?.();
+  }
+}
+
+function rangesOf(
+  { baseOffset, file, loss }: DamagedSegment,
+  logStartOffset: number,
+): DamagedRange[] {
+  return file.holes
+    .map(({ fromOffset, toOffset }) => ({
+      baseOffset,
+      fromOffset: Math.max(fromOffset, logStartOffset),
+      toOffset,
+      path: file.path,
+      reason: loss?.reason ?? "",
+    }))
+    .filter(({ fromOffset, toOffset }) => fromOffset < toOffset);
+}

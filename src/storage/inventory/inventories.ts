@@ -1,0 +1,90 @@
+import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
+import type { LogDirectory } from "../directories/log-directory.ts";
+import { uniqueOf } from "../file-names.ts";
+import type { LogEnvironment } from "../log-environment.ts";
+import type { Log } from "../log.ts";
+import { readInventoryId, writeInventoryId } from "./inventory-id.ts";
+import { Inventory } from "./inventory.ts";
+
+/** Entries that are brought up to date before other events are handled. */
+const LOGS_PER_TURN = 256;
+
+/** The inventories of all directories of a node. */
+export class Inventories {
+  readonly id: string;
+  /** Whether no other program has used the directories since the last process that kept inventories. */
+  readonly isContinued: boolean;
+  readonly #environment: LogEnvironment;
+  readonly #logs: ReadonlyMap<string, Log>;
+  readonly #metadataFolder: string;
+  readonly #inventories = new Map<LogDirectory, Inventory>();
+
+  constructor(environment: LogEnvironment, logs: ReadonlyMap<string, Log>, metadataFolder: string) {
+    this.#environment = environment;
+    this.#logs = logs;
+    this.#metadataFolder = metadataFolder;
+    const found = readInventoryId(environment.disk, metadataFolder);
+    this.isContinued = found !== undefined;
+    this.id = found ?? uniqueOf(environment.random.bytes(16));
+  }
+
+  /** Makes the next start trust the inventories. */
+  writeId(): void {
+    try {
+      writeInventoryId(this.#environment.disk, this.#metadataFolder, this.id);
+    } catch (error) {
+      // A node must start on a full disk. Its next start rebuilds the inventories.
+      if (!isTemporaryDiskError(error)) throw error;
+    }
+  }
+
+  of(directory: LogDirectory): Inventory {
+    const inventory =
+      this.#inventories.get(directory) ?? new Inventory(this.#environment, directory, this.id);
+    this.#inventories.set(directory, inventory);
+    return inventory;
+  }
+
+  adopt(log: Log): void {
+    log.listing.inventory = this.of(log.directory);
+  }
+
+  /** Adopts the logs of the start, and drops the entries of all others. */
+  adoptLoaded(): void {
+    for (const log of this.#logs.values()) this.adopt(log);
+    for (const [directory, inventory] of this.#inventories) {
+      for (const name of inventory.names()) {
+        const log = this.#logs.get(name);
+        if (log?.directory !== directory || log.topicId !== inventory.get(name)?.topicId)
+          inventory.lower(name, undefined);
+      }
+      void inventory.save();
+    }
+  }
+
+  /** The entry of a deleted log must not count for a new one with the same name. */
+  forgetNow(directory: LogDirectory, name: string): void {
+    if (this.of(directory).isAhead(name)) this.of(directory).saveNow();
+  }
+
+  /** Writes on other threads, so that {@link forgetNow} finds nothing to do; `undefined` if there is no such entry. */
+  forget(name: string): Promise<unknown> | undefined {
+    const ahead = [...this.#inventories.values()].filter((inventory) => inventory.isAhead(name));
+    return ahead.length === 0 ? undefined : Promise.all(ahead.map((inventory) => inventory.save()));
+  }
+
+  /** Enters what the logs have synced, and writes the files that have changed. */
+  async save(): Promise<void> {
+    let count = 0;
+    for (const log of this.#logs.values()) {
+      log.listing.refresh();
+      if (++count % LOGS_PER_TURN === 0) await yieldToEventLoop(this.#environment.clock);
+    }
+    for (const inventory of this.#inventories.values()) await inventory.save();
+  }
+
+  async stop(): Promise<void> {
+    for (const inventory of this.#inventories.values()) await inventory.stop();
+  }
+}

@@ -1,0 +1,26 @@
+/**
+ * Apache Kafka and earlier versions of Moldau delete and compact segments without updating the inventory. At their start they
+ * also delete every `.cleaned` file of the metadata log. So an inventory counts only while such a file has its id in the name.
+ */
+import type { Disk } from "../../platform/disk.ts";
+import { CLEANED_SUFFIX, segmentFileName } from "../file-names.ts";
+
+const PREFIX = segmentFileName(0, ".moldau-");
+
+export function isInventoryIdFile(name: string): boolean {
+  return name.startsWith(PREFIX) && name.endsWith(CLEANED_SUFFIX);
+}
+
+export function readInventoryId(disk: Disk, metadataFolder: string): string | undefined {
+  if (disk.status(metadataFolder) === undefined) return undefined;
+  return disk
+    .list(metadataFolder)
+    .find(isInventoryIdFile)
+    ?.slice(PREFIX.length, -CLEANED_SUFFIX.length);
+}
+
+/** Creates the file, if the folder exists. The first flush of the metadata log syncs its name. */
+export function writeInventoryId(disk: Disk, metadataFolder: string, id: string): void {
+  if (disk.status(metadataFolder) === undefined) return;
+  disk.open(`${metadataFolder}/${PREFIX}${id}${CLEANED_SUFFIX}`, "write").close();
+}

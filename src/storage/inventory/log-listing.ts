@@ -1,0 +1,164 @@
+import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
+import type { LogFlusher } from "../flushing/log-flusher.ts";
+import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
+import type { LogSegment } from "../segments/log-segment.ts";
+import { bareSummary, type SegmentSummary } from "../segments/segment-summary.ts";
+import { withoutEnd, withoutStart, type InventoryEntry } from "./inventory-entry.ts";
+import type { Inventory } from "./inventory.ts";
+
+interface ListedLog {
+  readonly name: string;
+  readonly topicId: Uuid | undefined;
+  readonly logStartOffset: number;
+  readonly safeRecoveryPoint: number;
+  readonly isOffline: boolean;
+  readonly segments: readonly LogSegment[];
+  readonly leaderEpochs: LeaderEpochCache;
+  readonly truncation: { readonly isUnderWay: boolean };
+}
+
+/**
+ * Keeps the entry of one log in the inventory. The entry grows after a sync, and shrinks durably before files are removed, or a
+ * crash would look like damage. Each removal calls {@link saveNow}, which blocks unless {@link save} has prepared it.
+ */
+export class LogListing {
+  /** `undefined` for the metadata log, and for a log that is being copied or was deleted. */
+  inventory: Inventory | undefined;
+  readonly #log: ListedLog;
+  readonly #flusher: LogFlusher;
+  /** Retention is about to delete the segments below this offset. */
+  #keptFrom = 0;
+  /** The log start that the file has, unless it is ahead. */
+  #savedStart: number;
+  /** The compacted segment that is about to replace others. */
+  #swapping: LogSegment | undefined;
+
+  constructor(log: ListedLog, flusher: LogFlusher) {
+    this.#log = log;
+    this.#flusher = flusher;
+    this.#savedStart = log.logStartOffset;
+  }
+
+  /** Enters what the log has synced. While a removal is not on the disk, a power loss could undo it, so only the start moves. */
+  refresh(): void {
+    const { inventory } = this;
+    const { name, logStartOffset, truncation, isOffline } = this.#log;
+    if (inventory === undefined || this.#flusher.isUnwritten) return;
+    const old = inventory.get(name);
+    const isChanging = !isOffline && (truncation.isUnderWay || this.#swapping !== undefined);
+    if (!isChanging && this.#flusher.areRemovalsSynced) {
+      const entry = this.describe();
+      if (old === undefined || !isSame(old, entry)) inventory.set(entry);
+    } else if (old !== undefined && old.logStartOffset !== logStartOffset) {
+      inventory.set({ ...old, logStartOffset });
+    }
+  }
+
+  /** Retention will delete the segments below `offset`. With 0 it deletes no more. */
+  keepFrom(offset: number): void {
+    this.#keptFrom = offset;
+    if (offset === 0) return;
+    this.dropStart(offset);
+    // Recovery must not begin below the segments that are left.
+    this.refresh();
+  }
+
+  /** The number of segments that {@link keepFrom} has given up, and that are not deleted yet. */
+  get unlistedCount(): number {
+    const { segments } = this.#log;
+    const index = segments.findIndex(({ baseOffset }) => baseOffset >= this.#keptFrom);
+    return index < 0 ? segments.length : index;
+  }
+
+  /** Gives up the segments below `offset`, and enters the log start. */
+  dropStart(offset: number): void {
+    const { logStartOffset } = this.#log;
+    this.#lower((entry) => {
+      const rest = withoutStart(entry, offset);
+      // With an older start, a tiered log would look for the deleted records in the bucket.
+      return this.#savedStart === logStartOffset && rest === entry
+        ? entry
+        : { ...rest, logStartOffset };
+    });
+    this.#savedStart = logStartOffset;
+  }
+
+  dropEnd(offset: number): void {
+    this.#lower((entry) => withoutEnd(entry, offset));
+  }
+
+  dropAll(): void {
+    this.#keptFrom = 0;
+    this.#lower(() => undefined);
+  }
+
+  /** Lets the folder have either `cleaned`, or the `sources` that it replaces. {@link endSwap} follows. */
+  beginSwap(cleaned: LogSegment, sources: readonly LogSegment[]): void {
+    if (this.#swapping === cleaned) return;
+    this.refresh();
+    this.#swapping = cleaned;
+    const lastBase = sources.at(-1)!.baseOffset;
+    const toOffset =
+      this.#log.segments.find(({ baseOffset }) => baseOffset > lastBase)?.baseOffset ??
+      lastBase + 1;
+    const swap = { ...cleaned.summary(), toOffset };
+    this.#lower((entry) => ({ ...entry, swaps: [...entry.swaps, swap] }));
+  }
+
+  endSwap(): void {
+    this.#swapping = undefined;
+  }
+
+  /** `undefined` if the log may change at once. */
+  save(): Promise<void> | undefined {
+    return this.inventory?.isAhead(this.#log.name) === true ? this.inventory.save() : undefined;
+  }
+
+  saveNow(): void {
+    if (this.inventory?.isAhead(this.#log.name) === true) this.inventory.saveNow();
+  }
+
+  /** Resolves when the file has what the log has synced by now. */
+  async record(): Promise<void> {
+    this.refresh();
+    await this.inventory?.save();
+  }
+
+  #lower(change: (entry: InventoryEntry) => InventoryEntry | undefined): void {
+    const entry = this.inventory?.get(this.#log.name);
+    if (entry !== undefined) this.inventory?.lower(entry.name, change(entry));
+  }
+
+  describe(): InventoryEntry {
+    const {
+      name,
+      topicId = ZERO_UUID,
+      logStartOffset,
+      safeRecoveryPoint: recoveryPoint,
+      leaderEpochs,
+    } = this.#log;
+    const syncedTo = this.#flusher.recoveryPoint;
+    const segments: SegmentSummary[] = [];
+    for (const [i, { baseOffset, synced }] of this.#log.segments.entries()) {
+      if (baseOffset >= this.#keptFrom && (i === 0 || baseOffset < syncedTo))
+        segments.push(synced ?? bareSummary(baseOffset));
+    }
+    const endOffset = Math.max(syncedTo, segments.at(-1)?.endOffset ?? 0);
+    const epochs = leaderEpochs.entries.filter(({ startOffset }) => startOffset < endOffset);
+    return { name, topicId, logStartOffset, endOffset, recoveryPoint, epochs, segments, swaps: [] };
+  }
+}
+
+/** Compares without encoding. Summaries and epochs are replaced when they change. */
+function isSame(old: InventoryEntry, entry: InventoryEntry): boolean {
+  const areSame = (a: readonly unknown[], b: readonly unknown[]): boolean =>
+    a.length === b.length && a.every((one, i) => one === b[i]);
+  return (
+    old.logStartOffset === entry.logStartOffset &&
+    old.endOffset === entry.endOffset &&
+    old.recoveryPoint === entry.recoveryPoint &&
+    old.swaps.length === 0 &&
+    areSame(old.segments, entry.segments) &&
+    areSame(old.epochs, entry.epochs)
+  );
+}
