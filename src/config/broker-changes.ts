@@ -1,5 +1,5 @@
 /** Validates changes to the settings of a running broker (KIP-226). */
-import { type BrokerConfig, listenerSetting } from "./broker-config.ts";
+import { type BrokerConfig, declarationOf, listenerSetting } from "./broker-config.ts";
 import { STORE_SETTINGS } from "./security/tls-settings.ts";
 import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import { type ConfigRefusal } from "./config-description.ts";
@@ -58,7 +58,7 @@ function refusedNames(names: readonly string[], isClusterDefault: boolean): stri
 
 function refusedValue(texts: ReadonlyMap<string, string>): string | undefined {
   for (const [name, text] of texts) {
-    const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
+    const declared = declarationOf(name);
     // As in Kafka names without a declaration may be set: plugins read them.
     if (declared === undefined) continue;
     const parsed = declared.type.parse(text);
@@ -127,7 +127,7 @@ export function listDefault(
 ): readonly string[] | undefined {
   let declared;
   if (resource === "topic") declared = topicSettingsByName.get(name);
-  if (resource === "broker") declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
+  if (resource === "broker") declared = declarationOf(name);
   if (declared?.type.kind !== "list") return undefined;
   const text = declared.type.defaultText ?? "";
   return text === "" ? [] : text.split(",");

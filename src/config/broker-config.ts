@@ -9,6 +9,7 @@ import {
 } from "./config-description.ts";
 import { providerNames, PROVIDERS, refersTo } from "./providers/references.ts";
 import type { JaasFile } from "./security/jaas.ts";
+import { scrubIntervalSetting } from "./settings/own-settings.ts";
 import { type Setting } from "./setting.ts";
 
 type Texts = ReadonlyMap<string, string>;
@@ -66,6 +67,12 @@ export class BrokerConfig {
 
   get nodeId(): number {
     return this.get("node.id");
+  }
+
+  /** `moldau.scrub.interval.ms`; Infinity if scheduled scrubs are off. */
+  get scrubIntervalMs(): number {
+    const intervalMs = Number(this.#effective.get(scrubIntervalSetting.name)?.value);
+    return intervalMs > 0 ? intervalMs : Infinity;
   }
 
   /** The current value of a setting. */
@@ -179,7 +186,7 @@ export class BrokerConfig {
 
   /** The sources of a setting's value, the one that applies first. */
   synonymsOf(name: string): ConfigSynonym[] {
-    const declared = brokerSettingsByName.get(name);
+    const declared = plainSetting(name);
     const names = declared?.synonyms ?? listenerSynonyms(name);
     const sensitive = isSensitive(declared ?? brokerSettingsByName.get(names.at(-1) ?? name));
     const found: ConfigSynonym[] = [];
@@ -215,14 +222,14 @@ export class BrokerConfig {
     for (const name of names) {
       if (options.names !== undefined && options.names !== null && !options.names.has(name))
         continue;
-      const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
+      const declared = declarationOf(name);
       const sensitive = isSensitive(declared);
       const synonyms = this.synonymsOf(name).filter(keep);
       described.push({
         name,
         value: sensitive ? null : textOf(name),
         // As in Kafka names with a listener's prefix are read-only here, although they can be changed.
-        readOnly: (brokerSettingsByName.get(name)?.changes ?? "read-only") === "read-only",
+        readOnly: (plainSetting(name)?.changes ?? "read-only") === "read-only",
         configSource: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG,
         isSensitive: sensitive,
         synonyms: options.includeSynonyms === true ? synonyms : [],
@@ -235,7 +242,7 @@ export class BrokerConfig {
 
   /** Texts of logins, such as a client id or a URL, can be secrets although their type is not `password`. */
   #shownReference(name: string): string | undefined {
-    const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
+    const declared = declarationOf(name);
     const mayBeSecret = declared?.type.kind === "string" && /^(?:sasl|ssl)\./.test(declared.name);
     return mayBeSecret ? this.#external?.references.get(name) : undefined;
   }
@@ -245,7 +252,12 @@ export class BrokerConfig {
   }
 
   #resolveAll(): ReadonlyMap<string, Effective> {
-    return new Map(brokerSettings.map((declared) => [declared.name, this.#resolve(declared)]));
+    return new Map(
+      [...brokerSettings, scrubIntervalSetting].map((declared) => [
+        declared.name,
+        this.#resolve(declared),
+      ]),
+    );
   }
 
   #resolve(declared: Setting): Effective {
@@ -272,6 +284,15 @@ const FORCED_IF_EXPLICIT: BrokerSettingName = "num.network.threads";
 
 const LISTENER_PREFIX = /^listener\.name\.([^.]+)\.(.+)$/;
 
+function plainSetting(name: string): Setting | undefined {
+  return name === scrubIntervalSetting.name ? scrubIntervalSetting : brokerSettingsByName.get(name);
+}
+
+/** The declaration of a broker's setting, with or without the prefix of a listener. */
+export function declarationOf(name: string): Setting | undefined {
+  return plainSetting(name) ?? listenerSetting(name);
+}
+
 /** The declaration of `<setting>` in `listener.name.<listener>.[<mechanism>.]<setting>`. */
 export function listenerSetting(name: string): Setting | undefined {
   const base = LISTENER_PREFIX.exec(name)?.[2];
@@ -286,7 +307,7 @@ function listenerSynonyms(name: string): readonly string[] {
 
 /** Settings that only records can set have no default. */
 function defaultTextOf(name: string): string | null | undefined {
-  const declared = brokerSettingsByName.get(name);
+  const declared = plainSetting(name);
   return declared?.dynamicOnly === true ? undefined : declared?.type.defaultText;
 }
 

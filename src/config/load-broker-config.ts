@@ -1,6 +1,6 @@
 import { accessProblems, settingsOfUnknownListeners } from "./security/access-settings.ts";
 import { authorizerProblems, settingsOfAuthorizer } from "./security/authorizer-settings.ts";
-import { BrokerConfig, listenerSetting, type ExternalValues } from "./broker-config.ts";
+import { BrokerConfig, declarationOf, type ExternalValues } from "./broker-config.ts";
 import { brokerSettings, brokerSettingsByName } from "./settings/broker-settings.ts";
 import { settingProblems } from "./config-checks.ts";
 import { refuse, type ConfigProblem } from "./config-error.ts";
@@ -115,7 +115,7 @@ function valueProblems(
 ): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   for (const [name, text] of texts) {
-    const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
+    const declared = declarationOf(name);
     if (declared === undefined || declared.dynamicOnly) continue;
     const secret = declared.type.kind === "password";
     if (!secret && isQuoted(text.trim())) {
@@ -194,7 +194,7 @@ function noticesOf(
   const idle: string[] = [];
   const ofAuthorizer: string[] = [];
   for (const name of [...texts.keys()].filter((given) => explicit.has(given)).sort()) {
-    const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
+    const declared = declarationOf(name);
     if (systemProperties.has(name) || isProviderSetting(name) || isPluginSetting(config, name))
       continue;
     if (settingsOfAuthorizer.includes(name)) ofAuthorizer.push(name);

@@ -5,7 +5,7 @@
  */
 import { nearestName } from "../core/nearest-name.ts";
 import { APPLIED_ACLS_PREFIX } from "../core/applied-acls-setting.ts";
-import { listenerSetting, type BrokerConfig } from "./broker-config.ts";
+import { declarationOf, type BrokerConfig } from "./broker-config.ts";
 import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import type { ConfigProblem } from "./config-error.ts";
 import { isProviderSetting, providerNames, PROVIDERS, refersTo } from "./providers/references.ts";
@@ -86,7 +86,7 @@ function brokerChange(config: BrokerConfig, name: string, text: string): string 
   }
   if (name === BINDING_SETTING || name.startsWith(APPLIED_ACLS_PREFIX)) return undefined;
   if (isPluginSetting(config, name)) return refusal(name, NEEDS_RESTART);
-  const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
+  const declared = declarationOf(name);
   if (declared === undefined) {
     const nearest = nearestName(name, brokerSettingsByName.keys());
     return `there is no setting ${name}${nearest === undefined ? "" : `; did you mean ${nearest}?`}`;

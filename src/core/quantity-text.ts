@@ -14,3 +14,13 @@ export function bytesText(bytes: number): string {
 export function countText(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
+
+/** Formats a duration roughly: `40 seconds`, `3 hours`, `7 days`. */
+export function durationText(ms: number): string {
+  const seconds = Math.round(ms / 1000);
+  if (seconds < 120) return countText(seconds, "second");
+  const minutes = Math.round(seconds / 60);
+  if (minutes < 120) return countText(minutes, "minute");
+  const hours = Math.round(minutes / 60);
+  return hours < 72 ? countText(hours, "hour") : countText(Math.round(hours / 24), "day");
+}

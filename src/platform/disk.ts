@@ -91,6 +91,13 @@ export interface Disk {
   open(path: string, mode: "read" | "write" | "create"): DiskFile;
   /** Reads a whole file. */
   readFile(path: string): Buffer;
+  /** Reads past the page cache; resolves with `undefined` if that is not possible. Use {@link readFromDevice}. */
+  readDirect?(
+    path: string,
+    target: Uint8Array,
+    length: number,
+    position: number,
+  ): Promise<number | undefined>;
   /** Names in a directory, sorted. */
   list(path: string): string[];
   /** `undefined` if the path does not exist. */
@@ -161,6 +168,30 @@ export async function writeFileAtomicallyAsync(
   }
   disk.rename(temporary, path);
   await disk.syncDirectoryAsync(parentOf(path));
+}
+
+/** Reads from the device and leaves the page cache as it is, or else reads as usual. Fewer bytes mean that the file ends. */
+export async function readFromDevice(
+  disk: Disk,
+  path: string,
+  target: Uint8Array,
+  length: number,
+  position: number,
+): Promise<number> {
+  const direct = await disk.readDirect?.(path, target, length, position);
+  if (direct !== undefined) return direct;
+  const file = disk.open(path, "read");
+  try {
+    let done = 0;
+    while (done < length) {
+      const count = await file.readAsync(target, done, length - done, position + done);
+      if (count === 0) break;
+      done += count;
+    }
+    return done;
+  } finally {
+    file.close();
+  }
 }
 
 /** The parent directory of `path`. */

@@ -52,6 +52,7 @@ import { ReadBuffers } from "./reading/read-buffers.ts";
 import { SparingDisk } from "./disk-space/sparing-disk.ts";
 import { indicatesDamage, LogDirectoryError } from "./storage-error.ts";
 import type { StorageSettings } from "./storage-settings.ts";
+import { Scrubber } from "./scrubbing/scrubber.ts";
 import { TailCache } from "./reading/tail-cache.ts";
 import { Inventories } from "./inventory/inventories.ts";
 
@@ -93,6 +94,7 @@ export class LogManager {
   readonly unfinishedMoves = new Map<string, LogDirectory>();
   /** The listeners are called whenever the damage of a log changes, possibly in the middle of a read. */
   readonly damageEvents = { listeners: new Set<(log: Log) => void>(), found: 0, rebuiltFiles: 0 };
+  readonly scrubber: Scrubber;
   readonly #inventories: Inventories;
   readonly #options: LogManagerOptions;
   readonly #directories: OpenedDirectories;
@@ -149,6 +151,15 @@ export class LogManager {
       cleaner: this.#cleaner,
       saveInventories: () => this.#inventories.save(),
       reserves: this.#reserves,
+    });
+    this.scrubber = new Scrubber({
+      ...this.#environment,
+      disk: platform.disk,
+      logs: this.#logs,
+      directory: this.#directories.metadata,
+      intervalMs: settings.scrubIntervalMs ?? Infinity,
+      isDiskBusy: () =>
+        this.areWritesThrottled || !this.#environment.coldReads.hasRoomFor(COLD_READ_BYTES_MAX),
     });
     this.#prepareDirectories();
   }
@@ -367,6 +378,7 @@ export class LogManager {
       if (reserve.isNeeded) reserve.hold();
     });
     this.#maintenance.start(this.#options.settings);
+    if (!this.#isClosing) this.scrubber.start();
   }
 
   /**
@@ -388,6 +400,7 @@ export class LogManager {
   update(settings: StorageSettings): void {
     this.#folderDeleteDelayMs = settings.folderDeleteDelayMs;
     this.#cleaner.settings = settings.cleaner;
+    this.scrubber.setInterval(settings.scrubIntervalMs ?? Infinity);
     this.#environment.producerIdExpirationMs = settings.producerIdExpirationMs;
   }
 
@@ -627,6 +640,7 @@ export class LogManager {
     this.#maintenance.interrupt();
     this.#reserves.stop();
     const clean = options.clean ?? true;
+    await this.scrubber.stop({ clean });
     await this.#shortage.stop();
     await this.#cleaner.stop();
     await this.#remover.stop();

@@ -23,6 +23,8 @@ export interface StorageSettings {
   readonly producerIdExpirationMs: number;
   /** `producer.id.expiration.check.interval.ms`. */
   readonly producerIdExpirationCheckIntervalMs: number;
+  /** `moldau.scrub.interval.ms`. Without it scrubs run only on request. */
+  readonly scrubIntervalMs?: number;
   /** `log.cleaner.*`. */
   readonly cleaner: CleanerSettings;
 }
@@ -41,6 +43,7 @@ export function storageSettingsOf(config: BrokerConfig): StorageSettings {
     folderDeleteDelayMs: config.get("log.segment.delete.delay.ms"),
     producerIdExpirationMs: config.get("producer.id.expiration.ms"),
     producerIdExpirationCheckIntervalMs: config.get("producer.id.expiration.check.interval.ms"),
+    scrubIntervalMs: config.scrubIntervalMs,
     cleaner: {
       enable: config.get("log.cleaner.enable"),
       threads: config.get("log.cleaner.threads"),

@@ -11,6 +11,7 @@ import {
   type FileStatus,
 } from "../disk.ts";
 import type { FileRegions } from "../file-region.ts";
+import { readDirect } from "./direct-reads.ts";
 import { DirectorySyncs } from "./directory-syncs.ts";
 import { readThreads, syncThreads } from "./disk-threads.ts";
 import { NodeFileRegions } from "./file-regions.ts";
@@ -263,6 +264,7 @@ const posixDisk: Disk = {
   open: (path, mode) =>
     guarded("open", path, () => new NodeDiskFile(path, fs.openSync(path, openFlags[mode], 0o644))),
   readFile: (path) => guarded("read", path, () => fs.readFileSync(path)),
+  readDirect,
   list: (path) => guarded("list", path, () => fs.readdirSync(path).sort()),
   status(path): FileStatus | undefined {
     const stats = guarded("stat", path, () => fs.statSync(path, { throwIfNoEntry: false }));
