@@ -1,6 +1,7 @@
 /** A file beside `meta.properties` that records how the data is protected. Kafka ignores it. */
 import { MoldauError } from "../core/errors.ts";
 import { decodeText } from "../core/text-encoding.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import {
   isProtected,
@@ -8,15 +9,33 @@ import {
   type ListenerProtection,
   type Protection,
 } from "../metadata/protection.ts";
-import { writeFileAtomically, type Disk } from "../platform/disk.ts";
+import type { Disk } from "../platform/disk.ts";
+import {
+  keepSpare,
+  readWithSpare,
+  replaceOriginal,
+  restoreFromSpare,
+} from "../storage/directories/spare-copy.ts";
 
 const FILE = "protection.json";
 
-/** @throws MoldauError PROTECTION_LOST if the file is damaged */
+/** @throws MoldauError PROTECTION_LOST if the file is damaged and its copy does not help */
 export function readProtection(disk: Disk, directory: string): Protection | undefined {
   const path = `${directory}/${FILE}`;
-  if (disk.status(path) === undefined) return undefined;
-  return parseProtection(disk.readFile(path), path);
+  const bytes = readWithSpare(disk, path);
+  return bytes && parseProtection(bytes, path);
+}
+
+/** Like {@link readProtection}, for the node that has locked the directory. It also repairs the file or its copy. */
+export function loadProtection(
+  disk: Disk,
+  directory: string,
+  logger: Logger,
+): Protection | undefined {
+  restoreFromSpare(disk, `${directory}/${FILE}`, logger);
+  const protection = readProtection(disk, directory);
+  keepSpare(disk, `${directory}/${FILE}`);
+  return protection;
 }
 
 function parseProtection(bytes: Uint8Array, source: string): Protection {
@@ -48,7 +67,8 @@ function isListener({ name, tls, authentication }: ListenerProtection): boolean 
 
 export function writeProtection(disk: Disk, directory: string, protection: Protection): void {
   const text = `${JSON.stringify(protection, undefined, 2)}\n`;
-  writeFileAtomically(disk, `${directory}/${FILE}`, Buffer.from(text));
+  replaceOriginal(disk, `${directory}/${FILE}`, Buffer.from(text));
+  keepSpare(disk, `${directory}/${FILE}`);
 }
 
 interface SavedCluster {

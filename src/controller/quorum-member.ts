@@ -1,5 +1,5 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
-import { quorumVotersOf } from "../config/listeners.ts";
+import { otherControllerAddresses, quorumVotersOf } from "../config/listeners.ts";
 import { logConfigOf, type LogConfig } from "../config/log-config.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import type { ClusterRecord } from "../metadata/cluster-record.ts";
@@ -11,10 +11,11 @@ import { decodeClusterRecord, encodeClusterRecord } from "../metadata/record-cod
 import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Random } from "../platform/random.ts";
+import { openCheckedLog, type CheckedOpenOptions } from "../raft/damage/checked-open.ts";
 import { RaftDriver } from "../raft/driver.ts";
 import type { Peers } from "../raft/peers/peers.ts";
 import { BATCH_BYTES_MAX } from "../raft/log/snapshot.ts";
-import type { RaftListener } from "../raft/state-machine.ts";
+import type { LoadedSnapshot, RaftListener } from "../raft/state-machine.ts";
 import { VoterSet, type VoterEndpoint } from "../raft/voters/voter-set.ts";
 import type { LogManager } from "../storage/log-manager.ts";
 import type { Logger } from "../logging/logger.ts";
@@ -98,6 +99,7 @@ export class QuorumMember {
           },
           replayed: () => state.replayed(),
           revert: () => state.revert(),
+          committedState: () => (state.committed.isEmpty ? undefined : snapshotOf(state.committed)),
           commit: (endOffset) => {
             state.commitTo(endOffset);
             this.#reportCaughtUp();
@@ -215,25 +217,43 @@ export class QuorumMember {
   }
 
   async #writeSnapshot(image: MetadataImage): Promise<void> {
-    const { offset, epoch, timestampMs } = image.provenance;
-    const id = { offset: offset + 1, epoch };
+    const { id, timestampMs, records } = snapshotOf(image);
     try {
-      await this.driver.writeSnapshot(id, timestampMs, recordsOfImage(image));
+      await this.driver.writeSnapshot(id, timestampMs, records);
     } catch (error) {
       // The log still has all records, and the next snapshot may succeed.
       this.#options.logger.error("a metadata snapshot could not be written", { error });
     }
   }
 }
+
+function snapshotOf(image: MetadataImage): LoadedSnapshot<ClusterRecord> {
+  const { offset, epoch, timestampMs } = image.provenance;
+  return { id: { offset: offset + 1, epoch }, timestampMs, records: recordsOfImage(image) };
+}
+
+/** The part of {@link CheckedOpenOptions} that follows from the settings. */
+export function metadataLogOptions(
+  config: BrokerConfig,
+): Omit<CheckedOpenOptions, "platform" | "logger" | "logManager"> {
+  return {
+    config: metadataLogConfig(config),
+    nodeId: config.nodeId,
+    staticVoters: staticVotersOf(config),
+    knowsOthers: otherControllerAddresses(config).length > 0,
+  };
+}
+
 function driverOptions(options: QuorumMemberOptions, listener: RaftListener<ClusterRecord>) {
-  const { config, platform, logger, logManager, onFatal, peers } = options;
+  const { config, platform, logManager, onFatal, peers } = options;
+  const logger = options.logger.child({ module: "raft" });
   const selfEndpoints: VoterEndpoint[] = options.controllerListeners.map(
     ({ name, host, port }) => ({ name, host, port }),
   );
   return {
     platform: { ...platform, disk: logManager.disk },
-    logger: logger.child({ module: "raft" }),
-    log: logManager.openMetadataLog({ config: metadataLogConfig(config) }),
+    logger,
+    ...openCheckedLog({ ...metadataLogOptions(config), platform, logger, logManager }),
     folder: logManager.metadataFolder,
     self: { id: config.nodeId, directoryId: logManager.metadataDirectory.id ?? ZERO_UUID },
     selfEndpoints,

@@ -104,3 +104,29 @@ test("the first controller does not elect itself from the part of the log in whi
   raft.tick(NOW + ELECTION_MS);
   assert.equal(stateOf(raft), "prospective 5");
 });
+
+/** A voter of 1, 2 and 3 whose shortened log names only itself. */
+function damagedVoter(committed: number): Raft {
+  const log = new LogOutline({ startOffset: 0, endOffset: 0, epochs: [] });
+  const loss = { committed, voterIds: [1, 2, 3] };
+  return startNode({ voters: staticVoters(1), log, isCatchingUp: true, loss });
+}
+
+test("after damage a voter neither leads alone nor helps to begin a new cluster", () => {
+  const raft = damagedVoter(0);
+  raft.tick(NOW + 2 * ELECTION_MS);
+  assert.notEqual(raft.state.kind, "leader");
+  assert.equal(ask(raft, [3, 0, 0], { preVote: true }), false);
+});
+
+for (const [what, endOffset, epoch, granted] of [
+  ["a log with all committed offsets", 20, 7, true],
+  ["the longest log, if that lacks committed offsets", 19, 7, false],
+  ["an epoch in which it may have voted before", 20, 6, false],
+] as const) {
+  test(`after damage a voter ${granted ? "votes" : "does not vote"} for ${what}`, () => {
+    const raft = damagedVoter(20);
+    for (const id of [2, 3]) ask(raft, [id, 3, endOffset], { preVote: true, epoch: 6 });
+    assert.equal(ask(raft, [3, 3, endOffset], { preVote: false, epoch }), granted);
+  });
+}

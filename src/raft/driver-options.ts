@@ -3,6 +3,7 @@ import type { Disk } from "../platform/disk.ts";
 import type { Random } from "../platform/random.ts";
 import type { Log } from "../storage/log.ts";
 import type { Logger } from "../logging/logger.ts";
+import type { Inspected } from "./damage/checked-open.ts";
 import type { DiskReserve } from "./log/log-writer.ts";
 import type { Peers } from "./peers/peers.ts";
 import type { RaftTimeouts } from "./raft-options.ts";
@@ -15,6 +16,8 @@ export interface RaftDriverOptions<T> {
   readonly logger: Logger;
   /** The metadata log, loaded and recovered. The driver closes it. */
   readonly log: Log;
+  /** From `openCheckedLog`. Without it the driver does not record what it has synced. */
+  readonly inspected?: Inspected;
   /** Its folder. */
   readonly folder: string;
   readonly self: ReplicaKey;

@@ -31,6 +31,7 @@ import { silentLogger } from "../logging/logger.ts";
 import { FakeBroker } from "../wire/fake-broker.fixture.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import { ProcessWatch } from "../wire/process-watch.ts";
+import { openCheckedLog } from "./damage/checked-open.ts";
 import type { RaftDriverOptions } from "./driver-options.ts";
 import { RaftDriver } from "./driver.ts";
 import { loggerInto, textCodec } from "./log/metadata-log.fixture.ts";
@@ -50,6 +51,8 @@ export const PORT = 9093;
 export class Register implements RaftListener<string> {
   #entries: { readonly offset: number; readonly text: string }[] = [];
   #committedEnd = 0;
+  /** The epochs of batches and snapshots, by their end offsets. */
+  readonly #epochs = new Map<number, number>();
   /** Offsets of the snapshots that were loaded after the start. */
   readonly loadedSnapshots: number[] = [];
   #isReplayed = false;
@@ -67,10 +70,12 @@ export class Register implements RaftListener<string> {
       const space = record.indexOf(" ");
       return { offset: Number(record.slice(0, space)), text: record.slice(space + 1) };
     });
+    this.#epochs.set(id.offset, id.epoch);
     if (this.#isReplayed) this.loadedSnapshots.push(id.offset);
   }
 
-  append({ baseOffset, records }: RaftBatch<string>): void {
+  append({ baseOffset, lastOffset, epoch, records }: RaftBatch<string>): void {
+    this.#epochs.set(lastOffset + 1, epoch);
     for (const [index, text] of records.entries()) {
       this.#entries.push({ offset: baseOffset + index, text });
     }
@@ -83,6 +88,13 @@ export class Register implements RaftListener<string> {
   revert(): number {
     this.#entries = this.#entries.filter(({ offset }) => offset < this.#committedEnd);
     return this.#committedEnd;
+  }
+
+  committedState(): LoadedSnapshot<string> | undefined {
+    const offset = this.#committedEnd;
+    const epoch = this.#epochs.get(offset);
+    if (epoch === undefined) return undefined;
+    return { id: { offset, epoch }, timestampMs: 0, records: this.snapshot() };
   }
 
   commit(endOffset: number): void {
@@ -141,7 +153,8 @@ export class QuorumMember {
   }
 
   async start(changes: Partial<RaftDriverOptions<string>> = {}): Promise<void> {
-    const { platform } = this.#host.start();
+    const process = this.#host.start();
+    const { platform } = process;
     const { network } = platform;
     const manager = LogManager.open({
       platform,
@@ -150,12 +163,22 @@ export class QuorumMember {
       nodeId: this.id,
       format: { clusterId: CLUSTER_ID },
     });
-    const log = manager.openMetadataLog({ config: logConfig({ segmentBytes: 2000 }) });
+    const logger = loggerInto(this.lines);
+    const { log, inspected } = openCheckedLog({
+      platform,
+      logger,
+      logManager: manager,
+      config: logConfig({ segmentBytes: 2000 }),
+      nodeId: this.id,
+      staticVoters: changes.staticVoters ?? this.#quorum.voters,
+      knowsOthers: this.#quorum.ids.some((id) => id !== this.id),
+    });
     const register = new Register();
     const driver = RaftDriver.open<string>({
       platform,
-      logger: loggerInto(this.lines),
+      logger,
       log,
+      inspected,
       folder: manager.metadataFolder,
       self: key(this.id),
       selfEndpoints: [endpointOf(this.id)],
@@ -171,7 +194,8 @@ export class QuorumMember {
       ),
       timeouts: this.#quorum.timeouts,
       retention: this.#quorum.retention,
-      onFatal: (error) => assert.fail(error),
+      // The disk call during which a process is killed fails.
+      onFatal: (error) => assert.ok(this.#host.process !== process, error),
       ...changes,
     });
     this.#running = { driver, log, register };

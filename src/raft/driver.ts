@@ -2,6 +2,9 @@ import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Log } from "../storage/log.ts";
+import { LogRepair } from "./damage/log-repair.ts";
+import type { Loss, MetadataDamage } from "./damage/loss.ts";
+import { SyncTracker } from "./damage/sync-tracker.ts";
 import type { RaftDriverOptions } from "./driver-options.ts";
 import { LogOutline, type OffsetAndEpoch } from "./epochs.ts";
 import { MetadataLogError, MetadataLogFullError, NotLeaderError } from "./errors.ts";
@@ -32,6 +35,7 @@ import { repeatFetch } from "./log/repeated-fetch.ts";
 import { Replicator } from "./log/replicator.ts";
 import type { Snapshot } from "./log/snapshot.ts";
 import { SnapshotCleaner } from "./log/snapshot-cleaner.ts";
+import { SnapshotWriter } from "./log/snapshot-writer.ts";
 import type { RaftBatch } from "./state-machine.ts";
 import type { Transition } from "./transitions.ts";
 import { supportedKraftVersions, VoterChanges } from "./voters/voter-changes.ts";
@@ -61,6 +65,9 @@ export class RaftDriver<T> implements AnsweringReplica {
   readonly #server: LogServer;
   readonly #replicator: Replicator<T>;
   readonly #cleaner: SnapshotCleaner;
+  readonly #snapshots: SnapshotWriter<T>;
+  readonly #tracker: SyncTracker;
+  readonly #repair: LogRepair<T>;
   readonly #voterLines: VoterLines;
   /** Changes of the voters, while this node leads. */
   readonly voterChanges: VoterChanges;
@@ -72,7 +79,6 @@ export class RaftDriver<T> implements AnsweringReplica {
   readonly #events = new EventQueue((error) => this.#fail(error));
   #timer: Timer | undefined;
   #isRetryingFetches = false;
-  #snapshotting: Promise<void> = Promise.resolve();
   #pumping = false;
   #isOpening = true;
   /** Set while a decision is on its way to the disk. Events, requests and answers wait for it. */
@@ -95,10 +101,12 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#writer = new LogWriter(log, {
       clock: this.#clock,
       reserve: options.reserve,
-      onDurable: () => this.#events.run(() => this.#persisted()),
+      onDurable: () => {
+        this.#tracker.raise(this.#writer.durableEndOffset);
+        this.#events.run(() => this.#persisted());
+      },
       onFailure: (error) => this.#fail(error),
     });
-    this.#elections = new ElectionWriter(directory, options.staticVoters.ids, options.reserve);
     this.#bootstrap = directory.readBootstrap();
     if (this.#bootstrap !== undefined) this.#loader.noteSnapshotVoters(this.#bootstrap, -1);
     const latestSnapshot = this.#loader.load();
@@ -107,7 +115,9 @@ export class RaftDriver<T> implements AnsweringReplica {
       directory.beginCatchingUp();
     }
     this.#isCatchingUp = directory.isCatchingUp();
+    const loss = directory.readLoss();
     this.#raft = new Raft({
+      loss,
       isCatchingUp: this.#isCatchingUp,
       self: options.self,
       selfEndpoints: options.selfEndpoints,
@@ -125,9 +135,49 @@ export class RaftDriver<T> implements AnsweringReplica {
       clock: this.#clock,
     };
     this.#appender = new LeaderAppender({ ...options, ...parts, voters });
-    this.#server = new LogServer(this.#raft, log, directory, this.#clock);
-    this.#replicator = new Replicator({ ...parts, directory, logger });
-    this.voterChanges = new VoterChanges({
+    this.#snapshots = new SnapshotWriter(directory, voters, codec);
+    const onFailure = (error: unknown): void => this.#fail(error);
+    const tracker = new SyncTracker({
+      ...options,
+      ...parts,
+      disk: platform.disk,
+      directory,
+      onFailure,
+    });
+    this.#tracker = tracker;
+    this.#elections = new ElectionWriter(
+      directory,
+      options.staticVoters.ids,
+      options.reserve,
+      tracker,
+    );
+    this.#repair = this.#makeRepair(loss);
+    this.#server = new LogServer(this.#raft, log, directory, this.#clock, this.#repair);
+    const onReplaced = ({ offset }: OffsetAndEpoch): void => tracker.replacedAt(offset);
+    this.#replicator = new Replicator({ ...parts, directory, logger, onReplaced });
+    this.voterChanges = this.#makeVoterChanges();
+    this.#cleaner = this.#makeCleaner();
+  }
+
+  #makeRepair(loss: Loss | undefined): LogRepair<T> {
+    return new LogRepair({
+      ...this.#options,
+      raft: this.#raft,
+      directory: this.#directory,
+      loader: this.#loader,
+      writer: this.#writer,
+      snapshots: this.#snapshots,
+      tracker: this.#tracker,
+      loss,
+      inTurn: (event) =>
+        this.#events.run(() => (this.#isOver ? undefined : this.#thenPump(event()))),
+      onLoss: () => (this.#isCatchingUp = true),
+    });
+  }
+
+  #makeVoterChanges(): VoterChanges {
+    const { peers } = this.#options;
+    return new VoterChanges({
       raft: this.#raft,
       clock: this.#clock,
       self: () => this.asVoter,
@@ -135,12 +185,20 @@ export class RaftDriver<T> implements AnsweringReplica {
         this.#appender.appendControl(records, this.#raft.epoch, this.#clock.nowMs());
         this.#pump();
       },
-      rangeOf: (voter) => options.peers?.voters.rangeOf(voter) ?? Promise.resolve(undefined),
+      rangeOf: (voter) => peers?.voters.rangeOf(voter) ?? Promise.resolve(undefined),
     });
-    this.#cleaner = new SnapshotCleaner(directory, log, {
+  }
+
+  #makeCleaner(): SnapshotCleaner {
+    return new SnapshotCleaner(this.#directory, this.#log, {
       clock: this.#clock,
-      retention: options.retention,
+      retention: this.#options.retention,
+      mayClean: () => {
+        this.#repair.checkFiles();
+        return !this.#repair.isPending;
+      },
       onStartMoved: (offset) => this.#raft.log.advanceStart(offset),
+      onDamage: (finding) => this.#repair.report(finding),
       onFailure: (error) => this.#fail(error),
     });
   }
@@ -157,6 +215,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     driver.#checkHistory();
     driver.#pump();
     driver.#isOpening = false;
+    driver.#events.run(() => driver.#tracker.raise());
     if (driver.#failure !== undefined) throw driver.#failure;
     driver.#cleaner.start();
     driver.#keepOwnEntry();
@@ -173,6 +232,7 @@ export class RaftDriver<T> implements AnsweringReplica {
       clock: this.#clock,
       isController,
       fetchTimeoutMs: timeouts.fetchTimeoutMs,
+      onReadFailed: (offset, errorCode) => this.#repair.readFailed(offset, errorCode),
       onRefused: (error) => this.#fail(error),
     });
     this.#historyCheck.start();
@@ -234,9 +294,28 @@ export class RaftDriver<T> implements AnsweringReplica {
     return this.#historyCheck?.isLeaderInDoubt ?? false;
   }
 
-  /** Whether this node has not had all committed records since it started with an empty log. */
+  /** Whether this node has not had all committed records since it started with an empty log, or lost records. */
   get isCatchingUp(): boolean {
     return this.#isCatchingUp;
+  }
+
+  /** Damage to the metadata log that is not repaired yet. */
+  get damage(): MetadataDamage | undefined {
+    return this.#repair.damage;
+  }
+
+  /** How often this process has found its metadata log damaged. */
+  get damageFound(): number {
+    return this.#repair.found;
+  }
+
+  get damageRepaired(): number {
+    return this.#repair.repaired;
+  }
+
+  /** Verifies the metadata log and its snapshots on the disk, and begins a repair if needed. Never rejects. */
+  scrub(): Promise<void> {
+    return this.#repair.scrub();
   }
 
   /** Whether this node leads, or the leader of its epoch has answered a fetch. */
@@ -296,22 +375,27 @@ export class RaftDriver<T> implements AnsweringReplica {
     const nowMs = this.#clock.nowMs();
     const { epoch } = this.#raft;
     const { batch, bytes } = this.#appender.encode(records, nowMs);
-    try {
-      this.#options.listener.append(batch);
-    } catch (thrown) {
-      this.#fail(thrown);
-      throw thrown;
-    }
+    this.#changeState(() => this.#options.listener.append(batch));
     const usesReserve = this.#options.reserve?.isFor(records) ?? false;
     const refusal = this.#appender.tryAppend(bytes, { epoch, nowMs, usesReserve });
     if (refusal !== undefined) {
       // The log was cut back to its end before; the state must forget the batch too.
-      this.#loader.revert();
+      this.#changeState(() => this.#loader.revert());
       throw new MetadataLogFullError(refusal.message, refusal.cause);
     }
     this.#writer.flush();
     this.#retryFetchesSoon();
     return batch;
+  }
+
+  /** A change that fails halfway leaves a state that differs from the log. */
+  #changeState(change: () => void): void {
+    try {
+      change();
+    } catch (thrown) {
+      this.#fail(thrown);
+      throw thrown;
+    }
   }
 
   /** Resolves when no fsync is under way: all proposals are on disk, or the disk has refused or failed. */
@@ -332,24 +416,13 @@ export class RaftDriver<T> implements AnsweringReplica {
       ...id,
     });
     if ((this.latestSnapshot?.offset ?? 0) >= id.offset) return;
-    const offset = id.offset - 1;
-    const header = {
-      id,
-      lastContainedLogTimestampMs: timestampMs,
-      kraftVersion: this.#history.kraftVersionAt(offset),
-      voters: this.#history.votersAt(offset),
-    };
-    this.#snapshotting = this.#directory.write(header, this.#encoded(records));
-    await this.#snapshotting;
+    await this.#snapshots.write({ id, timestampMs, records });
     // Meanwhile a newer one may have been fetched from the leader.
     if ((this.latestSnapshot?.offset ?? 0) >= id.offset) return;
     this.#raft.log.latestSnapshot = id;
+    this.#tracker.raise();
     this.#cleaner.written(id, timestampMs);
     this.#options.logger.info(`wrote a metadata snapshot at offset ${id.offset}`);
-  }
-
-  *#encoded(records: Iterable<T>): IterableIterator<Buffer> {
-    for (const record of records) yield this.#options.codec.encode(record);
   }
 
   // ---- requests of other replicas
@@ -414,10 +487,11 @@ export class RaftDriver<T> implements AnsweringReplica {
     if (this.#persisting !== undefined) await this.#persisting;
     await this.#handOver();
     await this.flushed();
-    // If a snapshot fails its writer reports it; the log has all records.
-    await this.#snapshotting.catch(() => undefined);
+    await this.#snapshots.written();
+    if (!this.#isOver) await this.#repair.finish().catch((error: unknown) => this.#fail(error));
+    void this.#tracker.flush();
     this.abandon();
-    await this.#persisting;
+    await Promise.all([this.#persisting, this.#tracker.close(), this.#repair.close()]);
     await this.#log.close({ keepIndexSize: true });
   }
 
@@ -463,6 +537,8 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#server.close();
     this.#options.peers?.close();
     this.#cleaner.close();
+    void this.#tracker.close();
+    void this.#repair.close();
     this.#directory.close();
   }
 
@@ -528,16 +604,13 @@ export class RaftDriver<T> implements AnsweringReplica {
       this.#raft.electionWritten(nowMs - startMs, nowMs);
     }
     if (truncateTo !== undefined) {
-      const { logEndOffset, truncation } = this.#log;
-      const options = { keepsCommitted: false, isWanted: () => !this.#isOver };
-      if (!(await truncation.run(truncateTo, options)) || this.#isOver) {
-        throw new MetadataLogError(`the metadata log cannot be truncated to offset ${truncateTo}`);
-      }
-      this.#loader.revert();
+      const { logEndOffset } = this.#log;
+      await this.#repair.truncateTo(truncateTo);
       this.#options.logger.info(
         `truncated the metadata log from offset ${logEndOffset} to ${truncateTo}: the leader of epoch ${this.epoch} lacks these uncommitted records`,
       );
     }
+    if (this.#hasCaughtUp) await this.#tracker.save();
     if (this.#hasCaughtUp && !this.#isOver) await this.#directory.endCatchingUp();
   }
 
@@ -545,7 +618,10 @@ export class RaftDriver<T> implements AnsweringReplica {
     if (!isApplied && !this.#isOver) this.#apply(ready);
     if (this.#isOver) return;
     this.#persisting = undefined;
-    if (this.#hasCaughtUp) this.#isCatchingUp = false;
+    if (this.#hasCaughtUp) {
+      this.#isCatchingUp = false;
+      this.#repair.caughtUp();
+    }
     for (const request of ready.requests) this.#send(request);
     this.#server.retryFetches();
     this.#pump();
@@ -554,10 +630,14 @@ export class RaftDriver<T> implements AnsweringReplica {
   /** The steps within this node. */
   #apply({ elected, highWatermark, leader, fetchedSnapshot }: Ready): void {
     const { listener, self } = this.#options;
-    if (elected !== undefined) this.#appender.beginEpoch(elected);
+    if (elected !== undefined) {
+      this.#repair.checkFiles();
+      this.#appender.beginEpoch(elected);
+    }
     if (highWatermark !== undefined) {
       this.#log.advanceHighWatermark(highWatermark);
       listener.commit(highWatermark);
+      this.#repair.committed(highWatermark);
       this.voterChanges.committed(highWatermark);
       this.#voterLines.committed(highWatermark, this.#isCatchingUp);
       if (this.#raft.isRemovedLeader) {
@@ -598,7 +678,8 @@ export class RaftDriver<T> implements AnsweringReplica {
   #send(request: OutboundRequest): void {
     const sender = this.#historyCheck;
     assert(sender !== undefined, "a quorum of one node must not send requests", { to: request.to });
-    sender.send(request).then(
+    const isOutdated = this.#raft.claimsLostRecords(request.request);
+    (isOutdated ? Promise.resolve(undefined) : sender.send(request)).then(
       (answer) => {
         this.#events.run(() => {
           if (this.#isOver) return;

@@ -1,5 +1,5 @@
 import { assert } from "../core/assert.ts";
-import { CatchUp } from "./catch-up.ts";
+import { CatchUp, type LostState } from "./catch-up.ts";
 import type { LogOutline } from "./epochs.ts";
 import { checkQuorumDeadlineMs, progressOf } from "./leader.ts";
 import type {
@@ -39,8 +39,8 @@ export interface ElectionsOptions extends RaftOptions {
  *
  * No event leads to a transition that `transitions.ts` refuses. A message of an older epoch changes nothing, and one of
  * a later epoch leads to unattached or follower, which every state allows. Within an epoch each caller of `#enter`
- * checks the present state first. Only a voter starts an election, and the voters cannot change during one, because only
- * a leader and a follower change their logs.
+ * checks the present state first. Only a voter starts an election, and the voters change during one only if
+ * damage shortens the log.
  */
 export class Elections {
   readonly #options: ElectionsOptions;
@@ -59,7 +59,8 @@ export class Elections {
     this.#self = options.self;
     this.#voters = options.voters;
     this.#log = options.log;
-    this.#catchUp = options.isCatchingUp === true ? new CatchUp(options.self) : undefined;
+    this.#catchUp =
+      options.isCatchingUp === true ? new CatchUp(options.self, options.loss) : undefined;
     const election = options.election ?? noElection;
     this.#state = { kind: "unattached", ...election, electionDeadlineMs: undefined };
   }
@@ -83,6 +84,15 @@ export class Elections {
 
   get isCatchingUp(): boolean {
     return this.#catchUp !== undefined;
+  }
+
+  get loss(): LostState | undefined {
+    return this.#catchUp?.loss;
+  }
+
+  /** The log has lost synced records. */
+  lose(loss: LostState): void {
+    this.#catchUp = new CatchUp(this.#self, loss);
   }
 
   /** The log has all records that a leader has reported as committed. */
@@ -221,6 +231,7 @@ export class Elections {
     if (!this.#mayElect(request.lastEpoch, request.lastOffset)) return answer("NONE", false);
     if (request.preVote)
       return answer("NONE", answerPreVote(this.#state, this.#log, request, nowMs));
+    if (this.#catchUp?.mayVoteIn(epoch) === false) return answer("NONE", false);
     const granted = answerVote(this.#state, this.#log, request);
     if (granted && this.election.voted === undefined) {
       this.#catchUp?.voted(epoch, candidate.id, request.lastOffset);
@@ -240,6 +251,7 @@ export class Elections {
       return;
     }
     if (answer.error !== "NONE") return;
+    if (this.loss !== undefined && !this.isVoter) return;
     state.votes.record(from, answer.granted);
     const { ids, size, majority } = this.#voters.voters;
     const hasWon =
@@ -472,6 +484,7 @@ export class Elections {
    * fetches that log again, it must not elect itself, because it lacks all later records.
    */
   get #isOnlyVoter(): boolean {
+    if (this.loss !== undefined) return false;
     if (this.isCatchingUp && this.#voters.votersOffset >= 0) return false;
     return this.#voters.voters.isOnlyVoter(this.#self);
   }

@@ -73,6 +73,14 @@ export class LogOutline {
     this.latestSnapshot = snapshot;
   }
 
+  /** The log begins after this snapshot now, which is its only one; 0-0 stands for none. */
+  rebase(snapshot: OffsetAndEpoch): void {
+    this.advanceStart(snapshot.offset);
+    this.startOffset = snapshot.offset;
+    this.startEpoch = snapshot.epoch;
+    this.latestSnapshot = snapshot.offset === 0 ? undefined : snapshot;
+  }
+
   /** Records below a snapshot were deleted. */
   advanceStart(startOffset: number): void {
     if (startOffset <= this.startOffset) return;

@@ -18,6 +18,7 @@ async function quorumWith(texts: readonly string[], elections = 0): Promise<Quor
 async function restartLeader(quorum: Quorum, times: number): Promise<void> {
   for (let round = 0; round < times; round++) {
     const leader = await quorum.elected();
+    while (leader.driver.isCatchingUp) await quorum.world.clock.advance(10);
     leader.kill();
     await leader.start();
   }

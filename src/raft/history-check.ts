@@ -3,10 +3,10 @@ import { pushAll } from "../core/lists.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Clock } from "../platform/clock.ts";
-import { ErrorCode } from "../protocol/error-code.ts";
 import { batchesIn } from "../records/record-batch.ts";
 import { loadIntoPageCache } from "../storage/page-cache.ts";
 import type { Log } from "../storage/log.ts";
+import { claimedOffsetAt, verifiedBatches } from "./damage/batch-checks.ts";
 import type { OffsetAndEpoch } from "./epochs.ts";
 import type { FetchRequest, LeaderView, OutboundRequest } from "./messages.ts";
 import type { Destination, PeerAnswer, Peers } from "./peers/peers.ts";
@@ -30,6 +30,7 @@ export interface HistoryCheckOptions {
   readonly logger: Logger;
   readonly isController: boolean;
   readonly fetchTimeoutMs: number;
+  readonly onReadFailed: (offset: number, errorCode: number) => void;
   /** This node must not take part in the quorum, and has to end. */
   readonly onRefused: (error: MoldauError) => void;
 }
@@ -319,10 +320,11 @@ export class HistoryCheck {
     const upToOffset = log.logEndOffset;
     if (offset >= upToOffset) return undefined;
     const read = log.read(offset, { maxBytes: 1, upToOffset, minOneBatch: true });
-    if (read.errorCode !== ErrorCode.NONE) return undefined;
-    const first = firstBatchOf(Buffer.concat(read.chunks));
-    read.release?.();
-    return first;
+    // A damaged batch would make every leader look like that of another quorum.
+    const bytes = verifiedBatches(log, read, offset);
+    if (bytes !== undefined && claimedOffsetAt(bytes, 0) === offset) return firstBatchOf(bytes);
+    this.#options.onReadFailed(offset, read.errorCode);
+    return undefined;
   }
 
   #after(delayMs: number, then: () => void): void {

@@ -1,3 +1,4 @@
+import type { LostState } from "./catch-up.ts";
 import type { LogOutline } from "./epochs.ts";
 import type { ElectionState } from "./quorum-state.ts";
 import type { ReplicaKey, VoterEndpoint, VoterHistory } from "./voters/voter-set.ts";
@@ -28,6 +29,8 @@ export interface RaftOptions {
   readonly log: LogOutline;
   /** The log was empty at a start, and has not had all committed records since. Default false. */
   readonly isCatchingUp?: boolean;
+  /** Set if damage is the reason for catching up. */
+  readonly loss?: LostState | undefined;
   readonly timeouts?: RaftTimeouts;
   /** A whole number in [0, bound). */
   readonly random: (bound: number) => number;

@@ -1,4 +1,5 @@
 import { assert } from "../core/assert.ts";
+import type { LostState } from "./catch-up.ts";
 import { Elections } from "./elections.ts";
 import type { LogOutline, OffsetAndEpoch } from "./epochs.ts";
 import {
@@ -96,6 +97,30 @@ export class Raft {
   /** Whether this node has not had all committed records since it started with an empty log. */
   get isCatchingUp(): boolean {
     return this.#elections.isCatchingUp;
+  }
+
+  /** Set while this node catches up after damage. */
+  get loss(): LostState | undefined {
+    return this.#elections.loss;
+  }
+
+  /** Damage has taken the records from `endOffset` on. Only here can the high watermark go back. */
+  lose(endOffset: number, loss: LostState): void {
+    assert(this.state.kind !== "leader", "a leader must resign before it drops records");
+    this.log.truncateTo(endOffset);
+    this.voters.truncateTo(endOffset);
+    this.#durableEnd = Math.min(this.#durableEnd, endOffset);
+    if (endOffset < (this.#highWatermark ?? 0)) this.#highWatermark = endOffset;
+    this.#elections.lose(loss);
+  }
+
+  /** Whether a fetch reports records that this node has lost since. Neither the fetch nor its answer may count. */
+  claimsLostRecords(request: RaftRequest): boolean {
+    return (
+      this.loss !== undefined &&
+      request.kind === "fetch" &&
+      request.fetchOffset > this.log.endOffset
+    );
   }
 
   /** Begins in the state that the file quorum-state describes. An only voter leads when this returns. */

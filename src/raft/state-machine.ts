@@ -36,6 +36,8 @@ export interface RaftListener<T> {
   replayed(): void;
   /** Returns to the committed state, and gives the offset from which the log is appended again. */
   revert(): number;
+  /** The state to which {@link revert} returns, unless that is empty. It replaces a damaged log. */
+  committedState(): LoadedSnapshot<T> | undefined;
   /** The records below `endOffset` can no longer be lost. */
   commit(endOffset: number): void;
   /** Leader or epoch changed. From a call with `isSelf` on, this node may append. */

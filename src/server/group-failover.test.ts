@@ -139,12 +139,13 @@ test("the state of a share group is written and read at any broker, and survives
       const { shareState } = node.broker;
       return Promise.all(keys.map(async (key) => (await shareState.summary(key)).startOffset));
     };
+    await cluster.until("all brokers know the topic of the state", () =>
+      cluster.running.every(({ broker }) => broker.image.topicsByName.has("__share_group_state")),
+    );
+    await Promise.all(cluster.running.map(({ broker }) => broker.replicas.settled()));
     const expected = [10, 11, 12];
     for (const [i, key] of keys.entries()) {
       const { shareState } = cluster.running[i]!.broker;
-      await cluster.until("the broker knows the topic of the state", () =>
-        cluster.running[i]!.broker.image.topicsByName.has("__share_group_state"),
-      );
       const state = { stateEpoch: 1, startOffset: expected[i]! };
       assert.equal(errorName(await shareState.initialize(key, state)), "NONE");
     }

@@ -9,7 +9,9 @@ export function joinNotice(config: BrokerConfig, { driver, image }: QuorumMember
   if (leaderId === undefined) {
     const hasLostVote = driver.isCatchingUp && driver.epoch > 0 && driver.voters.size > 1;
     const note =
-      "; this node has no metadata yet, so it votes for one that has only when all voters run";
+      driver.damage === undefined
+        ? "; this node has no metadata yet, so it votes for one that has only when all voters run"
+        : "; the metadata log of this node was damaged, so it votes only when all voters run and one has all committed records";
     return withoutLeader(config) + (hasLostVote ? note : "");
   }
   const address = leaderEndpoints.map(addressText).join(", ") || "an unknown address";

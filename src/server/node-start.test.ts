@@ -161,11 +161,12 @@ test("the errors for a port or directory in use name it and a remedy", async () 
   await stop(world, first);
 });
 
-test("a damaged meta.properties ends the start, and the error names it and a remedy", async () => {
+test("a damaged meta.properties without a copy ends the start, and the error names it and a remedy", async () => {
   const { world, host } = await usedHost(10);
   const path = `${FOLDER}/meta.properties`;
   const { disk } = host.start().platform;
   const sound = disk.readFile(path);
+  disk.remove(`${FOLDER}/moldau-meta-checkpoint`);
   const damaged = ["version=1\n", "version=7\n", "node.id=x\n", "", "\u0000\u0001"];
   for (const text of damaged) {
     writeFileAtomically(host.start().platform.disk, path, Buffer.from(text));

@@ -2,18 +2,24 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { logDirsOf, metadataLogDirOf } from "../config/config-checks.ts";
 import { nodeListeners, otherControllerAddresses } from "../config/listeners.ts";
-import { metadataLogConfig, staticVotersOf } from "../controller/quorum-member.ts";
+import { metadataLogOptions, staticVotersOf } from "../controller/quorum-member.ts";
 import { MoldauError } from "../core/errors.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { MetadataState } from "../metadata/metadata-state.ts";
 import { decodeClusterRecord, encodeClusterRecord } from "../metadata/record-codec.ts";
+import { parentOf } from "../platform/disk.ts";
+import { DryRunDisk } from "../platform/dry-run-disk.ts";
 import { NetworkError } from "../platform/network.ts";
 import type { Platform } from "../platform/platform.ts";
+import { openCheckedLog } from "../raft/damage/checked-open.ts";
+import { moveToStray, strayNameFor } from "../raft/damage/loss.ts";
+import { QuorumCheckpoint } from "../raft/damage/quorum-checkpoint.ts";
 import { RECOVERY_EPOCHS } from "../raft/history-check.ts";
 import { LogLoader } from "../raft/log/log-loader.ts";
 import { MetadataDirectory } from "../raft/log/metadata-directory.ts";
+import type { SnapshotHeader } from "../raft/log/snapshot.ts";
 import { supportedKraftVersions } from "../raft/voters/voter-changes.ts";
 import { VoterHistory, VoterSet, type Voter } from "../raft/voters/voter-set.ts";
 import { OffsetCheckpoint } from "../storage/checkpoint-file.ts";
@@ -49,7 +55,7 @@ export interface RecoveryPlan {
   readonly lostVoters: readonly number[];
   /** The time of this node's last metadata record. Later changes are lost. */
   readonly metadataTimestampMs: number;
-  /** False if the node had never fetched all metadata of its quorum. */
+  /** False if the node had never fetched all metadata of its quorum, or damage has taken some. */
   readonly hadCaughtUp: boolean;
   readonly topics: number;
   readonly partitions: PartitionFates;
@@ -66,13 +72,21 @@ export async function withQuorumRecovery<T>(
   options: QuorumRecoveryOptions,
   use: (plan: RecoveryPlan, recover: () => Promise<void>) => Promise<T>,
 ): Promise<T> {
-  const { platform, config, logger } = options;
+  const { config, logger } = options;
+  // Opening the log sets damaged files aside, which must wait until the operator has agreed.
+  const platform = { ...options.platform, disk: new DryRunDisk(options.platform.disk) };
   checkNode(options);
   // Without the directories of partitions, so that they keep their marks of a clean stop.
   const settings = { ...storageSettingsOf(config), logDirs: [] };
   const manager = LogManager.open({ platform, logger, settings, nodeId: config.nodeId });
   try {
-    const log = manager.openMetadataLog({ config: metadataLogConfig(config) });
+    const { log } = openCheckedLog({
+      ...metadataLogOptions(config),
+      platform,
+      logger,
+      logManager: manager,
+      acceptsLoss: true,
+    });
     const directory = new MetadataDirectory(platform, manager.metadataFolder);
     const { image, voters } = readMetadata(options, log, directory);
     const lost = voters.voters.filter(({ id }) => id !== config.nodeId);
@@ -101,16 +115,36 @@ export async function withQuorumRecovery<T>(
         voters: new VoterSet([self]),
       };
       const records = recoveredRecords(image, new Set(plan.lostVoters));
-      // The next start drops the log, because the snapshot has a later epoch.
-      await directory.write(header, Array.from(records, encodeClusterRecord));
-      // This replaces a damaged file too.
-      directory.writeElection({ epoch: id.epoch, leaderId: undefined, voted: undefined }, 1, []);
-      await directory.removeMarkers();
+      const values = Array.from(records, encodeClusterRecord);
+      await replaceLog(options.platform, directory, header, values);
       raiseHighWatermarks(options, partitionsLeftTo(image, new Set(plan.lostVoters), self.id));
     });
   } finally {
     await manager.close();
   }
+}
+
+/** Writes the snapshot of the new quorum into the real folder that `planned` stands for. */
+async function replaceLog(
+  platform: Platform,
+  planned: MetadataDirectory,
+  header: SnapshotHeader,
+  values: readonly Buffer[],
+): Promise<void> {
+  const { disk, random } = platform;
+  const { path } = planned;
+  const directory = new MetadataDirectory(platform, path);
+  const oldFiles = disk.list(path).filter((name) => /\.(?:log|checkpoint)$/.test(name));
+  // The next start drops the log, because the snapshot has a later epoch.
+  await directory.write(header, values);
+  new QuorumCheckpoint(disk, path).remove();
+  if (planned.readLoss() !== undefined) {
+    const paths = oldFiles.map((name) => `${path}/${name}`);
+    moveToStray(disk, paths, `${parentOf(path)}/${strayNameFor(path, random)}`);
+  }
+  // This replaces a damaged file too.
+  directory.writeElection({ epoch: header.id.epoch, leaderId: undefined, voted: undefined }, 1, []);
+  await directory.removeMarkers();
 }
 
 /**
@@ -171,6 +205,7 @@ function readMetadata(
       append: (batch) => state.append(batch),
       replayed: () => state.replayed(),
       revert: () => state.revert(),
+      committedState: () => undefined,
       commit: () => {},
       leader: () => {},
     },

@@ -23,6 +23,9 @@ const dynamic = ["controller.quorum.voters=", "controller.quorum.bootstrap.serve
 test("controllers are added to the voters and removed, the leader too", () =>
   SimulatedCluster.run({ roles: "controller", set: dynamic }, async (cluster) => {
     const first = await cluster.elected();
+    await cluster.until("both observers have fetched", () =>
+      cluster.running.every(({ state }) => state.roles.quorum.driver.hasReachedLeader),
+    );
     const { observers, currentVoters } = await describe(cluster, first);
     for (const observer of observers) {
       assert.equal(await add(cluster, first, observer), "NONE");

@@ -291,7 +291,7 @@ test("opening and closing a directory that Kafka closed changes no byte", async 
   for (const [name, content] of before) assert.equal(after.get(name), content, name);
   assert.deepEqual(
     [...after.keys()].filter((name) => !before.has(name)),
-    ["moldau-inventory"],
+    ["moldau-inventory", "moldau-meta-checkpoint"],
   );
 });
 

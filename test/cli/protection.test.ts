@@ -41,9 +41,9 @@ for (const [name, settings, hasAcl, hasRecord] of [
     if (hasAcl) await machines.ok("acl create ada read topic:orders");
     await node.close();
     for (const override of ["once", "reset"] as const) {
-      if (!hasRecord && override === "once") machines.diskOf(1).remove(RECORD);
+      if (!hasRecord && override === "once") removeRecord(machines, 1);
       await assert.rejects(machines.start(1, ...ALONE), REFUSED);
-      if (!hasRecord && override === "once") machines.diskOf(1).remove(RECORD);
+      if (!hasRecord && override === "once") removeRecord(machines, 1);
       machines.protectionOverride = override;
       await (await machines.start(1, ...ALONE)).close();
       machines.protectionOverride = undefined;
@@ -61,6 +61,7 @@ test("a damaged record is refused until the protection is reset", async () => {
     "{}",
     '{"authorizer":false,"brokerListeners":[{}],"controllerListeners":[]}',
   ]) {
+    removeRecord(machines, 1);
     writeFileAtomically(machines.diskOf(1), RECORD, Buffer.from(text));
     await assert.rejects(machines.start(1, ...ALONE), { remedy: /once with --reset-protection/ });
   }
@@ -89,7 +90,7 @@ test(
     );
     await machines.start(3, STATIC, ...logins("three"));
     machines.kill(1, 2, 3);
-    machines.diskOf(1).remove(RECORD);
+    removeRecord(machines, 1);
     await assert.rejects(machines.start(1, STATIC), REFUSED);
   },
 );
@@ -124,7 +125,7 @@ for (const isSecured of [true, false]) {
     // Earlier versions restored without a record.
     machines.loseDisks(2);
     await machines.ok(`restore ${bucket} --data /data --read-only`, { on: 2 });
-    machines.diskOf(2).remove(RECORD);
+    removeRecord(machines, 2);
     await assert.rejects(
       machines.start(2, ...open, "node.id=1", "rsm.config.read.only=true"),
       REFUSED,
@@ -143,7 +144,7 @@ test("an open listener that is not advertised is refused, unless it may be older
   ];
   await (await machines.start(1, ...ALONE, ...logins())).close();
   await assert.rejects(machines.start(1, ...extra), /authentication on listener EXTRA/);
-  machines.diskOf(1).remove(RECORD);
+  removeRecord(machines, 1);
   await machines.start(1, ...extra);
   await machines.start(1, ...extra);
 });
@@ -323,3 +324,18 @@ test("a node with ACLs but no authorizer describes no settings while it waits fo
   await machines.pause(1000);
   await assert.rejects(describeController(machines), /connection closed/);
 });
+
+test("a damaged record is replaced by its copy", async () => {
+  using machines = new Machines();
+  await (await machines.start(1, ...ALONE, ...AUTHORIZER)).close();
+  machines.diskOf(1).remove(RECORD);
+  await assert.rejects(machines.start(1, ...ALONE), /lack the authorizer/);
+  machines.diskOf(1).flipBits(RECORD, 0, 1);
+  await machines.start(1, ...ALONE, ...AUTHORIZER);
+});
+
+/** Leaves the directory as a version without the record did. */
+function removeRecord(machines: Machines, id: number): void {
+  for (const path of [RECORD, "/data/moldau-protection-checkpoint"])
+    machines.diskOf(id).remove(path);
+}

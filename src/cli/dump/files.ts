@@ -42,7 +42,7 @@ export function kindOfFile(name: string): FileKind | undefined {
   }
   if (TIERED_SEGMENT.test(name)) return "segment";
   if (name === LEADER_EPOCHS) return "leader epochs";
-  if (name.endsWith("-checkpoint")) return "checkpoint";
+  if (name.endsWith("-checkpoint") && !name.startsWith("moldau-")) return "checkpoint";
   if (name === "partition.metadata" || name === "meta.properties") return "properties";
   return name === "quorum-state" || name === ".kafka_cleanshutdown" ? "state" : undefined;
 }

@@ -113,6 +113,7 @@ test("a part of the protection is refused until the data has recorded it on purp
     writeProtection(offlinePlatform.disk, `${root}/data`, configuredProtection(config));
     assert.match((await load(line)).notices.at(-1)!.message, message);
     fs.rmSync(`${root}/data/protection.json`);
+    fs.rmSync(`${root}/data/moldau-protection-checkpoint`);
   }
 });
 

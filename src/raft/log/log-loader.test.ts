@@ -121,7 +121,6 @@ damaged[damaged.length - 2]! ^= 1;
 for (const [what, batch, error] of [
   ["a record without a value", batchAt(4, 2, ["e", null]), failed("the record at 5 has no value")],
   ["an unknown record", batchAt(4, 2, ["e", UNKNOWN]), /an unknown record/],
-  ["a wrong checksum", damaged, failed("the metadata log is damaged at offset 4")],
 ] as const) {
   test(`nothing of a batch with ${what} reaches the state`, () => {
     const node = fourRecords().append(batch);
@@ -129,6 +128,12 @@ for (const [what, batch, error] of [
     assert.equal(node.calls.take().at(-1), "append 3: d");
   });
 }
+
+test("nothing of a read with a wrong checksum reaches the state", () => {
+  const node = fourRecords().append(damaged);
+  assert.throws(() => node.loader(staticVoters(1)).load(), { code: "STORAGE_FILE_DAMAGED" });
+  assert.deepEqual(node.calls.take(), []);
+});
 
 test("a log that cannot be read is refused", () => {
   const node = fourRecords();

@@ -1,6 +1,8 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
 import type { Log } from "../../storage/log.ts";
+import { DamagedFileError } from "../../storage/storage-error.ts";
+import { verifiedBatches } from "../damage/batch-checks.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { readControlRecords, type ControlRecord } from "./control-records.ts";
 import type { OffsetAndEpoch } from "../epochs.ts";
@@ -153,24 +155,14 @@ export class LogLoader<T> {
       const upToOffset = log.logEndOffset;
       const options = { maxBytes: REPLAY_CHUNK_BYTES, upToOffset, minOneBatch: true };
       const read = log.read(offset, options);
-      if (read.errorCode !== ErrorCode.NONE || read.nextOffset <= offset) {
+      const bytes = verifiedBatches(log, read, offset);
+      if (read.errorCode === ErrorCode.KAFKA_STORAGE_ERROR)
         throw new MetadataLogError(`the metadata log cannot be read at offset ${offset}`);
-      }
-      for (const chunk of read.chunks) {
-        for (const batch of batchesIn(chunk)) {
-          if (batch.lastOffset >= fromOffset) this.#replayBatch(batch);
-        }
-      }
-      read.release?.();
+      if (bytes === undefined)
+        throw new DamagedFileError(log.folder, `the records from offset ${offset} on are damaged`);
+      for (const batch of batchesIn(bytes)) this.apply(this.decode(batch));
       offset = read.nextOffset;
     }
-  }
-
-  #replayBatch(batch: RecordBatchView): void {
-    if (!batch.verifyChecksum()) {
-      throw new MetadataLogError(`the metadata log is damaged at offset ${batch.baseOffset}`);
-    }
-    this.apply(this.decode(batch));
   }
 }
 

@@ -13,6 +13,7 @@ import {
   snapshotRequest,
   snapshotResponse,
 } from "../node.fixture.ts";
+import { checkSnapshot } from "../damage/running-checks.ts";
 import type { AnsweredFetch } from "../peers/peer-fetch-messages.ts";
 import { snapshotFileName } from "./snapshot.ts";
 
@@ -27,7 +28,12 @@ function serving() {
   const node = new MetadataLog().append(...batches);
   const epochs = [{ epoch: 3, startOffset: 0 }];
   const raft = nodes.leader({ log: new LogOutline({ startOffset: 0, endOffset: 1, epochs }) });
-  const server = new LogServer(raft, node.log, node.directory, node.platform.clock);
+  const server = new LogServer(raft, node.log, node.directory, node.platform.clock, {
+    readFailed: () => undefined,
+    scrub: () => Promise.resolve(),
+    verifySnapshot: async (id) =>
+      (await checkSnapshot(node.platform.disk, node.directory.pathOf(id))) === undefined,
+  });
   const answers: AnsweredFetch[] = [];
   const ask = (changes: Partial<FetchRequest>, maxBytes = 1000, maxWaitMs = 500): void => {
     server.fetch(fetchRequest(changes), { maxWaitMs, maxBytes }, (answer) => answers.push(answer));

@@ -1,8 +1,10 @@
 import { assert } from "../../core/assert.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
-import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Log } from "../../storage/log.ts";
 import type { ReadResult } from "../../storage/reading/log-reader.ts";
+import { isLostFile } from "../../storage/directories/sealed-json.ts";
+import { claimedOffsetAt, verifiedBatches } from "../damage/batch-checks.ts";
+import type { LogRepair } from "../damage/log-repair.ts";
 import type { FetchRequest, FetchResponse, FetchSnapshotRequest } from "../messages.ts";
 import type { MetadataDirectory } from "./metadata-directory.ts";
 import type { AnsweredFetch, FetchedSnapshotBytes } from "../peers/peer-fetch-messages.ts";
@@ -22,6 +24,9 @@ interface WaitingFetch {
   readonly timer: Timer;
 }
 
+/** Gets the reads that have failed, and verifies snapshots. */
+export type ReadChecks = Pick<LogRepair<unknown>, "readFailed" | "verifySnapshot" | "scrub">;
+
 const NO_BYTES = Buffer.alloc(0);
 
 /**
@@ -33,9 +38,17 @@ export class LogServer {
   readonly #log: Log;
   readonly #directory: MetadataDirectory;
   readonly #clock: Clock;
+  readonly #checks: ReadChecks;
   #waiting: WaitingFetch[] = [];
 
-  constructor(raft: Raft, log: Log, directory: MetadataDirectory, clock: Clock) {
+  constructor(
+    raft: Raft,
+    log: Log,
+    directory: MetadataDirectory,
+    clock: Clock,
+    checks: ReadChecks,
+  ) {
+    this.#checks = checks;
     this.#raft = raft;
     this.#log = log;
     this.#directory = directory;
@@ -93,9 +106,15 @@ export class LogServer {
     const { snapshot, position } = request;
     // The snapshot of formatting is no part of the log: the first leader appends its records.
     const isBootstrap = compareSnapshots(snapshot, BOOTSTRAP_SNAPSHOT) === 0;
-    const read = isBootstrap
-      ? undefined
-      : await this.#directory.readBytes(snapshot, position, maxBytes);
+    // A replica verifies the whole snapshot too, and starts again at position 0 if it has changed meanwhile.
+    const isServed =
+      !isBootstrap && (position !== 0 || (await this.#checks.verifySnapshot(snapshot)));
+    const read = isServed
+      ? await this.#directory.readBytes(snapshot, position, maxBytes).catch((error: unknown) => {
+          if (!isLostFile(error)) throw error;
+          return undefined;
+        })
+      : undefined;
     if (read === undefined) {
       return { answer: { ...response, error: "SNAPSHOT_NOT_FOUND" }, bytes: NO_BYTES };
     }
@@ -131,12 +150,15 @@ export class LogServer {
 
   #withBatches(response: FetchResponse, read: ReadResult): AnsweredFetch {
     // In a later epoch the log may have the records of another leader at these offsets.
-    if (read.errorCode !== ErrorCode.NONE || this.#raft.epoch !== response.epoch) {
-      read.release?.();
+    const isCurrent = this.#raft.epoch === response.epoch;
+    const { fromOffset } = response;
+    const batches = verifiedBatches(this.#log, read, fromOffset);
+    if (batches === undefined || !isCurrent) {
+      if (isCurrent) this.#checks.readFailed(fromOffset, read.errorCode);
       return this.#withoutBatches({ ...response, error: "BROKER_NOT_AVAILABLE" });
     }
-    const batches = Buffer.concat(read.chunks);
-    read.release?.();
+    // No replica appends these. Either it is of another quorum, or the base offset on the disk is wrong.
+    if (claimedOffsetAt(batches, 0) !== fromOffset) void this.#checks.scrub();
     return { answer: response, batches, logStartOffset: this.#log.logStartOffset };
   }
 

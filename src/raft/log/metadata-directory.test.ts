@@ -128,5 +128,5 @@ test("a finished snapshot is read-only, however it was written, and formatting r
   await node.clock.wait(node.directory.write(headerOf(id), []));
   node.directory.writeFetched(id, 0, file);
   await node.clock.wait(node.directory.finishFetched(id));
-  assert.deepEqual(calls, ["removed", "400", "400", "400"]);
+  assert.deepEqual(calls, ["600", "400", "400", "400"]);
 });

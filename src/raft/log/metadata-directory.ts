@@ -9,6 +9,8 @@ import {
 } from "../../platform/disk.ts";
 import type { Random } from "../../platform/random.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
+import { readSealed, seal } from "../../storage/directories/sealed-json.ts";
+import type { Loss } from "../damage/loss.ts";
 import type { OffsetAndEpoch } from "../epochs.ts";
 import { decodeQuorumState, encodeQuorumState, type ElectionState } from "../quorum-state.ts";
 import {
@@ -27,7 +29,7 @@ import {
 /** Folder of the metadata log within its log directory. */
 export const METADATA_FOLDER = "__cluster_metadata-0";
 const QUORUM_STATE_FILE = "quorum-state";
-/** An empty file that exists from a start with an empty log until the log has all committed records. */
+/** Exists until an empty or damaged log has all committed records. After damage it describes the loss. */
 const CATCHING_UP_FILE = "catching-up";
 /** An empty file that keeps an only voter from starting after it has met another quorum. */
 const CONFLICT_FILE = "quorum-conflict";
@@ -39,6 +41,7 @@ const UNLINK_DELAY_MS = 60_000;
 /** Other events get their turn after this many bytes of a snapshot. */
 const SNAPSHOT_SLICE_BYTES = 256 * 1024;
 const READ_ONLY = 0o400;
+const WRITABLE = 0o600;
 
 /** The files beside the segments of the metadata log: quorum-state and snapshots. */
 export class MetadataDirectory {
@@ -59,9 +62,23 @@ export class MetadataDirectory {
     this.#random = platform.random;
   }
 
+  get electionPath(): string {
+    return `${this.path}/${QUORUM_STATE_FILE}`;
+  }
+
+  get catchingUpPath(): string {
+    return `${this.path}/${CATCHING_UP_FILE}`;
+  }
+
+  /** Creates the folder durably, unless it exists. */
+  create(): void {
+    this.#disk.makeDirectory(this.path);
+    this.#disk.syncDirectory(parentOf(this.path));
+  }
+
   /** `undefined` if this node has never voted. @throws MoldauError QUORUM_STATE_DAMAGED */
   readElection(): ElectionState | undefined {
-    const path = `${this.path}/${QUORUM_STATE_FILE}`;
+    const path = this.electionPath;
     if (this.#disk.status(path) === undefined) return undefined;
     return decodeQuorumState(this.#disk.readFile(path), path);
   }
@@ -73,7 +90,7 @@ export class MetadataDirectory {
     staticVoterIds: readonly number[],
   ): void {
     const content = encodeQuorumState(state, kraftVersion, staticVoterIds);
-    const path = `${this.path}/${QUORUM_STATE_FILE}`;
+    const path = this.electionPath;
     // The name of a new folder is not on disk before the log's first flush, and the vote would be lost with the folder.
     if (this.#disk.status(path) === undefined) this.#disk.syncDirectory(parentOf(this.path));
     writeFileAtomically(this.#disk, path, content);
@@ -86,25 +103,35 @@ export class MetadataDirectory {
     staticVoterIds: readonly number[],
   ): Promise<void> {
     const content = encodeQuorumState(state, kraftVersion, staticVoterIds);
-    const path = `${this.path}/${QUORUM_STATE_FILE}`;
+    const path = this.electionPath;
     if (this.#disk.status(path) === undefined)
       await this.#disk.syncDirectoryAsync(parentOf(this.path));
     await writeFileAtomicallyAsync(this.#disk, path, content);
   }
 
   isCatchingUp(): boolean {
-    return this.#disk.status(`${this.path}/${CATCHING_UP_FILE}`) !== undefined;
+    return this.#disk.status(this.catchingUpPath) !== undefined;
   }
 
   /** Durable when this returns. */
   beginCatchingUp(): void {
     if (this.isCatchingUp()) return;
-    this.#disk.open(`${this.path}/${CATCHING_UP_FILE}`, "create").close();
+    this.#disk.open(this.catchingUpPath, "create").close();
     this.#disk.syncDirectory(this.path);
   }
 
+  readLoss(): Loss | undefined {
+    return readSealed(this.#disk, this.catchingUpPath) as Loss | undefined;
+  }
+
+  /** Like {@link beginCatchingUp}, for a node that has lost synced records or its vote. */
+  writeLoss(loss: Loss): void {
+    this.create();
+    writeFileAtomically(this.#disk, this.catchingUpPath, seal(loss));
+  }
+
   async endCatchingUp(): Promise<void> {
-    this.#disk.remove(`${this.path}/${CATCHING_UP_FILE}`);
+    this.#disk.remove(this.catchingUpPath);
     await this.#disk.syncDirectoryAsync(this.path);
   }
 
@@ -125,7 +152,7 @@ export class MetadataDirectory {
   /** Removes the files that keep a node from leading alone, for `moldau quorum recover`. */
   async removeMarkers(): Promise<void> {
     if (this.hasConflictMarker()) this.#disk.remove(this.conflictMarkerPath);
-    if (this.isCatchingUp()) this.#disk.remove(`${this.path}/${CATCHING_UP_FILE}`);
+    if (this.isCatchingUp()) this.#disk.remove(this.catchingUpPath);
     await this.#disk.syncDirectoryAsync(this.path);
   }
 
@@ -145,6 +172,7 @@ export class MetadataDirectory {
       const id = parseSnapshotFileName(name);
       const outgrown = id !== undefined && id.offset < logStartOffset;
       const unfinished =
+        name.endsWith(`${SNAPSHOT_SUFFIX}.tmp`) ||
         name.endsWith(SNAPSHOT_SUFFIX + PART_SUFFIX) ||
         name.endsWith(SNAPSHOT_SUFFIX + DELETED_SUFFIX);
       const isBootstrap = id !== undefined && compareSnapshots(id, BOOTSTRAP_SNAPSHOT) === 0;
@@ -154,25 +182,28 @@ export class MetadataDirectory {
 
   /** @throws MoldauError SNAPSHOT_DAMAGED */
   read(id: OffsetAndEpoch): Snapshot {
-    const path = this.#pathOf(id);
+    const path = this.pathOf(id);
     return readSnapshot(this.#disk.readFile(path), id, path);
   }
 
   /** The snapshot of formatting, also where older versions of Kafka keep it. */
   readBootstrap(): Snapshot | undefined {
+    const path = this.bootstrapPath();
+    return path === undefined
+      ? undefined
+      : readSnapshot(this.#disk.readFile(path), BOOTSTRAP_SNAPSHOT, path);
+  }
+
+  bootstrapPath(): string | undefined {
     const candidates = [
-      this.#pathOf(BOOTSTRAP_SNAPSHOT),
+      this.pathOf(BOOTSTRAP_SNAPSHOT),
       `${parentOf(this.path)}/${LEGACY_BOOTSTRAP_FILE}`,
     ];
-    for (const path of candidates) {
-      if (this.#disk.status(path) === undefined) continue;
-      return readSnapshot(this.#disk.readFile(path), BOOTSTRAP_SNAPSHOT, path);
-    }
-    return undefined;
+    return candidates.find((path) => this.#disk.status(path) !== undefined);
   }
 
   sizeOf(id: OffsetAndEpoch): number {
-    return this.#disk.status(this.#pathOf(id))?.sizeBytes ?? 0;
+    return this.#disk.status(this.pathOf(id))?.sizeBytes ?? 0;
   }
 
   /**
@@ -180,7 +211,7 @@ export class MetadataDirectory {
    * whole and durable. Takes `values` one by one.
    */
   async write(header: SnapshotHeader, values: Iterable<Buffer>): Promise<void> {
-    const target = this.#pathOf(header.id);
+    const target = this.pathOf(header.id);
     const unique = this.#random.bytes(8).readBigUInt64BE(0);
     const base = target.slice(0, -SNAPSHOT_SUFFIX.length);
     const temporary = `${base}-${unique}${SNAPSHOT_SUFFIX}${PART_SUFFIX}`;
@@ -215,7 +246,7 @@ export class MetadataDirectory {
     position: number,
     maxBytes: number,
   ): Promise<{ readonly bytes: Buffer; readonly sizeBytes: number } | undefined> {
-    const path = this.#pathOf(id);
+    const path = this.pathOf(id);
     if (this.#disk.status(path) === undefined) return undefined;
     const file = this.#disk.open(path, "read");
     try {
@@ -232,7 +263,7 @@ export class MetadataDirectory {
 
   /** Writes bytes of a snapshot that is being fetched; position 0 begins a new file. */
   writeFetched(id: OffsetAndEpoch, position: number, bytes: Buffer): void {
-    const file = this.#disk.open(this.#pathOf(id) + PART_SUFFIX, "write");
+    const file = this.#disk.open(this.pathOf(id) + PART_SUFFIX, "write");
     try {
       file.truncate(position);
       file.write(bytes, 0, bytes.length, position);
@@ -246,7 +277,7 @@ export class MetadataDirectory {
    * @throws MoldauError SNAPSHOT_DAMAGED; then nothing is left of it
    */
   async finishFetched(id: OffsetAndEpoch): Promise<void> {
-    const target = this.#pathOf(id);
+    const target = this.pathOf(id);
     const temporary = target + PART_SUFFIX;
     try {
       readSnapshot(this.#disk.readFile(temporary), id, temporary);
@@ -265,7 +296,7 @@ export class MetadataDirectory {
     await this.#disk.syncDirectoryAsync(this.path);
   }
 
-  /** Writes a small snapshot at once, for formatting. */
+  /** Writes a snapshot at once, for formatting and for a repair. */
   writeNow(header: SnapshotHeader, values: Iterable<Buffer>): void {
     const batches: Buffer[] = [];
     const builder = new SnapshotBuilder(header, {
@@ -274,16 +305,16 @@ export class MetadataDirectory {
     });
     for (const value of values) builder.append(value);
     builder.finish();
-    const path = this.#pathOf(header.id);
-    // An earlier attempt to format may have left the file, which is read-only.
-    this.#disk.remove(path);
+    const path = this.pathOf(header.id);
+    // Windows does not replace a read-only file.
+    if (this.#disk.status(path) !== undefined) this.#disk.setPermissions(path, WRITABLE);
     writeFileAtomically(this.#disk, path, Buffer.concat(batches));
     this.#disk.setPermissions(path, READ_ONLY);
   }
 
   /** Renames a snapshot, and removes its file a minute later. */
   delete(id: OffsetAndEpoch): void {
-    const path = this.#pathOf(id);
+    const path = this.pathOf(id);
     const deleted = path + DELETED_SUFFIX;
     this.#disk.rename(path, deleted);
     const timer = this.#clock.setTimer(UNLINK_DELAY_MS, () => {
@@ -299,7 +330,7 @@ export class MetadataDirectory {
     this.#unlinking.clear();
   }
 
-  #pathOf(id: OffsetAndEpoch): string {
+  pathOf(id: OffsetAndEpoch): string {
     return `${this.path}/${snapshotFileName(id)}`;
   }
 }

@@ -78,6 +78,8 @@ export class Calls implements RaftListener<string> {
     return this.committedEnd;
   }
 
+  committedState(): undefined {}
+
   commit(endOffset: number): void {
     this.#calls.push(`commit ${endOffset}`);
     this.committedEnd = endOffset;

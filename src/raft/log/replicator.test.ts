@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LogOutline } from "../epochs.ts";
 import { LogWriter } from "./log-writer.ts";
-import { batchAt, MetadataLog, UNKNOWN } from "./metadata-log.fixture.ts";
+import { batchAt, controlAt, MetadataLog, UNKNOWN } from "./metadata-log.fixture.ts";
 import {
   beginRequest,
   fetchRequest,
@@ -17,13 +17,13 @@ import {
 import { Replicator } from "./replicator.ts";
 import { snapshotFileName } from "./snapshot.ts";
 
-const request = fetchRequest({ replica: key(1), fetchOffset: 0, lastFetchedEpoch: 0 });
+const request = fetchRequest({ replica: key(1), fetchOffset: 0, lastFetchedEpoch: 3 });
 
 /** A follower with an empty log. */
 function following() {
   const node = new MetadataLog();
   const raft = nodes.follower({
-    log: new LogOutline({ startOffset: 0, endOffset: 0, epochs: [] }),
+    log: new LogOutline({ startOffset: 0, startEpoch: 3, endOffset: 0, epochs: [] }),
   });
   const { directory, logger } = node;
   const { clock } = node.platform;
@@ -43,12 +43,35 @@ function following() {
   return { node, raft, writer, replicator, takeRecords, nextRequest };
 }
 
-const records = () => Buffer.concat([batchAt(0, 3, ["a", "b"]), batchAt(2, 5, ["c"])]);
+const leaderChangeAt = (offset: number, epoch: number): Buffer =>
+  controlAt(offset, epoch, [
+    { kind: "leader-change", leaderId: 2, voters: [1, 2], grantingVoters: [1, 2] },
+  ]);
+const records = () => Buffer.concat([batchAt(0, 3, ["a", "b"]), leaderChangeAt(2, 5)]);
+
+for (const [what, batch, field] of [
+  ["a gap", batchAt(3, 3, ["c"]), "offset"],
+  ["a repeated offset", batchAt(1, 3, ["c"]), "offset"],
+  ["an earlier epoch", batchAt(2, 2, ["c"]), "epoch"],
+  ["a new epoch but no LeaderChange record", batchAt(2, 5, ["c"]), "epoch"],
+  ["a LeaderChange record but no new epoch", leaderChangeAt(2, 3), "epoch"],
+  ["an epoch above that of the leader", leaderChangeAt(2, 7), "epoch"],
+] as const) {
+  test(`fetched batches with ${what} stay out of the log`, async () => {
+    const { node, takeRecords } = following();
+    await node.clock.wait(takeRecords(Buffer.concat([batchAt(0, 3, ["a", "b"]), batch])));
+    assert.deepEqual([node.log.logEndOffset, node.calls.take()], [0, []]);
+    assert.match(
+      node.lines.join(),
+      new RegExp(`is damaged: its batch at offset 2 has a wrong ${field}`),
+    );
+  });
+}
 
 test("fetched records count for the next fetch only when they are on disk", async () => {
   const { node, raft, takeRecords, nextRequest } = following();
   const taken = takeRecords(records());
-  assert.deepEqual(node.calls.take(), ["append 0: a b", "append 2: c"]);
+  assert.deepEqual(node.calls.take(), ["append 0: a b", "append 2: "]);
   assert.deepEqual([raft.log.endOffset, raft.highWatermark], [0, undefined]);
   await node.clock.wait(taken);
   assert.equal(node.log.recoveryPoint, 3);
@@ -72,7 +95,7 @@ test("records that were not on disk when the node stopped do not count", async (
 test("records after a gap, and those beside an unknown record, stay out of the log", async () => {
   const { node, takeRecords } = following();
   await node.clock.wait(takeRecords(batchAt(2, 5, ["c"]), 2));
-  const unknown = Buffer.concat([batchAt(0, 3, ["a", "b"]), batchAt(2, 5, [UNKNOWN])]);
+  const unknown = Buffer.concat([batchAt(0, 3, ["a", "b"]), batchAt(2, 3, [UNKNOWN])]);
   await assert.rejects(takeRecords(unknown), /an unknown record/);
   assert.deepEqual([node.log.logEndOffset, node.calls.take()], [0, []]);
 });

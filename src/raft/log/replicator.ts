@@ -3,6 +3,7 @@ import type { Clock } from "../../platform/clock.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import { batchesIn } from "../../records/record-batch.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { BatchSequence } from "../damage/batch-checks.ts";
 import type { OffsetAndEpoch } from "../epochs.ts";
 import type { LogLoader } from "./log-loader.ts";
 import type { LogWriter } from "./log-writer.ts";
@@ -18,11 +19,14 @@ export interface ReplicatorOptions<T> {
   readonly directory: MetadataDirectory;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** A snapshot of the leader has replaced the log. */
+  readonly onReplaced?: (id: OffsetAndEpoch) => void;
 }
 
 /** Takes the answers of other replicas, and brings what a follower fetched onto its own disk. */
 export class Replicator<T> {
   readonly #options: ReplicatorOptions<T>;
+  #lastWarning: string | undefined;
 
   constructor(options: ReplicatorOptions<T>) {
     this.#options = options;
@@ -36,8 +40,12 @@ export class Replicator<T> {
     const { raft } = this.#options;
     const { request } = sent;
     const response = answer?.response;
+    if (raft.claimsLostRecords(request)) return this.#answered(sent, undefined);
     if (request.kind === "fetch" && response?.kind === "fetch") {
-      if (raft.acceptsRecords(request, response)) return this.#append(sent, answer!);
+      if (raft.acceptsRecords(request, response))
+        return this.#continuesLog(answer!)
+          ? this.#append(sent, answer!)
+          : this.#answered(sent, undefined);
     } else if (request.kind === "fetch-snapshot" && response?.kind === "fetch-snapshot") {
       const isNext = raft.acceptsSnapshotBytes(request, response);
       if (isNext && !this.#writeSnapshotBytes(request, answer!.bytes)) {
@@ -51,6 +59,22 @@ export class Replicator<T> {
   #answered({ to, request }: OutboundRequest, answer: PeerAnswer | undefined): void {
     const { raft, clock } = this.#options;
     raft.answered(to, request, answer?.response, clock.monotonicMs());
+  }
+
+  /** Keeps a wrong offset or epoch on the leader's disk out of this log. The checksums are verified already. */
+  #continuesLog({ bytes, response }: PeerAnswer): boolean {
+    const { raft, logger } = this.#options;
+    const { endOffset: offset, lastEpoch: epoch } = raft.log;
+    const sequence = new BatchSequence({ offset, epoch }, raft.epoch);
+    for (const { at } of batchesIn(bytes)) {
+      const wrong = sequence.take(bytes, at);
+      if (wrong === undefined) continue;
+      const warning = `the metadata log of node ${response.leaderId} is damaged: its batch at offset ${sequence.offset} has a wrong ${wrong}`;
+      if (warning !== this.#lastWarning) logger.warn(warning);
+      this.#lastWarning = warning;
+      return false;
+    }
+    return true;
   }
 
   async #append(sent: OutboundRequest, answer: PeerAnswer): Promise<void> {
@@ -101,6 +125,7 @@ export class Replicator<T> {
     if (writer.isClosed) return;
     loader.replaceBySnapshot(id);
     raft.snapshotLoaded(id);
+    this.#options.onReplaced?.(id);
     logger.info(`loaded the leader's metadata snapshot at offset ${id.offset}`);
   }
 }

@@ -1,6 +1,8 @@
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import type { Log } from "../../storage/log.ts";
+import { isDamageError } from "../damage/folder-inspection.ts";
+import type { Finding } from "../damage/loss.ts";
 import type { OffsetAndEpoch } from "../epochs.ts";
 import type { MetadataDirectory } from "./metadata-directory.ts";
 
@@ -22,6 +24,8 @@ export class SnapshotCleaner {
   readonly #log: Log;
   readonly #clock: Clock;
   readonly #retention: SnapshotRetention;
+  readonly #mayClean: () => boolean;
+  readonly #onDamage: ((finding: Finding) => void) | undefined;
   readonly #onStartMoved: (offset: number) => void;
   readonly #onFailure: (error: unknown) => void;
   readonly #timestamps = new Map<number, number>();
@@ -33,6 +37,9 @@ export class SnapshotCleaner {
     options: {
       readonly clock: Clock;
       readonly retention: SnapshotRetention;
+      /** False while the newest snapshot or the log is known to be damaged. */
+      readonly mayClean?: () => boolean;
+      readonly onDamage?: (finding: Finding) => void;
       readonly onStartMoved: (offset: number) => void;
       readonly onFailure: (error: unknown) => void;
     },
@@ -41,6 +48,8 @@ export class SnapshotCleaner {
     this.#log = log;
     this.#clock = options.clock;
     this.#retention = options.retention;
+    this.#mayClean = options.mayClean ?? (() => true);
+    this.#onDamage = options.onDamage;
     this.#onStartMoved = options.onStartMoved;
     this.#onFailure = options.onFailure;
   }
@@ -49,7 +58,7 @@ export class SnapshotCleaner {
     this.#timer = this.#clock.setTimer(CLEAN_INTERVAL_MS, () => {
       this.start();
       try {
-        this.clean();
+        if (this.#mayClean()) this.clean();
       } catch (error) {
         // The disk is full or too many files are open: the next run tries again.
         if (!isTemporaryDiskError(error)) this.#onFailure(error);
@@ -87,7 +96,14 @@ export class SnapshotCleaner {
       if (total > bytes) return true;
     }
     if (ms < 0) return false;
-    return this.#clock.nowMs() - this.#timestampOf(snapshots[0]!) > ms;
+    const oldest = snapshots[0]!;
+    try {
+      return this.#clock.nowMs() - this.#timestampOf(oldest) > ms;
+    } catch (error) {
+      if (this.#onDamage === undefined || !isDamageError(error)) throw error;
+      this.#onDamage({ path: this.#directory.pathOf(oldest), reason: "it cannot be read" });
+      return false;
+    }
   }
 
   #timestampOf(id: OffsetAndEpoch): number {

@@ -4,7 +4,7 @@ import { metadataLogDirOf } from "../../config/config-checks.ts";
 import { LOCAL_HOSTS, nodeListeners, type Listener } from "../../config/listeners.ts";
 import { authorizerSettingsOf } from "../../config/security/authorizer-settings.ts";
 import { usesSasl, usesTls } from "../../config/security/listener-security.ts";
-import { readProtection, writeProtection } from "../../controller/protection-file.ts";
+import { loadProtection, writeProtection } from "../../controller/protection-file.ts";
 import type { QuorumMember } from "../../controller/quorum-member.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -80,7 +80,8 @@ export class ProtectionGuard {
   /** Runs before the node opens a port. */
   checkRecord(): void {
     if (this.#options.protectionOverride === "reset") return;
-    this.#recorded = readProtection(this.#options.platform.disk, this.#directory);
+    const { platform, logger } = this.#options;
+    this.#recorded = loadProtection(platform.disk, this.#directory, logger);
     if (this.#recorded !== undefined) this.#check(this.#recorded);
   }
 

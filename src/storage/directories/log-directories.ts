@@ -9,9 +9,11 @@ import { LogDirectory, type DirectoryFailureListener } from "./log-directory.ts"
 import {
   META_PROPERTIES_FILE,
   readMetaProperties,
+  restoreMetaProperties,
   writeMetaProperties,
   type MetaProperties,
 } from "./meta-properties.ts";
+import { keepSpare } from "./spare-copy.ts";
 import { LogDirectoryError } from "../storage-error.ts";
 
 /** How empty directories are formatted. */
@@ -56,6 +58,7 @@ export function openDirectories(options: DirectoriesOptions): OpenedDirectories 
       directories.set(path, openOne(options, path));
     }
     const clusterId = identify(options, directories);
+    for (const directory of directories.values()) keepIdentity(options, directory);
     const directoryOf = (path: string): LogDirectory =>
       directories.get(path) ??
       LogDirectory.unusable(platform.disk, path, logger, undefined, onFailure);
@@ -67,6 +70,19 @@ export function openDirectories(options: DirectoriesOptions): OpenedDirectories 
   } catch (error) {
     for (const directory of directories.values()) directory.release(false);
     throw error;
+  }
+}
+
+function keepIdentity(
+  { platform, metadataLogDir }: DirectoriesOptions,
+  directory: LogDirectory,
+): void {
+  try {
+    if (!directory.isOffline) keepSpare(platform.disk, `${directory.path}/${META_PROPERTIES_FILE}`);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    if (directory.path === metadataLogDir) throw unreadable(directory.path, error);
+    directory.fail(error);
   }
 }
 
@@ -122,6 +138,7 @@ function readAll(
   for (const [path, directory] of directories) {
     if (directory.isOffline) continue;
     try {
+      restoreMetaProperties(disk, path, options.nodeId, options.logger);
       const properties = readMetaProperties(disk, path);
       if (properties !== undefined) found.set(path, properties);
     } catch (error) {

@@ -41,6 +41,8 @@ export class LogDirectory {
   onShortage: ((error: unknown) => void) | undefined;
   /** Has the file of a log checked that an error is about. Returns false if the error does not point to such a file. */
   checksFileOf: (error: unknown) => boolean = () => false;
+  /** The same for the metadata log. */
+  checksMetadataFileOf: (error: unknown) => boolean = () => false;
   /** Whether the disk has refused a write for lack of space, and has not had enough space since. */
   isFull = false;
   /** Called about once a second while the directory {@link isFull}, and once when that ends. */
@@ -126,7 +128,7 @@ export class LogDirectory {
    * it offline.
    */
   survives(error: unknown): boolean {
-    if (this.checksFileOf(error)) return true;
+    if (this.checksFileOf(error) || this.checksMetadataFileOf(error)) return true;
     if (!isTemporaryDiskError(error)) {
       this.fail(error);
       return false;

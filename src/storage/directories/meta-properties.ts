@@ -1,8 +1,10 @@
 import { parseProperties } from "../../config/properties.ts";
 import { decodeText } from "../../core/text-encoding.ts";
 import { isReservedUuid, uuidBytes, type Uuid } from "../../core/uuid.ts";
-import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { Disk } from "../../platform/disk.ts";
 import { DamagedFileError } from "../storage-error.ts";
+import { readWithSpare, replaceOriginal, restoreFromSpare } from "./spare-copy.ts";
 
 /** The file in each log directory that identifies cluster, node and directory. */
 export const META_PROPERTIES_FILE = "meta.properties";
@@ -18,11 +20,29 @@ export interface MetaProperties {
   readonly directoryId: Uuid | undefined;
 }
 
-/** Reads the file of a directory; `undefined` if it has none. Throws {@link DamagedFileError}. */
+/** Reads the file of a directory, or its copy; `undefined` if it has none. Throws {@link DamagedFileError}. */
 export function readMetaProperties(disk: Disk, directory: string): MetaProperties | undefined {
   const path = `${directory}/${META_PROPERTIES_FILE}`;
-  if (disk.status(path) === undefined) return undefined;
-  return parseMetaProperties(decodeText(disk.readFile(path), { name: path }), path);
+  const bytes = readWithSpare(disk, path);
+  return bytes && parseMetaProperties(decodeText(bytes, { name: path }), path);
+}
+
+/** Prevents that a node takes another identity after damage, or formats its directory again. */
+export function restoreMetaProperties(
+  disk: Disk,
+  directory: string,
+  nodeId: number,
+  logger: Logger,
+): void {
+  const namesNode = (bytes: Buffer): boolean =>
+    new RegExp(`^node\\.id=${nodeId}$`, "m").test(bytes.toString());
+  // An operator who changes the node id here and in the settings may change only one bit.
+  restoreFromSpare(
+    disk,
+    `${directory}/${META_PROPERTIES_FILE}`,
+    logger,
+    (bytes, copy) => namesNode(bytes) && !namesNode(copy),
+  );
 }
 
 /** Writes the file in version 1 and syncs it. `comment` becomes a line of its own. */
@@ -42,7 +62,7 @@ export function writeMetaProperties(
     `directory.id=${properties.directoryId}\n` +
     `version=1\n` +
     `cluster.id=${properties.clusterId}\n`;
-  writeFileAtomically(disk, `${directory}/${META_PROPERTIES_FILE}`, Buffer.from(text));
+  replaceOriginal(disk, `${directory}/${META_PROPERTIES_FILE}`, Buffer.from(text));
 }
 
 export function parseMetaProperties(text: string, path: string): MetaProperties {

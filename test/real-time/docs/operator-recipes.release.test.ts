@@ -57,7 +57,6 @@ test("a cluster is restored to the state of its backup, and repairs damaged meta
 
   await operator.stop([3]);
   await operator.type(`echo damaged > ${DATA}/__cluster_metadata-0/quorum-state`, 3);
-  await assert.rejects(operator.type(START, 3), /MLD1015/);
   await operator.follow("damaged-metadata");
   await assertOrdersGoOn(operator);
 });

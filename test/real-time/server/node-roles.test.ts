@@ -326,6 +326,8 @@ test("a node starts from a snapshot without the log before it", async (t) => {
   const ids = new Map<string, string>();
   for (const topic of first.roles.quorum.image.topicsByName.values()) ids.set(topic.name, topic.id);
   fs.rmSync(join(metadata, "00000000000000000000.log"));
+  // With this file the node would miss the records after the snapshot.
+  fs.rmSync(join(folder, "moldau-quorum-checkpoint"));
   const second = await start(folder, { settings });
   const snapshotEnd = Number(snapshots.at(-1)!.slice(0, 20));
   assert.ok(second.roles.quorum.image.provenance.offset >= snapshotEnd);
@@ -405,10 +407,10 @@ test("a start needs only a few fsyncs, however many partitions there are", async
   const second = await start(folder, { platform });
   const nextSyncs = counting.syncs.splice(0);
   await stop(second);
-  // Formatting: two files and their names. The quorum: quorum-state and its name, the log, its producer
+  // Formatting: three files and their names. The quorum: its checkpoint, quorum-state, their names, the log, its producer
   // snapshot, its epochs, and the names in its folder. The next start: the mark of the clean shutdown.
-  assert.ok(firstSyncs.length <= 14, firstSyncs.join("\n"));
-  assert.ok(nextSyncs.length <= 10, nextSyncs.join("\n"));
+  assert.ok(firstSyncs.length <= 16, firstSyncs.join("\n"));
+  assert.ok(nextSyncs.length <= 12, nextSyncs.join("\n"));
 });
 
 test("a controller without the role broker leads the quorum and registers no broker", async (t) => {
