@@ -25,7 +25,7 @@ import type { WriteThrottle } from "./flushing/write-throttle.ts";
 import type { LogParts } from "./log-parts.ts";
 import type { LogQueries } from "./reading/log-queries.ts";
 import type { LogSegment } from "./segments/log-segment.ts";
-import { type AppendFacts } from "./segments/log-segment.ts";
+import { SEGMENT_OFFSETS_MAX, type AppendFacts } from "./segments/log-segment.ts";
 import type { LogSegments } from "./segments/log-segments.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogProducers } from "./producers/log-producers.ts";
@@ -232,7 +232,9 @@ export class LogAppender {
     this.#parts.cutSync.finishNow();
     if (this.#segments.active.shouldRoll(facts, nowMs)) {
       log.checks.checkFiles([this.#segments.first, this.#segments.active]);
-      if (!log.damage.isEndLost) log.roll(Math.max(log.logEndOffset, facts.firstOffset));
+      // Recovery takes a gap between unsynced segments for lost records, so a gap of compaction goes into the new segment.
+      const fits = facts.lastOffset - log.logEndOffset <= SEGMENT_OFFSETS_MAX;
+      if (!log.damage.isEndLost) log.roll(fits ? log.logEndOffset : facts.firstOffset);
     }
     this.#segments.active.prepareAppend();
   }

@@ -51,6 +51,8 @@ export interface LogToLoad {
   readonly entry?: InventoryEntry | undefined;
   /** No other program has used the folder since the last process that kept an inventory. */
   readonly isContinued?: boolean;
+  /** The page cache has survived the last process, so that only its last write can be torn. */
+  readonly isSameBoot?: boolean;
   /** The log ends before its first damaged batch. This is for the metadata log, whose owner looks for damage first. */
   readonly cutsAtDamage?: boolean;
 }
@@ -137,7 +139,14 @@ class Loading {
     const { directory } = log;
     const segments = { all: this.#segments };
     this.#audit = new LoadAudit(
-      { environment, directory, segments, epochs: this.epochs, producers: this.#producers },
+      {
+        environment,
+        directory,
+        segments,
+        mayLackEpochs: !log.wasClosed,
+        epochs: this.epochs,
+        producers: this.#producers,
+      },
       log,
     );
   }
@@ -219,6 +228,7 @@ class Loading {
     const validBytes = scan.position;
     if (validBytes < synced.sizeBytes) throw noValidBatch(segment.file.path, validBytes);
     nextOffset = Math.max(nextOffset, synced.endOffset);
+    if (this.#audit.findsLostRecords(segment, scan, nextOffset)) return this.#recoverSegment(index);
     if (segment.loss !== undefined && segment.file.holes.at(-1)!.toOffset > start.offset)
       segment.loss.areAbortsUnknown = true;
     this.#recoveredBytes += validBytes - start.position;
@@ -305,7 +315,7 @@ class Loading {
       if (error instanceof CorruptRecordsError) return false;
       throw error;
     }
-    const isListed = this.#log.entry !== undefined && scan.position < segment.digest.sizeBytes;
+    const isListed = lastOffset < (this.#log.entry?.endOffset ?? 0);
     segment.indexBatch(bytes, at, scan.position);
     if (magicAt(bytes, at) >= 2 && !isListed) this.#recoverEpoch(leaderEpochAt(bytes, at), scan);
     return true;
@@ -328,11 +338,7 @@ class Loading {
    */
   #endsEarly(index: number): boolean {
     const next = this.#segments[index + 1];
-    const { recoveryPoint, config, wasClosed } = this.#log;
-    const end = this.#producers.state.endOffset;
-    if (next === undefined || end === next.baseOffset || wasClosed || config.compact) return false;
-    if (recoveryPoint === undefined || next.baseOffset <= recoveryPoint) return false;
-    if (next.baseOffset < (this.#log.entry?.endOffset ?? 0)) return false;
+    if (!this.#audit.isImpossibleGap(this.#producers.state.endOffset, next)) return false;
     this.#putAside(index + 1);
     return true;
   }

@@ -366,7 +366,7 @@ export class LogManager {
         // An operator may have moved a folder to another directory.
         folders.loadMissing((name) => this.#logs.has(name));
         directory.createCheckpoints();
-        this.#cleaner.load(directory);
+        this.#cleaner.load(directory, this.#inventories.of(directory));
         directory.isLoaded = true;
       });
     }
@@ -656,6 +656,7 @@ export class LogManager {
       for (const directory of this.#directories.logDirs) {
         if (!directory.isLoaded || directory.isOffline) continue;
         try {
+          this.#inventories.of(directory).rewrite();
           this.#inventories.of(directory).saveNow();
           const isDamaged = (log: Log): boolean =>
             log.directory === directory && log.damage.isDamaged;

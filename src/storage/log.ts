@@ -432,7 +432,9 @@ export class Log implements TopicPartition {
       this.listing.dropAll();
       this.listing.saveNow();
       if (keepsStart) this.#unlink(this.#segments.active.handOverTo(offset), 0);
-      else for (const segment of this.#segments.all) this.#unlink(segment.renameToDeleted(), 0);
+      // From the end on, or a crash would leave a later log start, which the other replicas would adopt.
+      else
+        for (const one of this.#segments.all.toReversed()) this.#unlink(one.renameToDeleted(), 0);
       this.#flusher.removed(this.#segments.all);
       this.#segments.replaceAll(this.#newSegment(offset));
       this.#logEndOffset = offset;

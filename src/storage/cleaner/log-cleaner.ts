@@ -8,6 +8,7 @@ import { cleanableRange, type CleanableRange } from "./cleanable-range.ts";
 import { CleanerPace, CleaningStoppedError } from "./cleaner-pace.ts";
 import { LogCompaction } from "./log-compaction.ts";
 import { guarded } from "../log-failures.ts";
+import type { Inventory } from "../inventory/inventory.ts";
 
 /** The `log.cleaner.*` settings that concern all logs. */
 export interface CleanerSettings {
@@ -50,9 +51,16 @@ export class LogCleaner {
   }
 
   /** Reads the checkpoint of a directory whose logs are loaded. */
-  load(directory: LogDirectory): void {
+  load(directory: LogDirectory, inventory: Inventory): void {
     const offsets = directory.readCheckpoint(directory.cleanerOffsets) ?? [];
     for (const [name, offset] of offsets) this.#cleanedTo.set(name, offset);
+    // A damaged offset would let tombstones expire without removing the older records of their keys.
+    for (const log of this.#logs()) {
+      const offset = this.#cleanedTo.get(log.name);
+      if (offset === undefined || log.directory !== directory) continue;
+      log.listing.cleanedTo = Math.min(offset, inventory.get(log.name)?.cleanedTo ?? offset);
+      this.#cleanedTo.set(log.name, log.listing.cleanedTo);
+    }
     // Recovery may have truncated logs.
     this.onTruncated(directory, this.#logs());
   }
@@ -157,6 +165,7 @@ export class LogCleaner {
     await disk.syncDirectoryAsync(log.folder);
     pace.throwIfStopped();
     this.#cleanedTo.set(log.name, cleanedTo);
+    log.listing.cleanedTo = cleanedTo;
     logger.info(
       `compacted ${log.name} up to offset ${cleanedTo}: ${before} bytes became ${log.sizeBytes}`,
     );

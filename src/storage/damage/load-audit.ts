@@ -1,5 +1,10 @@
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
-import { leaderEpochAt } from "../../records/record-batch.ts";
+import {
+  BATCH_HEADER_BYTES,
+  batchSizeAt,
+  leaderEpochAt,
+  recordCountAt,
+} from "../../records/record-batch.ts";
 import { offsetOfFileName, SegmentSuffix, segmentFileName } from "../file-names.ts";
 import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import { LEADER_EPOCH_FILE } from "../leader-epoch-cache.ts";
@@ -27,6 +32,7 @@ import {
   type CheckedLog,
 } from "./segment-check.ts";
 import { replayFrom } from "./transaction-replay.ts";
+import { HeaderDigest } from "../segments/header-digest.ts";
 
 /** What the inventory and the checkpoints say about a log. */
 interface AuditedLog {
@@ -37,6 +43,8 @@ interface AuditedLog {
   readonly highWatermark: number;
   readonly entry?: InventoryEntry | undefined;
   readonly isContinued?: boolean;
+  readonly isSameBoot?: boolean;
+  readonly config: { readonly compact: boolean; readonly preallocate: boolean };
   readonly cutsAtDamage?: boolean;
 }
 
@@ -51,6 +59,7 @@ export class LoadAudit {
   readonly #log: AuditedLog;
   readonly #badIndexes: LogSegment[] = [];
   readonly #checked: LogSegment[] = [];
+  readonly #extended: LogSegment[] = [];
   #reachedOffset = 0;
   #lastEpoch = -1;
 
@@ -155,6 +164,65 @@ export class LoadAudit {
     if (later !== undefined) return lastOffset < later.baseOffset;
     // Only a follower appends after a gap, and it can fetch that batch again.
     return !isListed || digest.regularBytes < Infinity || lastOffset + 1 === this.#reachedOffset;
+  }
+
+  /** Whether records are missing between `endOffset` and the next segment. Only compaction leaves gaps, and only in synced records. */
+  isImpossibleGap(endOffset: number, next: LogSegment | undefined): boolean {
+    const { recoveryPoint, config, wasClosed, entry } = this.#log;
+    if (next === undefined || endOffset === next.baseOffset || wasClosed) return false;
+    if (recoveryPoint === undefined || next.baseOffset <= recoveryPoint) return false;
+    // Only the inventory knows how far compaction may have got. It pauses while a log is fetched again.
+    if (entry === undefined) return !config.compact || (this.marker?.refetchTo ?? -1) >= 0;
+    return (
+      next.baseOffset > entry.endOffset &&
+      entry.swaps.every(({ toOffset }) => next.baseOffset > toOffset)
+    );
+  }
+
+  /**
+   * A recovery's scan has stopped at `nextOffset`. A process that is killed leaves at most one unfinished batch at the very end. So
+   * if the machine has kept running, any other invalid bytes are damage, although they were not synced, and become holes.
+   */
+  findsLostRecords(segment: LogSegment, scan: BatchScan, nextOffset: number): boolean {
+    const { sizeBytes, digest, synced, baseOffset } = segment;
+    if (this.#log.isSameBoot !== true || this.#extended.includes(segment)) return false;
+    const next = this.#parts.segments.all.find((one) => one.baseOffset > baseOffset);
+    if (
+      scan.position === sizeBytes &&
+      (this.#log.entry === undefined || !this.isImpossibleGap(nextOffset, next))
+    )
+      return false;
+    this.#extended.push(segment);
+    let end = { position: sizeBytes, offset: next?.baseOffset ?? nextOffset };
+    if (next === undefined) {
+      segment.digest = new HeaderDigest(bareSummary(baseOffset, sizeBytes));
+      const found = readNow(inspectRecords(this.#parts, segment));
+      segment.digest = digest;
+      const torn = found.holes.find(({ endPosition }) => endPosition === sizeBytes);
+      if (torn !== undefined) end = { position: torn.position, offset: torn.fromOffset };
+      else if (found.holes.some(({ position }) => position >= scan.position))
+        end.offset = found.digest.endOffset;
+      const count = end.offset <= nextOffset ? recordsOfLastBatch(segment, scan.position) : 0;
+      // A batch with a valid checksum may follow a gap of compaction, unless the high watermark shows where it ended.
+      const isWrong = scan.sizeBytes === 0 || nextOffset + count === this.#reachedOffset;
+      if (count > 0 && isWrong && !this.#log.config.preallocate)
+        end = { position: sizeBytes, offset: nextOffset + count };
+    }
+    if (end.offset <= nextOffset) return false;
+    const isRegular = digest.regularBytes === Infinity && !this.#log.config.compact;
+    const records = {
+      sizeBytes: end.position,
+      endOffset: end.offset,
+      headerSum: UNKNOWN,
+      maxTimestampOffset: UNKNOWN,
+      isRegular,
+    };
+    segment.loadFile(sizeBytes, { ...synced!, ...records });
+    // The inventory will list these bytes.
+    segment.file.datasyncNow();
+    this.#parts.producers.state.clear(0);
+    this.#check([segment]);
+    return true;
   }
 
   /** The end of a log that was closed; `undefined` if its last segment has invalid bytes that are not known to be records. */
@@ -321,4 +389,11 @@ function readEnd(last: LogSegment, { epochs }: CheckedLog): number | undefined {
     if (indicatesDamage(error)) return undefined;
     throw error;
   }
+}
+
+/** The number of records in an invalid batch that ends exactly where the file does, and so was written completely; otherwise 0. */
+function recordsOfLastBatch({ file, sizeBytes }: LogSegment, position: number): number {
+  const header = Buffer.alloc(BATCH_HEADER_BYTES);
+  const isWhole = file.read(header, 0, header.length, position) === header.length;
+  return isWhole && position + batchSizeAt(header, 0) === sizeBytes ? recordCountAt(header, 0) : 0;
 }

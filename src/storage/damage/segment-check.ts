@@ -19,6 +19,7 @@ export interface CheckedLog {
   readonly directory: LogDirectory;
   readonly segments: { readonly all: readonly LogSegment[] };
   readonly epochs: LeaderEpochCache;
+  readonly mayLackEpochs?: boolean;
   readonly producers: LogProducers;
 }
 
@@ -28,7 +29,7 @@ export interface Findings extends Survey {
 
 /** Reads the records of a segment from `file`, and changes nothing. */
 export function* inspectRecords(
-  { environment, directory, segments, epochs }: CheckedLog,
+  { environment, directory, segments, epochs, mayLackEpochs = false }: CheckedLog,
   segment: LogSegment,
   file: ReadableFile = segment.file,
 ): FileReads<Findings> {
@@ -46,7 +47,14 @@ export function* inspectRecords(
   }
   const reads = new TolerantReads(path, file, () => directory.checkDevice());
   const { source } = reads;
-  const survey = yield* surveySegment({ source, sizeBytes, offsetLimit, expected, epochs });
+  const survey = yield* surveySegment({
+    source,
+    sizeBytes,
+    offsetLimit,
+    expected,
+    epochs,
+    mayLackEpochs,
+  });
   let reason = reads.hasFailed ? "the device cannot read the file" : "the file has invalid batches";
   if ((fileBytes ?? 0) === 0) reason = "the file is missing or empty";
   else if ((fileBytes ?? 0) < sizeBytes || survey.holes[0]?.position === sizeBytes)

@@ -34,6 +34,8 @@ export interface SurveyedSegment {
   /** Describes the beginning of the segment, or all of it. */
   readonly expected: SegmentSummary;
   readonly epochs: LeaderEpochCache;
+  /** After a crash the epoch file may lack the latest epochs. */
+  readonly mayLackEpochs: boolean;
 }
 
 export interface Survey {
@@ -163,7 +165,7 @@ class Walk {
     if (only === undefined || second !== undefined) return [];
     if (this.#holes.some(({ position }) => position === only.position)) return [];
     const isKnown = this.#segment.epochs.entries.some(({ epoch }) => epoch === only.epoch);
-    return this.#hasEpochFallen || !isKnown ? [only] : [];
+    return this.#hasEpochFallen || !(isKnown || this.#segment.mayLackEpochs) ? [only] : [];
   }
 
   /** Tries the length of the damaged batch first, because its records may contain other batches. */
@@ -198,14 +200,15 @@ class Walk {
   }
 
   #mayContinue(bytes: Buffer, at: number): boolean {
-    const { offsetLimit, epochs } = this.#segment;
+    const { offsetLimit, epochs, mayLackEpochs } = this.#segment;
     return (
       // This test spares most bytes the exception of the next one.
       bytes[at] === 0 &&
       hasUsableOffsets(bytes, at) &&
       baseOffsetAt(bytes, at) > this.#offset &&
       lastOffsetAt(bytes, at) < offsetLimit &&
-      !epochs.contradicts(bytes, at)
+      (!epochs.contradicts(bytes, at) ||
+        (mayLackEpochs && leaderEpochAt(bytes, at) > epochs.latestEpoch!))
     );
   }
 

@@ -151,6 +151,8 @@ export class LogFolders {
       logStartOffset,
       endOffset,
       recoveryPoint: endOffset,
+      highWatermark: endOffset,
+      cleanedTo: 0,
       epochs: [],
       segments,
       swaps: [],
@@ -211,7 +213,9 @@ export class LogFolders {
       wasClosed: wasClean,
       recoveryPoint: entry?.recoveryPoint ?? recoveryPoint,
       logStartOffset: entry?.logStartOffset ?? logStartOffset ?? 0,
-      highWatermark: this.#highWatermarks?.get(name) ?? 0,
+      highWatermark:
+        (wasClean ? entry?.highWatermark : undefined) ?? this.#highWatermarks?.get(name) ?? 0,
+      isSameBoot: this.#options.inventory.isSameBoot,
     });
     if (wasClean && entry !== undefined && this.#logStartOffsets !== undefined) {
       const start = logStartOffset ?? Math.min(log.segments[0]!.baseOffset, entry.logStartOffset);

@@ -9,6 +9,8 @@ import { Inventory } from "./inventory.ts";
 
 /** Entries that are brought up to date before other events are handled. */
 const LOGS_PER_TURN = 256;
+/** An inventory is written this often even if nothing changes, because its file can be damaged too. */
+const REWRITE_INTERVAL_MS = 10 * 60_000;
 
 /** The inventories of all directories of a node. */
 export class Inventories {
@@ -19,6 +21,7 @@ export class Inventories {
   readonly #logs: ReadonlyMap<string, Log>;
   readonly #metadataFolder: string;
   readonly #inventories = new Map<LogDirectory, Inventory>();
+  #rewrittenAtMs = -Infinity;
 
   constructor(environment: LogEnvironment, logs: ReadonlyMap<string, Log>, metadataFolder: string) {
     this.#environment = environment;
@@ -56,10 +59,10 @@ export class Inventories {
     for (const [directory, inventory] of this.#inventories) {
       for (const name of inventory.names()) {
         const log = this.#logs.get(name);
-        if (log?.directory !== directory || log.topicId !== inventory.get(name)?.topicId)
-          inventory.lower(name, undefined);
+        if (log?.directory === directory && log.topicId === inventory.get(name)?.topicId) continue;
+        inventory.lower(name, undefined);
+        void inventory.save();
       }
-      void inventory.save();
     }
   }
 
@@ -81,7 +84,13 @@ export class Inventories {
       log.listing.refresh();
       if (++count % LOGS_PER_TURN === 0) await yieldToEventLoop(this.#environment.clock);
     }
-    for (const inventory of this.#inventories.values()) await inventory.save();
+    const nowMs = this.#environment.clock.monotonicMs();
+    const isRewriteDue = nowMs - this.#rewrittenAtMs >= REWRITE_INTERVAL_MS;
+    if (isRewriteDue) this.#rewrittenAtMs = nowMs;
+    for (const inventory of this.#inventories.values()) {
+      if (isRewriteDue) inventory.rewrite();
+      await inventory.save();
+    }
   }
 
   async stop(): Promise<void> {

@@ -11,7 +11,11 @@ import {
 import { bareSummary, segmentSummary, type SegmentSummary } from "../segments/segment-summary.ts";
 import { FORMAT_TRAITS } from "./checked-file.ts";
 
-export const inventoryHeader = message("InventoryHeader", FORMAT_TRAITS, { id: string("0+") });
+export const inventoryHeader = message("InventoryHeader", FORMAT_TRAITS, {
+  id: string("0+"),
+  /** Changes when the machine starts. It is empty if the system has none. */
+  bootId: string("0+"),
+});
 
 /** What a log has synced. After a crash the disk may have more, but never less. */
 export const inventoryEntry = message("InventoryEntry", FORMAT_TRAITS, {
@@ -22,6 +26,10 @@ export const inventoryEntry = message("InventoryEntry", FORMAT_TRAITS, {
   endOffset: int64("0+"),
   /** Below this offset the indexes and the producer state are synced too. */
   recoveryPoint: int64("0+"),
+  /** The high watermark at a clean stop. At other times it is outdated. */
+  highWatermark: int64("0+"),
+  /** The log was compacted at least up to this offset. */
+  cleanedTo: int64("0+"),
   epochs: array("0+", struct("Epoch", { epoch: int32("0+"), startOffset: int64("0+") })),
   segments: array("0+", segmentSummary),
   /** Compacted segments that may have replaced the segments from their base offset up to `toOffset`. */

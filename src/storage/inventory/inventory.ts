@@ -21,6 +21,8 @@ interface InventoryEnvironment extends Pick<Platform, "disk" | "clock"> {
 
 /** The file that lists what the logs of a directory have synced. Without it a lost file would look like one that never existed. */
 export class Inventory {
+  /** Whether the machine has been running since the last process wrote the file, so that even unsynced records must be there. */
+  isSameBoot = false;
   readonly #environment: InventoryEnvironment;
   readonly #directory: LogDirectory;
   readonly #id: string;
@@ -29,7 +31,7 @@ export class Inventory {
   /** The logs for which the file may promise too much, each with the version that ends this. */
   readonly #lowered = new Map<string, number>();
   readonly #writes: GroupCommit;
-  #version = 0;
+  #version = 1;
   #savedVersion = 0;
   #writing: Promise<void> | undefined;
   #isStopped = false;
@@ -50,7 +52,9 @@ export class Inventory {
     if (bytes === "damaged" || bytes === "newer") this.#remove();
     if (typeof bytes === "string") return;
     const reader = new Reader(bytes);
-    if (codecOf(inventoryHeader, FORMAT_VERSION).decode(reader).id !== this.#id) return;
+    const { id, bootId } = codecOf(inventoryHeader, FORMAT_VERSION).decode(reader);
+    if (id !== this.#id) return;
+    this.isSameBoot = bootId !== "" && bootId === this.#environment.disk.bootId?.();
     while (reader.remaining > 0) {
       const start = reader.offset;
       const entry = codecOf(inventoryEntry, FORMAT_VERSION).decode(reader);
@@ -84,6 +88,11 @@ export class Inventory {
   /** Whether the file may still promise more for a log than its entry does. */
   isAhead(name: string): boolean {
     return this.#lowered.has(name);
+  }
+
+  /** Makes the next save write the file, which may have been damaged since the last one. */
+  rewrite(): void {
+    this.#version++;
   }
 
   get isSaved(): boolean {
@@ -151,7 +160,10 @@ export class Inventory {
   }
 
   #format(): Buffer {
-    const header = encodeMessage(inventoryHeader, FORMAT_VERSION, { id: this.#id });
+    const header = encodeMessage(inventoryHeader, FORMAT_VERSION, {
+      id: this.#id,
+      bootId: this.#environment.disk.bootId?.() ?? "",
+    });
     return formatCheckedFile([header, ...Array.from(this.#entries.values(), ({ bytes }) => bytes)]);
   }
 

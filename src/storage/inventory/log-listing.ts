@@ -11,6 +11,7 @@ interface ListedLog {
   readonly topicId: Uuid | undefined;
   readonly logStartOffset: number;
   readonly safeRecoveryPoint: number;
+  readonly highWatermark: number;
   readonly isOffline: boolean;
   readonly segments: readonly LogSegment[];
   readonly leaderEpochs: LeaderEpochCache;
@@ -24,6 +25,8 @@ interface ListedLog {
 export class LogListing {
   /** `undefined` for the metadata log, and for a log that is being copied or was deleted. */
   inventory: Inventory | undefined;
+  /** The cleaner sets it. */
+  cleanedTo = 0;
   readonly #log: ListedLog;
   readonly #flusher: LogFlusher;
   /** Retention is about to delete the segments below this offset. */
@@ -46,9 +49,9 @@ export class LogListing {
     if (inventory === undefined || this.#flusher.isUnwritten) return;
     const old = inventory.get(name);
     const isChanging = !isOffline && (truncation.isUnderWay || this.#swapping !== undefined);
-    if (!isChanging && this.#flusher.areRemovalsSynced) {
+    if (!isChanging && this.#flusher.areRemovalsSynced && !this.#hasUnsyncedGap) {
       const entry = this.describe();
-      if (old === undefined || !isSame(old, entry)) inventory.set(entry);
+      if (old === undefined || isOffline || !isSame(old, entry)) inventory.set(entry);
     } else if (old !== undefined && old.logStartOffset !== logStartOffset) {
       inventory.set({ ...old, logStartOffset });
     }
@@ -124,6 +127,18 @@ export class LogListing {
     await this.inventory?.save();
   }
 
+  /** Recovery would cut the log at such a gap, which only another program can have left. */
+  get #hasUnsyncedGap(): boolean {
+    const { segments } = this.#log;
+    for (
+      let i = segments.length - 1;
+      i > 0 && segments[i]!.baseOffset > this.#flusher.recoveryPoint;
+      i--
+    )
+      if (segments[i - 1]!.digest.endOffset !== segments[i]!.baseOffset) return true;
+    return false;
+  }
+
   #lower(change: (entry: InventoryEntry) => InventoryEntry | undefined): void {
     const entry = this.inventory?.get(this.#log.name);
     if (entry !== undefined) this.inventory?.lower(entry.name, change(entry));
@@ -145,7 +160,18 @@ export class LogListing {
     }
     const endOffset = Math.max(syncedTo, segments.at(-1)?.endOffset ?? 0);
     const epochs = leaderEpochs.entries.filter(({ startOffset }) => startOffset < endOffset);
-    return { name, topicId, logStartOffset, endOffset, recoveryPoint, epochs, segments, swaps: [] };
+    return {
+      name,
+      topicId,
+      logStartOffset,
+      endOffset,
+      recoveryPoint,
+      highWatermark: this.#log.highWatermark,
+      cleanedTo: this.cleanedTo,
+      epochs,
+      segments,
+      swaps: [],
+    };
   }
 }
 
@@ -157,6 +183,7 @@ function isSame(old: InventoryEntry, entry: InventoryEntry): boolean {
     old.logStartOffset === entry.logStartOffset &&
     old.endOffset === entry.endOffset &&
     old.recoveryPoint === entry.recoveryPoint &&
+    old.cleanedTo === entry.cleanedTo &&
     old.swaps.length === 0 &&
     areSame(old.segments, entry.segments) &&
     areSame(old.epochs, entry.epochs)
