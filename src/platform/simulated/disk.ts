@@ -73,6 +73,11 @@ export class SimDisk implements Disk {
     return `boot-${this.#machine.boots}`;
   }
 
+  /** The machine restarts while no process runs, and the files stay as they are. */
+  reboot(): void {
+    this.#machine.boots++;
+  }
+
   /** Durations of calls from now on. */
   get delays(): DiskDelays {
     return this.#machine.delays;

@@ -105,11 +105,12 @@ export class StorageFaults {
     this.#scene.excuses.end(excuse);
   }
 
-  /** Kills the node and flips a bit in data that was never synced: recovery must truncate there. */
+  /** The machine crashes, and a bit flips in data that was never synced: recovery must truncate there. */
   async damageTail(): Promise<void> {
     const { node } = this.#keeper;
     node.kill();
     const { disk } = node.host;
+    disk.reboot();
     for (const path of disk.files()) {
       if (!/\/topic-\d+-\d+\/\d+\.log$/.test(path)) continue;
       const from = disk.syncedSizeOf(path);

@@ -80,7 +80,7 @@ export class LogFolders {
     this.#environment = environment;
     this.#directory = directory;
     this.#options = options;
-    options.inventory.load();
+    if (options.isContinued) options.inventory.load();
     this.#recoveryPoints = directory.readCheckpoint(directory.recoveryPoints);
     this.#logStartOffsets = directory.readCheckpoint(directory.logStartOffsets);
     this.#highWatermarks = directory.readCheckpoint(directory.highWatermarks);

@@ -1,10 +1,9 @@
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
-import { uniqueOf } from "../file-names.ts";
 import type { LogEnvironment } from "../log-environment.ts";
 import type { Log } from "../log.ts";
-import { readInventoryId, writeInventoryId } from "./inventory-id.ts";
+import { newInventoryId, readInventoryId, writeInventoryId } from "./inventory-id.ts";
 import { Inventory } from "./inventory.ts";
 
 /** Entries that are brought up to date before other events are handled. */
@@ -29,7 +28,7 @@ export class Inventories {
     this.#metadataFolder = metadataFolder;
     const found = readInventoryId(environment.disk, metadataFolder);
     this.isContinued = found !== undefined;
-    this.id = found ?? uniqueOf(environment.random.bytes(16));
+    this.id = found ?? newInventoryId(environment.disk, metadataFolder, environment.clock.nowMs());
   }
 
   /** Makes the next start trust the inventories. */

@@ -4,6 +4,7 @@
  */
 import type { Disk } from "../../platform/disk.ts";
 import { CLEANED_SUFFIX, segmentFileName } from "../file-names.ts";
+import { crc32c } from "../../core/crc32c.ts";
 
 const PREFIX = segmentFileName(0, ".moldau-");
 
@@ -17,6 +18,19 @@ export function readInventoryId(disk: Disk, metadataFolder: string): string | un
     .list(metadataFolder)
     .find(isInventoryIdFile)
     ?.slice(PREFIX.length, -CLEANED_SUFFIX.length);
+}
+
+/**
+ * The id comes from the time and from the metadata log, which grows whenever a program uses the directory. A seeded test broker
+ * would draw the same random id each time.
+ */
+export function newInventoryId(disk: Disk, metadataFolder: string, nowMs: number): string {
+  const names = disk.status(metadataFolder) === undefined ? [] : disk.list(metadataFolder);
+  const sizes = names.map(
+    (name) => `${name} ${disk.status(`${metadataFolder}/${name}`)?.sizeBytes}`,
+  );
+  const parts = [Math.floor(nowMs), crc32c(Buffer.from(sizes.join()))];
+  return parts.map((part) => part.toString(16).padStart(16, "0")).join("");
 }
 
 /** Creates the file, if the folder exists. The first flush of the metadata log syncs its name. */
