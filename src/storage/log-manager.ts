@@ -594,6 +594,15 @@ export class LogManager {
     return this.#cleaner.cleanAll();
   }
 
+  /** Makes the next compaction of a log begin at `offset` or earlier, durably. */
+  compactAgain(log: Log, offset: number): Promise<void> {
+    return this.#cleaner.cleanAgain(log, offset);
+  }
+
+  get random(): Platform["random"] {
+    return this.#environment.random;
+  }
+
   /** The logs with records that compaction cannot read, although they are not damaged. */
   uncleanableLogs(): Log[] {
     return [...this.#logs.values()].filter((log) => this.#cleaner.isUncleanable(log));

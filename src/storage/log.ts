@@ -517,6 +517,26 @@ export class Log implements TopicPartition {
     if (this.#guard(false, () => this.retention.isRollDue(nowMs))) this.tiering.roll();
   }
 
+  /** Adds lost offsets to the end of a damaged log, so that no append gets them. */
+  extendLostEnd(offset: number): void {
+    const { active } = this.#segments;
+    const { sizeBytes, file } = active;
+    const last = file.holes.find(({ toOffset }) => toOffset === this.#logEndOffset);
+    const hole = last ?? {
+      position: sizeBytes,
+      endPosition: sizeBytes,
+      fromOffset: this.#logEndOffset,
+    };
+    const { expected = active.summary(), reason = "its end is lost" } = active.loss ?? {};
+    file.holes = [...file.holes.filter((one) => one !== last), { ...hole, toOffset: offset }];
+    active.loss = { expected: { ...expected, endOffset: offset }, reason, areAbortsUnknown: true };
+    active.digest.endOffset = offset;
+    this.#logEndOffset = offset;
+    this.#queries.invalidate();
+    this.onChange?.();
+    this.damage.update();
+  }
+
   /** A segment for the cleaner to fill; the next start removes it unless {@link replaceSegments} had it. */
   beginCleanedSegment(baseOffset: number): LogSegment {
     const createdMs = this.#environment.clock.nowMs();

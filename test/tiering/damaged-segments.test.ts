@@ -21,12 +21,12 @@ async function meetDamage(tiered: TieredCluster): Promise<string> {
     () => tiered.tiering().figures().copy.errors > 3,
   );
   assert.match(
-    tiered.cluster.errors.shift() ?? "",
-    /orders-0: the segment with offsets 10 to 19 is damaged.*10\.log.*wrong checksum/,
+    tiered.cluster.errors.splice(0).join(),
+    /orders-0: the segment with offsets 10 to 19 is damaged.*10\.log.*invalid batches/,
   );
   const { damagedSegments, copy } = tiered.tiering().figures();
   assert.equal(damagedSegments, 1);
-  assert.match(copy.failure?.remedy ?? "", /moldau record delete orders:0 --before 20/);
+  assert.match(copy.failure?.remedy ?? "", /moldau topic accept-loss orders --partition 0/);
   assert.equal(tiered.objects().length, 3);
   return path;
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { silentLogger } from "../../logging/logger.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import { TieredScene } from "../../storage/tiered/tiered-scene.fixture.ts";
 import type { RecordCopy } from "../format/schemas.ts";
@@ -67,18 +68,34 @@ test("small copies of one segment are joined, unless they are twice as large as 
 
 for (const [name, position, message] of [
   ["length", 9, /no whole batch/],
-  ["content", 30, /wrong checksum/],
+  ["content", 30, /invalid batches/],
+  ["base offset", 7, /invalid batches/],
+  ["leader epoch", 15, /invalid batches/],
 ] as const) {
   test(`a batch with a damaged ${name} is not copied, and the copies before it are kept`, async () => {
-    const scene = await TieredScene.filled();
+    const scene = await TieredScene.filled({}, 1, silentLogger);
     const copies = new LogCopies();
     scene.host.disk.flipBits(scene.log.segments[1]!.file.path, position, 1);
     await assert.rejects(update(scene, copies), message);
-    assert.equal(copies.all.length, 1);
+    assert.deepEqual([copies.all.length, scene.log.damage.isDamaged], [1, true]);
     await scene.copiedUpTo(5);
     assert.equal(scene.log.localStartOffset, 6, "the segments must be released");
   });
 }
+
+test("a batch with a raised base offset does not end a copy early", async () => {
+  const scene = await TieredScene.filled({}, 1, silentLogger);
+  scene.host.disk.flipBits(scene.log.segments[3]!.file.path, 7, 8);
+  await assert.rejects(update(scene, new LogCopies(), 7), { name: "DamagedFileError" });
+});
+
+test("a log that is being fetched again is not copied", async () => {
+  const scene = await TieredScene.filled({}, 1, silentLogger);
+  scene.host.disk.remove(scene.log.segments[2]!.file.path);
+  scene.log.checks.checkFiles();
+  assert.ok(scene.log.damage.setAside());
+  await assert.rejects(update(scene, new LogCopies()), /fetched again/);
+});
 
 test("a range that is not wholly on the disk is refused, and pins nothing", async () => {
   const scene = await TieredScene.filled();

@@ -87,7 +87,10 @@ export class LogCopies {
     { isUsable, signal }: CopyTarget,
   ): Promise<RecordCopy[]> {
     const { copyStartOffset, tiered, log } = cut;
-    const lowest = tiered.length > 0 ? copyStartOffset : records.baseOffsetOf(copyStartOffset);
+    // Deleted records may be damaged, and can then be neither compared nor copied again.
+    const hasHoles = records.pins[0]?.segment.loss !== undefined;
+    const lowest =
+      tiered.length > 0 || hasHoles ? copyStartOffset : records.baseOffsetOf(copyStartOffset);
     const highest = records.pins.at(-1)?.nextOffset ?? -1;
     const copies = this.#copies.filter(({ startOffset, nextOffset, lastEpoch, pack }) => {
       const isInside =

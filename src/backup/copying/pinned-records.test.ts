@@ -70,7 +70,7 @@ test("only a single batch may be larger than a pack", () =>
   }));
 
 for (const [position, message] of [
-  [140, /the batch at position 74 has a wrong checksum/],
+  [140, /the file has invalid batches/],
   [84, /has no whole batch at position 74/],
 ] as const) {
   test(`damage on the disk is not copied: ${message.source}`, () =>

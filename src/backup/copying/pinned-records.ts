@@ -5,7 +5,6 @@ import {
   BATCH_PREFIX_BYTES,
   completeBatchSizeAt,
   nextOffsetAt,
-  verifyChecksumAt,
 } from "../../records/record-batch.ts";
 import type { Log } from "../../storage/log.ts";
 import { DamagedFileError } from "../../storage/storage-error.ts";
@@ -79,6 +78,8 @@ export class PinnedRecords {
       let startOffset = Math.max(range.startOffset, pin.baseOffset);
       for (let position = start; position < end;) {
         const { bytes, lastAt } = await readBatches({ pin, start: position, end }, PACK_BYTES);
+        // Records are sometimes copied again, and damage on the disk must not replace their intact copy.
+        await pin.verify(bytes, { position, offset: startOffset });
         position += bytes.length;
         const nextOffset =
           position < end ? nextOffsetAt(bytes, lastAt) : Math.min(range.nextOffset, pin.nextOffset);
@@ -114,12 +115,6 @@ async function readBatches(
   let at = 0;
   let size = completeBatchSizeAt(bytes, at, bytes.length);
   while (size > 0) {
-    // Records are sometimes copied again, and corruption on disk must not replace their intact copy.
-    if (!verifyChecksumAt(bytes, at))
-      throw new DamagedFileError(
-        pin.segment.file.path,
-        `the batch at position ${start + at} has a wrong checksum`,
-      );
     lastAt = at;
     at += size;
     size = completeBatchSizeAt(bytes, at, bytes.length);
@@ -130,5 +125,7 @@ async function readBatches(
     bytes.length >= BATCH_PREFIX_BYTES &&
     batchSizeAt(bytes, 0) <= end - start;
   if (isLarge) return readBatches(range, batchSizeAt(bytes, 0));
-  throw new DamagedFileError(pin.segment.file.path, `has no whole batch at position ${start}`);
+  throw await pin.report(
+    new DamagedFileError(pin.segment.file.path, `has no whole batch at position ${start}`),
+  );
 }

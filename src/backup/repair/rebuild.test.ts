@@ -114,7 +114,7 @@ test("a segment is not rebuilt from other or damaged records, or without permiss
       /refused/,
     );
     scene.host.disk.flipBits(log.segments[0]!.file.path, segment.sizeBytes - 2, 1);
-    await assert.rejects(rebuildSegment(context, log, segment), /wrong checksum/);
+    await assert.rejects(rebuildSegment(context, log, segment), /invalid batches/);
     assert.deepEqual((await context.store.list("")).objects, []);
   }));
 

@@ -38,7 +38,7 @@ export function createCorrection(
  * Skips schema ids, because clients may have cached ids that were assigned after the point. It writes the
  * registry's marker for used ids.
  */
-function skipSchemaIds(generations: number): Correction {
+export function skipSchemaIds(generations: number): Correction {
   let highest = 0;
   return {
     read(batch) {

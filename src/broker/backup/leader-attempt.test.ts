@@ -86,7 +86,8 @@ const cases: [Conditions, RegExp][] = [
   [{ replica: { leaderEpoch: 1 } }, /^its leader has changed,$/],
   [{ replica: { isFilling: true } }, /being filled/],
   [{ replica: { isWatermarkLagging: true } }, /waits for in-sync replicas/],
-  [{ replica: { log: {} } }, /another directory/],
+  [{ replica: { log: { damage: {} } } }, /another directory/],
+  [{ replica: { log: { damage: { isDamaged: true } } } }, /its log is damaged/],
   [{ areCommitsStuck: true }, /^,.*a commit was under way/],
   [{ quietEpoch: 1 }, /^,.*a commit was under way/],
 ];

@@ -306,6 +306,7 @@ export class LeaderAttempt {
       cleanup: withoutSuddenExpiry(cut, cleanup, { nowMs, expectedOffset }),
       copies: await copies.update(cut, endOffset, target),
     };
+    refuseDamaged(cut.log);
     const changes = saved === undefined ? [] : changesBetween(saved, backup, copies.isCompacted);
     // Without this event, the last points with records that were deleted meanwhile would be thinned out.
     sample.changes = isPartLost === true ? [...changes, Reason.BACKUP_DAMAGED] : changes;
@@ -328,6 +329,7 @@ export class LeaderAttempt {
       throw new BackupInterruptedError("its log is not open");
     if (!replica.isLeader || replica.leaderEpoch !== leaderEpoch)
       throw new BackupInterruptedError("its leader has changed");
+    refuseDamaged(replica.log);
     if (replica.isFilling) throw new BackupInterruptedError("it is being filled from the bucket");
     // The former leader may have acknowledged records and markers above this high watermark.
     if (replica.isWatermarkLagging)
@@ -357,6 +359,11 @@ export class LeaderAttempt {
       sample.problem ??= error.message;
     }
   }
+}
+
+/** The point then keeps the partition's previous state, which its repair needs. */
+function refuseDamaged({ damage }: Log): void {
+  if (damage.isDamaged) throw new BackupInterruptedError("its log is damaged");
 }
 
 function isTieredWithoutLag({ config }: Log): boolean {

@@ -18,6 +18,7 @@ import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { TaskPool } from "../../tiering/tasks/task-pool.ts";
 import { TopicDeletion } from "../../tiering/tasks/topic-deletion.ts";
+import { BucketRepair } from "../local-repair/bucket-repair.ts";
 import { isInternalTopic, REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { TieredSegment, TieredSegments } from "../replication/tiered-start.ts";
@@ -139,6 +140,11 @@ export class BrokerTiering implements TieredSegments {
           };
         },
       }));
+  }
+
+  beginRepair(partition: Partition, signal: AbortSignal): BucketRepair {
+    const { isReadOnly } = this.settings;
+    return new BucketRepair({ ...this.context, isReadOnly }, partition, signal);
   }
 
   /** Sets the offset from which each replica keeps its local segments although they are tiered. */

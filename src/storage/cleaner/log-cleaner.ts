@@ -105,6 +105,14 @@ export class LogCleaner {
     return this.#uncleanable.has(log);
   }
 
+  /** Resolves when the checkpoint no longer counts the records from `offset` on as compacted. */
+  async cleanAgain({ name, directory }: Log, offset: number): Promise<void> {
+    const cleanedTo = this.#cleanedTo.get(name);
+    if (cleanedTo === undefined) return;
+    this.#cleanedTo.set(name, Math.min(cleanedTo, offset));
+    await directory.cleanerOffsets.write(this.#offsetsOf(directory));
+  }
+
   /** Compacts all logs that need it. */
   async cleanAll(): Promise<void> {
     // A log that failed at once would be chosen again and again, and no other event would be handled.
@@ -189,13 +197,17 @@ export class LogCleaner {
     return true;
   }
 
-  #writeCheckpoint(directory: LogDirectory): void {
+  #offsetsOf(directory: LogDirectory): Map<string, number> {
     const offsets = new Map<string, number>();
     for (const log of this.#logs()) {
       const cleanedTo = this.#cleanedTo.get(log.name);
       if (log.directory === directory && cleanedTo !== undefined) offsets.set(log.name, cleanedTo);
     }
-    directory.cleanerOffsets.write(offsets).catch((error: unknown) => {
+    return offsets;
+  }
+
+  #writeCheckpoint(directory: LogDirectory): void {
+    directory.cleanerOffsets.write(this.#offsetsOf(directory)).catch((error: unknown) => {
       if (!(error instanceof DiskError)) throw error;
       directory.survives(error);
     });

@@ -2,6 +2,7 @@ import { MoldauError } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { asideFolderName, STRAY_FOLDER_SUFFIX, uniqueOf } from "../file-names.ts";
 import { guarded } from "../log-failures.ts";
+import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { readWhile, type FileReads } from "../reading/file-reads.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { TieredLog } from "../tiered/tiered-log.ts";
@@ -219,6 +220,27 @@ export class LogDamage {
     this.#replaced = this.#replaced.filter((one) => !replaced.includes(one));
     this.update();
     return true;
+  }
+
+  /** Writes the producers at the base offset of a segment, unless the log still has them. */
+  async restoreSnapshot(offset: number, entries: readonly SnapshotEntry[]): Promise<void> {
+    const { producers } = this.#parts;
+    if (this.#log.isOffline || producers.snapshots.readIfSoundNow(offset) !== undefined) return;
+    await this.#saveSnapshot(offset, entries);
+  }
+
+  /** Forgets the producers whose last batches may be lost, because an unknown producer may continue with any sequence. */
+  async forgetProducersBelow(offset: number): Promise<void> {
+    const { state } = this.#parts.producers;
+    if (this.#log.isOffline || !state.removeIdleBelow(offset)) return;
+    await this.#saveSnapshot(this.#log.logEndOffset, state.toSnapshot());
+  }
+
+  async #saveSnapshot(offset: number, entries: readonly SnapshotEntry[]): Promise<void> {
+    const { producers, environment } = this.#parts;
+    producers.replaceSnapshot(offset, entries);
+    await producers.snapshots.syncOne(offset);
+    await environment.disk.syncDirectoryAsync(this.#log.folder);
   }
 
   async #replay(replaced: readonly DamagedSegment[]): Promise<boolean> {

@@ -68,6 +68,7 @@ export function* replayFrom(log: ReplayedLog, first: LogSegment): FileReads<void
     // The index and the snapshots of a segment with holes know more than its records do.
     if (segment.loss !== undefined) return;
     yield* replay.rebuildIndexOf(segment);
+    for (const { loss } of replay.crossed) if (loss !== undefined) loss.areAbortsUnknown = true;
     segment.renewSynced();
     const { baseOffset, digest }: LogSegment = segment;
     segment = segments.all.find((later) => later.baseOffset > baseOffset);

@@ -196,6 +196,12 @@ export class LogProducers {
   }
 
   #replaySegment(segment: LogSegment, fromOffset: number, endOffset: number): void {
+    // The state lacks the transactions that began or ended in a hole.
+    if (
+      segment.loss !== undefined &&
+      segment.file.holes.some(({ toOffset }) => toOffset > fromOffset)
+    )
+      segment.loss.areAbortsUnknown = true;
     const position = segment.findBatch(fromOffset)?.position;
     if (position === undefined) return;
     const scan = new BatchScan(segment.file, position, segment.sizeBytes, "whole");

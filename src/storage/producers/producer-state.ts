@@ -215,6 +215,15 @@ export class ProducerState {
     this.verifications.removeExpired(nowMs, expirationMs);
   }
 
+  /** Removes the producers without transactions whose last batch is below `offset`. Returns whether there were any. */
+  removeIdleBelow(offset: number): boolean {
+    const idle = this.toSnapshot().filter(
+      (one) => one.lastOffset < offset && one.coordinatorEpoch < 0 && one.currentTxnFirstOffset < 0,
+    );
+    for (const { producerId } of idle) this.#entries.delete(producerId);
+    return idle.length > 0;
+  }
+
   clear(endOffset: number): void {
     this.#entries.clear();
     this.#ongoing.clear();

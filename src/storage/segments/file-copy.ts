@@ -1,4 +1,5 @@
 import type { DiskFile } from "../../platform/disk.ts";
+import type { ReadableFile } from "../reading/file-reads.ts";
 import { DamagedFileError } from "../storage-error.ts";
 import type { LogFile } from "./log-file.ts";
 
@@ -18,7 +19,7 @@ export interface CopiedRange {
  * the file. Returns the number of bytes copied.
  */
 export async function copyRange(
-  { file, position, sizeBytes }: CopiedRange,
+  { file, position, sizeBytes }: Omit<CopiedRange, "file"> & { readonly file: ReadableFile },
   target: DiskFile,
   isValid: () => boolean,
 ): Promise<number> {

@@ -1,10 +1,10 @@
 import type { LogEnvironment } from "../log-environment.ts";
 import type { LogParts } from "../log-parts.ts";
+import { ReadVerifier } from "../reading/read-verifier.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { PastProducers } from "./past-producers.ts";
-import { PinnedSegment } from "./pinned-segment.ts";
-import type { TieredLog } from "./tiered-log.ts";
+import { PinnedSegment, type PinnedLog } from "./pinned-segment.ts";
 
 export interface CleanerHold {
   /** No record from here on replaces an older one. */
@@ -20,7 +20,7 @@ export interface CleanerHold {
  */
 export class LogPins {
   readonly #environment: LogEnvironment;
-  readonly #log: TieredLog;
+  readonly #log: PinnedLog;
   readonly #segments: LogParts["segments"];
   readonly #producers: PastProducers;
   // Most logs never have any.
@@ -28,7 +28,7 @@ export class LogPins {
   #holds: Set<CleanerHold> | undefined;
   #isRetentionWaiting = false;
 
-  constructor(environment: LogEnvironment, log: TieredLog, parts: LogParts) {
+  constructor(environment: LogEnvironment, log: PinnedLog, parts: LogParts) {
     this.#environment = environment;
     this.#log = log;
     this.#segments = parts.segments;
@@ -51,6 +51,7 @@ export class LogPins {
       nextOffset,
       sizeBytes: nextOffset === segmentEnd ? segment.sizeBytes : undefined,
       producers: this.#producers,
+      verifier: new ReadVerifier(log.leaderEpochs, this.#environment),
       isHeld: () => pins.has(pin),
       release: () => {
         if (!pins.delete(pin) || !this.#isRetentionWaiting) return;
@@ -115,10 +116,15 @@ export class LogPins {
     for (const pin of this.#pins ?? []) if (pin.baseOffset < offset) this.#pins?.delete(pin);
   }
 
-  /** The records from `offset` on are dropped. */
-  truncated(offset: number): void {
+  /** The segments from `offset` on are mended, which may change their indexes and producers. */
+  revokeFrom(offset: number): void {
     this.#producers.truncated();
     for (const pin of this.#pins ?? []) if (pin.nextOffset > offset) this.#pins?.delete(pin);
+  }
+
+  /** The records from `offset` on are dropped. */
+  truncated(offset: number): void {
+    this.revokeFrom(offset);
     for (const hold of this.#holds ?? []) if (hold.offset > offset) hold.release();
   }
 }

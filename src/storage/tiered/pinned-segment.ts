@@ -1,12 +1,20 @@
 import { MoldauError } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
+import type { LogChecks } from "../damage/log-checks.ts";
+import type { LogDamage } from "../damage/log-damage.ts";
 import { formatLeaderEpochs, type LeaderEpochEntry } from "../leader-epoch-cache.ts";
 import { encodeProducerSnapshot } from "../producers/producer-snapshot.ts";
 import type { FileReads } from "../reading/file-reads.ts";
-import type { LogSegment } from "../segments/log-segment.ts";
+import type { ReadVerifier } from "../reading/read-verifier.ts";
+import type { FoundBatch, LogSegment } from "../segments/log-segment.ts";
 import { DamagedFileError, FlushRefusedError } from "../storage-error.ts";
 import type { PastProducers } from "./past-producers.ts";
 import type { TieredLog } from "./tiered-log.ts";
+
+export interface PinnedLog extends TieredLog {
+  readonly damage: LogDamage;
+  readonly checks: LogChecks;
+}
 
 /** The pinned records are gone or may have changed, so the copy must be given up. */
 export class PinRevokedError extends MoldauError {
@@ -45,19 +53,23 @@ interface PinOptions {
   /** `undefined` if the segment has further records. */
   readonly sizeBytes: number | undefined;
   readonly producers: PastProducers;
+  readonly verifier: ReadVerifier;
   readonly isHeld: () => boolean;
   readonly release: () => void;
 }
 
-/** The records of a segment below {@link nextOffset}. They are read on other threads. Calls reject with {@link PinRevokedError}. */
+/**
+ * The records of a segment below {@link nextOffset}. They are read on other threads. Calls reject with
+ * {@link PinRevokedError}, and with {@link DamagedFileError} if the log is damaged in this segment or an earlier one.
+ */
 export class PinnedSegment {
   readonly segment: LogSegment;
   readonly baseOffset: number;
   readonly nextOffset: number;
-  readonly #log: TieredLog;
+  readonly #log: PinnedLog;
   readonly #options: PinOptions;
 
-  constructor(log: TieredLog, segment: LogSegment, options: PinOptions) {
+  constructor(log: PinnedLog, segment: LogSegment, options: PinOptions) {
     this.segment = segment;
     this.baseOffset = segment.baseOffset;
     this.nextOffset = options.nextOffset;
@@ -73,19 +85,23 @@ export class PinnedSegment {
     this.#options.release();
   }
 
+  /** Verifies the records and the indexes, and describes them. */
   async load(): Promise<SegmentContent> {
     const { segment, baseOffset, nextOffset } = this;
+    // A copy may outlive all replicas, and the checksums of batches omit their offsets, epochs and indexes.
+    const isSound = await this.#checked(() => this.#log.checks.scrub(segment));
+    if (!isSound) throw this.#unverified();
     const producers = await this.#checked(() => this.#options.producers.at(nextOffset));
     if (producers === undefined) throw this.#revoked();
     await this.#checked(() => this.#flush());
     const sizeBytes = await this.positionOf(nextOffset);
-    const greatest = await this.#run(
+    const greatest = await this.#run(() =>
       segment.maxTimestampBelow({ offset: nextOffset, position: sizeBytes }),
     );
-    const offset = await this.#run(segment.offsetIndex.bytesBelow(nextOffset));
-    const timestamp = await this.#run(segment.timeIndex.bytesUpTo(greatest));
-    const transaction = await this.#run(segment.transactionIndex.bytesBelow(nextOffset));
-    this.#throwIfRevoked();
+    const offset = await this.#run(() => segment.offsetIndex.bytesBelow(nextOffset));
+    const timestamp = await this.#run(() => segment.timeIndex.bytesUpTo(greatest));
+    const transaction = await this.#run(() => segment.transactionIndex.bytesBelow(nextOffset));
+    this.#throwIfUnusable();
     const epochs = this.#log.leaderEpochs;
     return {
       sizeBytes,
@@ -105,7 +121,25 @@ export class PinnedSegment {
   async read(target: Uint8Array, position: number): Promise<void> {
     const { file } = this.segment;
     const count = await this.#checked(() => file.readAsync(target, target.length, position));
-    if (count < target.length) throw new DamagedFileError(file.path, `ends at ${position + count}`);
+    if (count < target.length)
+      throw await this.report(new DamagedFileError(file.path, `ends at ${position + count}`));
+  }
+
+  /** Verifies whole batches that were read at `position`, of which the first has `offset` or follows it. */
+  verify(
+    batches: Buffer,
+    start: { readonly position: number; readonly offset: number },
+  ): Promise<void> {
+    const { segment } = this;
+    return this.#run(() =>
+      this.#options.verifier.verifyChunks({ segment, ...start }, [batches], true),
+    );
+  }
+
+  /** Lets the log check the segment, because a reader has met damage in it. */
+  async report(error: DamagedFileError): Promise<DamagedFileError> {
+    await this.#log.checks.suspect(error);
+    return error;
   }
 
   /** The position of the first batch that ends at `offset` or above, else the end of the pinned records. */
@@ -113,8 +147,21 @@ export class PinnedSegment {
     const { sizeBytes } = this.#options;
     if (offset >= this.nextOffset && sizeBytes !== undefined) return sizeBytes;
     const end = sizeBytes ?? this.segment.sizeBytes;
-    const batch = await this.#run(this.segment.searchBatch(Math.min(offset, this.nextOffset)));
+    const batch = await this.#run(() => this.#search(Math.min(offset, this.nextOffset)));
     return Math.min(batch?.position ?? end, end);
+  }
+
+  /** A batch with a wrong base offset would end a copy too early, and the copy would have a gap. */
+  *#search(offset: number): FileReads<FoundBatch | undefined> {
+    const { segment } = this;
+    const { endOffset } = segment.digest;
+    const batch = yield* segment.searchBatch(offset);
+    if (batch !== undefined) {
+      const { position, sizeBytes } = batch;
+      yield* this.#options.verifier.verifyFile({ segment, position, offset }, position + sizeBytes);
+    } else if (offset < endOffset)
+      throw new DamagedFileError(segment.file.path, `lacks offset ${offset}`);
+    return batch;
   }
 
   /** A loss of power must not take records from the log that the object store has, or new ones would get their offsets. */
@@ -128,13 +175,14 @@ export class PinnedSegment {
     }
   }
 
-  #run<T>(reads: FileReads<T>): Promise<T> {
+  #run<T>(begin: () => FileReads<T>): Promise<T> {
     return this.#checked(async () => {
+      const reads = begin();
       let step = reads.next();
       while (step.done !== true) {
         const { file, target, length, position } = step.value;
         const count = await file.readAsync(target, length, position);
-        this.#throwIfRevoked();
+        this.#throwIfUnusable();
         step = reads.next(count);
       }
       return step.value;
@@ -142,21 +190,40 @@ export class PinnedSegment {
   }
 
   /** Checks before the work, because a read would create a deleted file again, and after it, because the bytes may be new ones. */
-  async #checked<T>(work: () => Promise<T>): Promise<T> {
-    this.#throwIfRevoked();
+  async #checked<T>(work: () => Promise<T>, mayRepeat = true): Promise<T> {
+    this.#throwIfUnusable();
     try {
       const result = await work();
-      this.#throwIfRevoked();
+      this.#throwIfUnusable();
       return result;
     } catch (error) {
-      this.#throwIfRevoked();
-      if (error instanceof DiskError) this.#log.directory.survives(error);
+      this.#throwIfUnusable();
+      // The check may rebuild an index, or find that the records are sound.
+      const checking = this.#log.checks.suspect(error);
+      if (checking === undefined && error instanceof DiskError) this.#log.directory.survives(error);
+      if ((await checking) === true && mayRepeat) return this.#checked(work, false);
       throw error;
     }
   }
 
-  #throwIfRevoked(): void {
+  #throwIfUnusable(): void {
     if (!this.isValid) throw this.#revoked();
+    const { folder, damage } = this.#log;
+    const [range] = damage.ranges;
+    if (damage.refetchTo !== undefined)
+      throw new DamagedFileError(folder, "it is being fetched again");
+    // The aborts and producers of later segments may be wrong too.
+    if (range !== undefined && range.baseOffset <= this.baseOffset)
+      throw new DamagedFileError(range.path, range.reason);
+  }
+
+  #unverified(): MoldauError {
+    const { file, loss } = this.segment;
+    if (loss !== undefined) return new DamagedFileError(file.path, loss.reason);
+    return new MoldauError(`${file.path} cannot be verified now`, {
+      code: "SEGMENT_CHANGED",
+      retriable: true,
+    });
   }
 
   #revoked(): PinRevokedError {

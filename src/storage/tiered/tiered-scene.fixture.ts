@@ -27,7 +27,7 @@ export class TieredScene {
   manager!: LogManager;
   log!: Log;
 
-  private constructor(changes: Partial<LogConfig>, seed: number) {
+  constructor(changes: Partial<LogConfig>, seed: number) {
     const world = new SimWorld({ seed });
     this.world = world;
     this.clock = world.clock;
@@ -47,8 +47,13 @@ export class TieredScene {
    * Segments at 0, 2, 4 and 6 with two committed records each, of the epochs 0 to 3. Producer 7 has an open transaction from
    * offset 3 on, unless the log is compacted.
    */
-  static async filled(changes: Partial<LogConfig> = {}, seed = 1): Promise<TieredScene> {
+  static async filled(
+    changes: Partial<LogConfig> = {},
+    seed = 1,
+    logger = noAlarmLogger,
+  ): Promise<TieredScene> {
     const scene = new TieredScene(changes, seed);
+    scene.logger = logger;
     await scene.start();
     for (let epoch = 0; epoch < 4; epoch++) {
       scene.log.tiering.roll();

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { HeldCalls } from "../../platform/simulated/held-calls.fixture.ts";
 import { ending } from "../../storage/producers/producer-batches.fixture.ts";
 import { TieredScene } from "../../storage/tiered/tiered-scene.fixture.ts";
@@ -20,7 +21,7 @@ const WHOLE_COPY = ["add", "log", "indexes", "rsm-manifest", "update"];
 
 /** `steps` lists the events and uploads. `hooks` run before the step of their name. */
 async function setUp(changes: Partial<LogConfig> = {}) {
-  const scene = await TieredScene.filled({ localRetentionBytes: -1, ...changes });
+  const scene = await TieredScene.filled({ localRetentionBytes: -1, ...changes }, 1, silentLogger);
   const { clock, log, world } = scene;
   const catalogue = new SegmentCatalogue(ORDERS);
   const calls = new HeldCalls();
@@ -165,9 +166,39 @@ test("a damaged segment is counted once, and read again only after five minutes"
     await assert.rejects(copy(), { code: "LOCAL_SEGMENT_DAMAGED", message: /offsets 0 to 1 / });
     assert.partialDeepStrictEqual(counts, { copyRequests, damagedSegments: 1 });
   }
-  lines.expect(/^error: orders-0: .*make it the leader.*orders:0 --before 2/);
+  lines.expect(/^error: orders-0: .*accept-loss orders --partition 0/);
   log.tiering.highestOffset = 1;
-  assert.deepEqual([await copy(), steps], [false, ["add"]]);
+  assert.deepEqual([await copy(), steps], [false, []]);
+});
+
+test("a segment with a wrong base offset or leader epoch is reported, and nothing of it is uploaded", async () => {
+  for (const position of [7, 15]) {
+    const { scene, log, steps, copy } = await setUp();
+    scene.host.disk.flipBits(log.segments[0]!.file.path, position, 1);
+    await assert.rejects(copy(), { code: "LOCAL_SEGMENT_DAMAGED" });
+    assert.deepEqual([log.damage.isDamaged, steps], [true, []]);
+  }
+});
+
+test("the rest of a segment is uploaded once its damaged batch is deleted", async () => {
+  const { scene, log, steps, copy } = await setUp();
+  scene.host.disk.flipBits(log.segments[0]!.file.path, 30, 1);
+  await assert.rejects(copy(), { code: "LOCAL_SEGMENT_DAMAGED" });
+  log.advanceLogStartOffset(1);
+  await copy();
+  await copy();
+  assert.deepEqual(steps, WHOLE_COPY);
+});
+
+test("a damaged index is rebuilt before its upload", async () => {
+  const { scene, clock, log, copy } = await setUp();
+  await scene.settle();
+  const { path } = log.segments[0]!.timeIndex.file;
+  const index = scene.host.disk.readFile(path);
+  scene.host.disk.flipBits(path, 7, 1);
+  await copy();
+  const key = scene.world.objectStore.keys("s3://bucket").find((one) => one.endsWith(".indexes"));
+  assert.ok((await clock.wait(scene.openBucket().get(key!))).includes(index));
 });
 
 test("a segment waits for the copy lag", async () => {

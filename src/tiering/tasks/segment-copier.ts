@@ -1,6 +1,7 @@
 import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import { randomUuid } from "../../platform/random.ts";
+import { LogMender } from "../../storage/mending/log-mender.ts";
 import type { LogSegment } from "../../storage/segments/log-segment.ts";
 import { DamagedFileError } from "../../storage/storage-error.ts";
 import {
@@ -17,7 +18,7 @@ import { checkRunning } from "./sleep.ts";
 import { writeState, type Replica, type TaskContext } from "./task-context.ts";
 import { firstUntieredOffset, totalBytes, untieredSegments } from "./untiered-segments.ts";
 
-/** Corruption is usually permanent, and each retry uploads all bytes before it. */
+/** Damage is usually permanent, and each check reads the whole segment. */
 const DAMAGE_PAUSE_MS = 300_000;
 
 interface Damage {
@@ -77,8 +78,10 @@ export class SegmentCopier {
     const next = this.#nextSegment();
     if (this.#attempt?.source !== next) this.#attempt = undefined;
     if (this.#damage?.source !== next) this.#damage = undefined;
-    if (this.#damage !== undefined && clock.monotonicMs() < this.#damage.retryAtMs)
-      throw this.#damage.error;
+    if (this.#damage !== undefined && this.#replica.log.damage.isDamaged) {
+      if (clock.monotonicMs() < this.#damage.retryAtMs) throw this.#damage.error;
+      await this.#replica.log.checks.scrub(this.#damage.source);
+    }
     const catalogue = journal.catalogueOf(this.#replica);
     if (next === undefined || catalogue === undefined) return false;
     await copyPool.run(signal, async () => {
@@ -88,12 +91,16 @@ export class SegmentCopier {
       checkRunning(signal);
       if (this.#nextSegment() !== next) return;
       const { log } = this.#replica;
+      // DeleteRecords has ended the damage, but the file still has the damaged bytes.
+      if (next.loss !== undefined && !log.damage.isDamaged)
+        return new LogMender(log, { clock, signal, supply: (range) => [range] }).rebuild(next);
       const pin = log.pins.pin(firstUntieredOffset(log));
       if (pin === undefined) return;
       try {
         await this.#copy(pin, catalogue, signal);
       } catch (error) {
-        if (error instanceof DamagedFileError) throw this.#noteDamage(pin, error);
+        if (error instanceof DamagedFileError)
+          throw this.#noteDamage(pin, log.damage.isDamaged ? error : await pin.report(error));
         if (!(error instanceof PinRevokedError)) throw error;
       } finally {
         pin.release();
@@ -177,8 +184,8 @@ export class SegmentCopier {
     const details = {
       code: "LOCAL_SEGMENT_DAMAGED",
       remedy:
-        "If another replica is in sync, make it the leader, and check this broker's disk. Otherwise uploads continue after " +
-        `\`moldau record delete ${topic}:${partition} --before ${nextOffset}\`, which also deletes all earlier records, in the bucket too.`,
+        "Uploads continue by themselves after the repair. If no replica and no recovery point has the records, run " +
+        `\`moldau topic accept-loss ${topic} --partition ${partition}\`.`,
     };
     if (this.#damage === undefined) {
       counts.damagedSegments++;

@@ -41,6 +41,9 @@ export class SegmentExpiry {
     const context = this.#context;
     const catalogue = context.journal.catalogueOf(this.#replica);
     if (catalogue === undefined || this.#replica.log.isOffline) return context.intervalMs;
+    // A log without its end cannot tell which segments are its own.
+    const { isEndLost, refetchTo } = this.#replica.log.damage;
+    if (isEndLost || refetchTo !== undefined) return context.intervalMs;
     await this.lostRecords.findIfDue(catalogue, signal);
     const isDue =
       (await this.#nextStart(catalogue)) !== undefined || this.#decide(catalogue).unused.length > 0;

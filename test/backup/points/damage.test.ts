@@ -14,7 +14,8 @@ test("damage on the leader's disk does not replace the good copy, and another le
     await backup.write("two");
     const point = await backup.next();
     assert.deepEqual((await backup.partition(point)).batches, batches);
-    assert.match(point.stale[0]!.reason, /0\.log: the batch at position 0 has a wrong checksum/);
+    assert.match(point.stale[0]!.reason, /its log is damaged/);
+    assert.match(tiered.cluster.errors.shift()!, /orders-0 is damaged/);
     await tiered.stop(1);
     await backup.assertEqualsLog();
   }));

@@ -12,9 +12,13 @@ async function loseFolder(tiered: TieredCluster): Promise<void> {
   removeFolder(tiered);
 }
 
+/** A node that still knew of the folder's records would repair the log instead of refilling it. */
 function removeFolder(tiered: TieredCluster): void {
   const host = tiered.cluster.world.host("node-1");
-  host.start().platform.disk.removeTree("/data/orders-0");
+  const { disk } = host.start().platform;
+  disk.removeTree("/data/orders-0");
+  for (const name of disk.list("/data"))
+    if (/^moldau-inventory$|-checkpoint$/.test(name)) disk.remove(`/data/${name}`);
   host.kill();
 }
 

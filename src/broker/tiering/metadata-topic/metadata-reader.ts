@@ -113,6 +113,7 @@ export class MetadataReader {
       maxBytes: READ_BYTES,
       upToOffset: highWatermark,
       minOneBatch: true,
+      verifies: true,
     });
     if (read.errorCode !== ErrorCode.NONE) throw partition.error(read.errorCode);
     const bytes = Buffer.concat(read.chunks);

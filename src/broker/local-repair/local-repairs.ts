@@ -1,0 +1,270 @@
+import { MoldauError } from "../../core/errors.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { Clock } from "../../platform/clock.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { loadModule, sleep } from "../../platform/waiting.ts";
+import { buildBatch } from "../../records/build.ts";
+import { magicAt, RecordBatchView } from "../../records/record-batch.ts";
+import type { DamagedRange } from "../../storage/damage/log-damage.ts";
+import type { LogManager } from "../../storage/log-manager.ts";
+import type { Log } from "../../storage/log.ts";
+import { acceptLoss, type AcceptedLoss } from "../../storage/mending/accept-loss.ts";
+import { LogMender } from "../../storage/mending/log-mender.ts";
+import type { LossPlan } from "../../storage/mending/loss-plan.ts";
+import { formatSpans, type OffsetSpan } from "../../storage/mending/offset-span.ts";
+import { REMOTE_LOG_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
+import type { Partition } from "../partition/partition.ts";
+import type { BrokerTiering } from "../tiering/broker-tiering.ts";
+import { TaskLimit } from "../turns/task-limit.ts";
+
+/** The pause after a failure doubles from the minimum to the maximum. */
+const RETRY_MS_MIN = 500;
+const RETRY_MS_MAX = 10_000;
+/** The same for a bucket that lacks records. An operator may put objects back, but each search may download a segment. */
+const SEARCH_MS_MIN = 60_000;
+const SEARCH_MS_MAX = 6 * 3_600_000;
+/** Each repair has about 10 MB in memory. */
+const REPAIRS_MAX = 2;
+const SCHEMAS_TOPIC = "_schemas";
+const TOPICS_WITHOUT_COPIES = [REMOTE_LOG_METADATA_TOPIC, TRANSACTION_STATE_TOPIC];
+
+export interface LocalRepairsOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly logManager: LogManager;
+  readonly tiering: BrokerTiering | undefined;
+}
+
+export interface LossRequest {
+  readonly dryRun: boolean;
+  /** Gives the records up without asking the bucket. */
+  readonly withoutBucket?: boolean | undefined;
+}
+
+interface Repair {
+  readonly log: Log;
+  readonly abort: AbortController;
+  failure?: MoldauError | undefined;
+  /** The offsets that the bucket lacks, and the damage for which that was found. */
+  verdict?: { readonly lacking: readonly OffsetSpan[]; readonly damage: string } | undefined;
+}
+
+/** Repairs the damaged replicas that no other replica can help: from the bucket, or by giving records up. */
+export class LocalRepairs {
+  /** Repairs from the bucket since the start. */
+  repaired = 0;
+  acceptedLosses = 0;
+  readonly #broker: LocalRepairsOptions;
+  readonly #repairs = new Map<Partition, Repair>();
+  readonly #accepting = new Map<Partition, AbortController>();
+  readonly #downloads = new TaskLimit(REPAIRS_MAX);
+  /** An attempt that was stopped must end before the next one begins. */
+  readonly #menders = new WeakMap<Log, TaskLimit>();
+  #isClosed = false;
+
+  constructor(broker: LocalRepairsOptions) {
+    this.#broker = broker;
+  }
+
+  /** Starts the repair from the bucket, unless it is under way. */
+  update(partition: Partition): void {
+    const { log } = partition;
+    const known = this.#repairs.get(partition);
+    const damage = formatSpans(log.damage.ranges);
+    if (known?.log === log && (known.verdict?.damage ?? damage) === damage) return;
+    this.#stop(partition);
+    if (this.#isClosed || this.#accepting.has(partition)) return;
+    if (log.damage.ranges.length === 0 || !this.#hasBucket(partition)) return;
+    const repair = { log, abort: new AbortController() };
+    this.#repairs.set(partition, repair);
+    void this.#run(partition, repair);
+  }
+
+  remove(partition: Partition): void {
+    this.#stop(partition);
+    if (!partition.isLeader) this.#accepting.get(partition)?.abort();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const partition of this.#repairs.keys()) this.#stop(partition);
+    for (const abort of this.#accepting.values()) abort.abort();
+  }
+
+  stateOf(partition: Partition): { readonly isDownloading: boolean; readonly detail: string } {
+    const { verdict, failure } = this.#repairs.get(partition) ?? {};
+    const remedy = `To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets.`;
+    if (!this.#hasBucket(partition))
+      return { isDownloading: false, detail: `No bucket has a copy. ${remedy}` };
+    if (verdict !== undefined)
+      return {
+        isDownloading: false,
+        detail: `The bucket has no usable copy of the offsets ${formatSpans(verdict.lacking)}. ${remedy}`,
+      };
+    const detail =
+      failure === undefined
+        ? "The records are being downloaded from the bucket."
+        : `The repair from the bucket fails, and is retried: ${failure.message}. ${waitingRemedy(partition)}`;
+    return { isDownloading: true, detail };
+  }
+
+  /**
+   * Takes what the bucket has, and gives up the other damaged records.
+   * @throws MoldauError while the bucket may still supply them, or if the work is interrupted
+   */
+  async acceptLoss(partition: Partition, request: LossRequest): Promise<AcceptedLoss> {
+    const { clock, logger, logManager } = this.#broker;
+    const { log } = partition;
+    const { dryRun } = request;
+    const repair = this.#repairs.get(partition);
+    const asksBucket = request.withoutBucket !== true && this.#hasBucket(partition);
+    if (log.damage.ranges.length === 0) return { lost: [], abortedTransactions: 0 };
+    if (this.#accepting.has(partition))
+      throw refused(`another request is accepting the loss of ${log.name}`, "Wait until it ends.");
+    if (asksBucket && repair !== undefined && repair.verdict === undefined)
+      throw bucketMaySupply(partition, repair.failure);
+    if (repair?.verdict === undefined) this.#stop(partition);
+    const abort = new AbortController();
+    this.#accepting.set(partition, abort);
+    try {
+      const loss = await this.#mend(partition, asksBucket, abort.signal, (mender) => {
+        const { disk, random } = logManager;
+        const beforeLoss = (plan: LossPlan): Promise<void> => skipSchemaIds(clock, mender, plan);
+        return acceptLoss(mender, { disk, random, logger, dryRun, beforeLoss });
+      });
+      if (dryRun) return loss;
+      if (loss.lost.length > 0) this.acceptedLosses++;
+      else this.repaired++;
+      logger.info(`${log.name} can be read and written again`);
+      return loss;
+    } catch (error) {
+      const isOfBucket = error instanceof MoldauError && /^(BUCKET|BACKUP)_/.test(error.code);
+      throw isOfBucket ? bucketMaySupply(partition, error) : error;
+    } finally {
+      this.#accepting.delete(partition);
+    }
+  }
+
+  #hasBucket({ topic, log }: Partition): boolean {
+    const settings = this.#broker.tiering?.settings;
+    if (settings === undefined || TOPICS_WITHOUT_COPIES.includes(topic)) return false;
+    return settings.backup.isEnabled || settings.isReadOnly || log.config.tiered;
+  }
+
+  #stop(partition: Partition): void {
+    this.#repairs.get(partition)?.abort.abort();
+    this.#repairs.delete(partition);
+  }
+
+  async #run(partition: Partition, repair: Repair): Promise<void> {
+    const { clock, logger } = this.#broker;
+    const { log, abort } = repair;
+    const isDue = (): boolean =>
+      !abort.signal.aborted && !log.isOffline && log.damage.ranges.length > 0;
+    for (let failures = 0, searches = 0; isDue();) {
+      let pauseMs = RETRY_MS_MIN;
+      try {
+        await this.#downloads.run(() =>
+          this.#mend(partition, true, abort.signal, (mender) => this.#download(mender, repair)),
+        );
+        if (repair.verdict !== undefined)
+          pauseMs = Math.min(SEARCH_MS_MIN * 2 ** searches++, SEARCH_MS_MAX);
+      } catch (error) {
+        if (!(error instanceof MoldauError)) throw error;
+        repair.failure = error;
+        if (failures === 0 && isDue())
+          logger.warn(`${log.name} is damaged. ${this.stateOf(partition).detail}`);
+        pauseMs = Math.min(RETRY_MS_MIN * 2 ** failures++, RETRY_MS_MAX);
+      }
+      if (isDue()) await sleep(clock, pauseMs, abort.signal);
+    }
+    if (this.#repairs.get(partition) === repair) this.#repairs.delete(partition);
+  }
+
+  async #download(mender: LogMender, repair: Repair): Promise<void> {
+    const { name, damage } = mender.log;
+    const before = new Set(damage.ranges.map((range) => formatSpans([range])));
+    const lacking = await mender.repair();
+    const isSearched = damage.ranges.every((range) => before.has(formatSpans([range])));
+    repair.failure = undefined;
+    repair.verdict =
+      isSearched && lacking.length > 0
+        ? { lacking, damage: formatSpans(damage.ranges) }
+        : undefined;
+    if (before.size === 0 || damage.ranges.length > 0) return;
+    this.repaired++;
+    this.#broker.logger.info(
+      `${name} is repaired: the offsets ${[...before].join(", ")} were downloaded from the bucket`,
+    );
+  }
+
+  async #mend<T>(
+    partition: Partition,
+    asksBucket: boolean,
+    signal: AbortSignal,
+    work: (mender: LogMender) => Promise<T>,
+  ): Promise<T> {
+    const { clock, logManager, tiering } = this.#broker;
+    const { log } = partition;
+    const limit = this.#menders.get(log) ?? new TaskLimit(1);
+    this.#menders.set(log, limit);
+    const bucket = asksBucket ? tiering?.beginRepair(partition, signal) : undefined;
+    const supply = (range: DamagedRange) => bucket?.supply.read(range) ?? [range];
+    const mender = new LogMender(log, { clock, logManager, signal, supply });
+    const result = await limit.run(async () => {
+      try {
+        mender.check();
+        await bucket?.prepare();
+        return await work(mender);
+      } catch (error) {
+        const checking = log.checks.suspect(error);
+        if (checking === undefined && error instanceof DiskError && !log.isOffline)
+          log.directory.survives(error);
+        await checking;
+        throw error;
+      } finally {
+        await bucket?.updateHolds();
+      }
+    });
+    return result!;
+  }
+}
+
+/** Lost schemas may have had the highest ids. If those were assigned again, old records would be decoded with wrong schemas. */
+async function skipSchemaIds(
+  clock: Clock,
+  mender: LogMender,
+  { gaps, fillers }: LossPlan,
+): Promise<void> {
+  if (mender.log.topic !== SCHEMAS_TOPIC) return;
+  const corrections = await loadModule(clock, import("../../backup/restore/corrections.ts"));
+  const correction = corrections.skipSchemaIds(1);
+  for (const segment of mender.log.segments.slice()) {
+    for await (const item of mender.read(segment))
+      if (Buffer.isBuffer(item) && magicAt(item, 0) === 2)
+        correction.read(new RecordBatchView(item));
+  }
+  const records = correction.records().map((record) => ({ ...record, timestamp: clock.nowMs() }));
+  // Each gap gets the record, so that an interruption between two segments does not matter.
+  for (const gap of gaps) fillers.place(buildBatch(records), gap);
+}
+
+function commandOf({ topic, partition }: Partition): string {
+  return `moldau topic accept-loss ${topic} --partition ${partition}`;
+}
+
+function waitingRemedy(partition: Partition): string {
+  return `The repair continues by itself. If the bucket is gone for good, run \`${commandOf(partition)} --without-bucket\`.`;
+}
+
+function bucketMaySupply(partition: Partition, failure: MoldauError | undefined): MoldauError {
+  const reason = failure?.message ?? "the download is under way";
+  return refused(
+    `the bucket may still have the damaged records of ${partition.log.name}: ${reason}`,
+    waitingRemedy(partition),
+  );
+}
+
+function refused(message: string, remedy: string): MoldauError {
+  return new MoldauError(message, { code: "LOSS_NOT_ACCEPTED", remedy });
+}

@@ -1,0 +1,135 @@
+import { basename } from "node:path";
+import {
+  baseOffsetAt,
+  leaderEpochAt,
+  maxTimestampAt,
+  producerEpochAt,
+  producerIdAt,
+  stampBatch,
+} from "../../records/record-batch.ts";
+import { TolerantReads } from "../damage/tolerant-reads.ts";
+import { asideFolderName, STRAY_FOLDER_SUFFIX, uniqueOf } from "../file-names.ts";
+import type { LogEnvironment } from "../log-environment.ts";
+import { endMarkerOf } from "../producers/producer-state.ts";
+import { copyRange } from "../segments/file-copy.ts";
+import { markerBatch } from "./gap-fillers.ts";
+import type { LogMender } from "./log-mender.ts";
+import { planLoss, type LossPlan } from "./loss-plan.ts";
+import type { NeededMarker } from "./lost-markers.ts";
+import { addSpan, formatSpans, type OffsetSpan } from "./offset-span.ts";
+
+export interface AcceptedLoss {
+  readonly lost: OffsetSpan[];
+  /** The transactions that are aborted because their markers may be lost. */
+  readonly abortedTransactions: number;
+}
+
+export interface LossOptions extends Pick<LogEnvironment, "disk" | "random" | "logger"> {
+  readonly dryRun: boolean;
+  /** Called with the final plan before anything is given up. It may place further batches, or reject. */
+  readonly beforeLoss?: (plan: LossPlan) => Promise<void>;
+}
+
+/** Gives up the records that are neither sound nor supplied. It can be repeated after any interruption. */
+export async function acceptLoss(mender: LogMender, options: LossOptions): Promise<AcceptedLoss> {
+  const { log } = mender;
+  // The operator may have put a file back, or the damage may have grown.
+  for (const segment of mender.damagedSegments) await log.checks.scrub(segment);
+  await mender.finish();
+  let plan = await planLoss(mender);
+  const { abortedTransactions } = plan;
+  const lost: OffsetSpan[] = [];
+  for (const gap of plan.gaps) addSpan(lost, gap);
+  if (options.dryRun) return { lost, abortedTransactions };
+  if (lost.length > 0) {
+    const folder = await keepFiles(mender, options);
+    options.logger.warn(
+      `${log.name} is damaged, and gives up the offsets ${formatSpans(lost)} as the operator has asked`,
+      { abortedTransactions, ...(folder === undefined ? {} : { keptIn: folder }) },
+    );
+    if (plan.unplaced.some(({ next }) => next === undefined)) {
+      // The markers get new offsets. The log takes no appends until they are written.
+      log.extendLostEnd(
+        log.logEndOffset + plan.unplaced.filter(({ next }) => next === undefined).length,
+      );
+      plan = await planLoss(mender);
+    }
+    await options.beforeLoss?.(plan);
+  }
+  await rewrite(mender, plan);
+  if (!plan.knowsProducers) await log.damage.forgetProducersBelow(lost.at(-1)?.fromOffset ?? 0);
+  if (log.damage.ranges.length > 0) throw mender.interrupted("further records were lost meanwhile");
+  return { lost, abortedTransactions };
+}
+
+/** If a gap has no room for an abort marker, the producer's next marker must abort instead. It is changed first. */
+async function rewrite(mender: LogMender, { gaps, fillers, unplaced }: LossPlan): Promise<void> {
+  const { log } = mender;
+  const commits = new Set(unplaced.flatMap(commitToUndo));
+  const first = [...commits].map((offset) =>
+    log.segments.findLast((one) => one.baseOffset <= offset)!,
+  );
+  first.sort((a, b) => b.baseOffset - a.baseOffset);
+  for (const segment of new Set([...first, ...mender.damagedSegments])) {
+    await mender.rebuild(segment, (item) => {
+      if (Buffer.isBuffer(item)) return [commits.has(baseOffsetAt(item, 0)) ? asAbort(item) : item];
+      const isPlanned = gaps.some(
+        (gap) => gap.fromOffset === item.fromOffset && gap.toOffset === item.toOffset,
+      );
+      return isPlanned ? fillers.batchesOf(item) : [item];
+    });
+  }
+}
+
+function commitToUndo({ isAbort, next }: NeededMarker): number[] {
+  return isAbort && next?.isAbort === false ? [next.offset] : [];
+}
+
+function asAbort(commit: Buffer): Buffer {
+  const transaction = {
+    producerId: producerIdAt(commit, 0),
+    epoch: producerEpochAt(commit, 0),
+    lastOffset: -1,
+    timestamp: maxTimestampAt(commit, 0),
+    coordinatorEpoch: endMarkerOf(commit, 0)!.coordinatorEpoch,
+  };
+  const abort = markerBatch(transaction, true);
+  stampBatch(abort, 0, baseOffsetAt(commit, 0), leaderEpochAt(commit, 0));
+  return abort;
+}
+
+/** Copies the damaged files into a folder that no broker serves or deletes. `undefined` if nothing is left of them. */
+async function keepFiles(
+  mender: LogMender,
+  { disk, random }: LossOptions,
+): Promise<string | undefined> {
+  const { topic, partition, directory } = mender.log;
+  const segments = mender.damagedSegments.filter(
+    ({ file }) => (disk.status(file.path)?.sizeBytes ?? 0) > 0,
+  );
+  if (segments.length === 0) return undefined;
+  const name = asideFolderName(topic, partition, uniqueOf(random.bytes(16)), STRAY_FOLDER_SUFFIX);
+  const folder = `${directory.path}/${name}`;
+  disk.makeDirectory(folder);
+  try {
+    for (const segment of segments) {
+      const { file, sizeBytes } = segment;
+      const { source } = new TolerantReads(file.path, file, () => undefined);
+      const target = disk.open(`${folder}/${basename(file.path)}`, "create");
+      const goesOn = (): boolean => {
+        mender.check(segment);
+        return true;
+      };
+      await copyRange({ file: source, position: 0, sizeBytes }, target, goesOn).finally(() =>
+        target.close(),
+      );
+    }
+    await disk.syncDirectoryAsync(folder);
+    await disk.syncDirectoryAsync(directory.path);
+    mender.check();
+    return folder;
+  } catch (error) {
+    disk.removeTree(folder);
+    throw error;
+  }
+}

@@ -1,0 +1,273 @@
+/** Writes a generated log, damages and mends it, and compares it with a list of what was written. */
+import assert from "node:assert/strict";
+import { silentLogger } from "../../logging/logger.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
+import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
+import { endMarkerOf } from "../producers/producer-state.ts";
+import { batchOf, NOW_MS } from "../storage.fixture.ts";
+import { TieredScene } from "../tiered/tiered-scene.fixture.ts";
+import { acceptLoss, type AcceptedLoss } from "./accept-loss.ts";
+import { markerBatch } from "./gap-fillers.ts";
+import { LogMender, type BatchOrGap } from "./log-mender.ts";
+import { addSpan, type OffsetSpan } from "./offset-span.ts";
+
+const IDEMPOTENT_ID = 1;
+const PRODUCERS = 5;
+
+interface Transaction {
+  outcome: "open" | "committed" | "aborted";
+}
+
+interface Written extends OffsetSpan {
+  readonly bytes: Buffer;
+  /** `undefined` for markers and for batches outside of transactions. */
+  readonly transaction: Transaction | undefined;
+  readonly isSaved: boolean;
+}
+
+export class MendingModel {
+  readonly scene: TieredScene;
+  readonly random: SimRandom;
+  readonly written: Written[] = [];
+  readonly #open = new Map<number, Transaction>();
+  readonly #sequences = new Map<number, number>();
+  readonly #savedPercent: number;
+  #epoch = 0;
+
+  constructor(seed: number, savedPercent: number) {
+    this.scene = new TieredScene({ tiered: false }, seed);
+    this.scene.logger = silentLogger;
+    this.random = new SimRandom(seed);
+    this.#savedPercent = savedPercent;
+  }
+
+  /** Producer 0 is not idempotent, and those after the idempotent one use transactions. */
+  produce(producerId: number, count: number): void {
+    const baseSequence = this.#sequences.get(producerId) ?? 0;
+    const isTransactional = producerId > IDEMPOTENT_ID;
+    const producer = { producerId, producerEpoch: 0, baseSequence, isTransactional };
+    this.#sequences.set(producerId, baseSequence + count);
+    if (isTransactional && !this.#open.has(producerId))
+      this.#open.set(producerId, { outcome: "open" });
+    this.#append(
+      batchOf(count, producerId === 0 ? {} : producer),
+      "client",
+      this.#open.get(producerId),
+    );
+  }
+
+  end(producerId: number, outcome: "committed" | "aborted"): void {
+    const producer = {
+      producerId,
+      epoch: 0,
+      lastOffset: -1,
+      timestamp: NOW_MS,
+      coordinatorEpoch: 0,
+    };
+    this.#open.get(producerId)!.outcome = outcome;
+    this.#open.delete(producerId);
+    this.#append(markerBatch(producer, outcome === "aborted"), "coordinator", undefined);
+  }
+
+  endAll(): void {
+    for (const id of this.#open.keys())
+      this.end(id, this.random.below(2) === 0 ? "aborted" : "committed");
+  }
+
+  write(steps: number): void {
+    const { random } = this;
+    for (let step = 0; step < steps; step++) {
+      const id = random.below(PRODUCERS);
+      if (this.#open.has(id) && random.below(2) === 0)
+        this.end(id, random.below(2) === 0 ? "aborted" : "committed");
+      else this.produce(id, 1 + random.below(3));
+      if (random.below(8) === 0) this.scene.log.roll();
+      if (random.below(12) === 0) this.#epoch++;
+    }
+  }
+
+  damage(paths: readonly string[]): void {
+    const { random } = this;
+    const { disk } = this.scene.host;
+    for (let faults = 1 + random.below(3); faults > 0; faults--) {
+      const path = paths[random.below(paths.length)]!;
+      const sizeBytes = disk.status(path)?.sizeBytes ?? 0;
+      const kind = random.below(12);
+      if (sizeBytes === 0) continue;
+      if (random.below(3) === 0) disk.remove(path.replace(".log", ".txnindex"));
+      if (kind === 0) disk.removeTree(this.scene.log.folder);
+      else if (kind < 3) disk.remove(path);
+      else if (kind < 10) disk.flipBits(path, random.below(sizeBytes), 1 << random.below(8));
+      else {
+        const file = disk.open(path, "write");
+        file.truncate(random.below(sizeBytes));
+        file.datasyncNow();
+        file.close();
+      }
+    }
+  }
+
+  /** Starts the log, and lets it find all of its damage. */
+  async start(): Promise<void> {
+    const { scene } = this;
+    await scene.start();
+    for (const segment of scene.log.segments)
+      await scene.clock.wait(scene.log.checks.scrub(segment));
+    scene.log.advanceHighWatermark(scene.log.logEndOffset);
+    await scene.settle();
+  }
+
+  supply({ fromOffset, toOffset }: OffsetSpan): BatchOrGap[] {
+    const endOffset = this.written.at(-1)!.toOffset;
+    const inside = this.written.filter(
+      (one) => one.fromOffset >= fromOffset && one.toOffset <= toOffset,
+    );
+    const beyond =
+      toOffset > endOffset ? [{ fromOffset: Math.max(fromOffset, endOffset), toOffset }] : [];
+    return [...inside.map((one) => (one.isSaved ? one.bytes : one)), ...beyond];
+  }
+
+  mender(): LogMender {
+    const { log, clock, manager: logManager } = this.scene;
+    const { signal } = new AbortController();
+    return new LogMender(log, { clock, logManager, signal, supply: (range) => this.supply(range) });
+  }
+
+  accept(dryRun: boolean): Promise<AcceptedLoss> {
+    const { disk, random } = this.scene.manager;
+    return acceptLoss(this.mender(), { disk, random, logger: silentLogger, dryRun });
+  }
+
+  /** Checks the batches, and what a read_committed consumer gets. No transaction may be open. */
+  async check({ lost, abortedTransactions }: AcceptedLoss): Promise<void> {
+    const { log, clock } = this.scene;
+    assert.equal(log.damage.isDamaged, false);
+    assert.equal(log.lastStableOffset, log.logEndOffset, "a transaction hangs");
+    const batches = this.#readAll();
+    const aborted = (await clock.wait(log.abortedTransactions(0, log.logEndOffset)))!;
+    for (const { fromOffset: offset, bytes, transaction } of this.written) {
+      const batch = batches.find(({ lastOffset }) => lastOffset >= offset)!;
+      if (lost.some((span) => span.fromOffset <= offset && offset < span.toOffset)) {
+        assert.ok(batch.isControl || batch.count === 0);
+        continue;
+      }
+      if (!batch.isControl || abortedTransactions === 0) assert.deepEqual(batch.slice(), bytes);
+      if (transaction === undefined) continue;
+      const { producerId } = batch;
+      const marker = batches.find(
+        (one) => one.isControl && one.producerId === producerId && one.baseOffset > offset,
+      );
+      assert.ok(marker !== undefined, `offset ${offset} has no marker`);
+      const { isAbort } = endMarkerOf(marker.bytes, marker.at)!;
+      const isIndexed = aborted.some(
+        (one) =>
+          one.producerId === producerId && one.firstOffset <= offset && offset < one.lastOffset,
+      );
+      assert.equal(isIndexed, isAbort, `the index and the marker disagree on offset ${offset}`);
+      if (transaction.outcome === "aborted") assert.ok(isAbort, `offset ${offset} was aborted`);
+      else if (abortedTransactions === 0) assert.ok(!isAbort, `offset ${offset} was committed`);
+    }
+  }
+
+  #readAll(): RecordBatchView[] {
+    const { log } = this.scene;
+    const batches: RecordBatchView[] = [];
+    for (let offset = 0; offset < log.logEndOffset;) {
+      const read = log.read(offset, {
+        maxBytes: 1 << 20,
+        upToOffset: log.logEndOffset,
+        minOneBatch: true,
+      });
+      assert.ok(read.sizeBytes > 0, `offset ${offset} gives error ${read.errorCode}`);
+      for (const batch of batchesIn(Buffer.concat(read.chunks))) {
+        assert.deepEqual(
+          [batch.baseOffset, batch.partitionLeaderEpoch],
+          [offset, log.epochOf(offset)],
+        );
+        offset = batch.nextOffset;
+        batches.push(batch);
+      }
+      read.release?.();
+    }
+    return batches;
+  }
+
+  #append(
+    bytes: Buffer,
+    origin: "client" | "coordinator",
+    transaction: Transaction | undefined,
+  ): void {
+    const { log } = this.scene;
+    const fromOffset = log.logEndOffset;
+    assert.ok(fromOffset >= (this.written.at(-1)?.toOffset ?? 0), "an offset is used again");
+    assert.partialDeepStrictEqual(
+      log.appendAsLeader(bytes, this.#epoch, { origin, nowMs: NOW_MS }),
+      { errorCode: 0 },
+    );
+    log.advanceHighWatermark(log.logEndOffset);
+    const isSaved = this.random.below(100) < this.#savedPercent;
+    this.written.push({ fromOffset, toOffset: log.logEndOffset, bytes, transaction, isSaved });
+  }
+}
+
+export async function checkMending(seed: number): Promise<void> {
+  const model = new MendingModel(seed, [0, 0, 50, 100][seed % 4]!);
+  const { scene, random } = model;
+  const { clock, host } = scene;
+  await scene.start();
+  model.write(5 + random.below(40));
+  const paths = scene.log.segments.map(({ file }) => file.path);
+  await scene.stop();
+  model.damage(paths);
+  await model.start();
+  const lost: OffsetSpan[] = [];
+  for (const item of scene.log.damage.ranges.flatMap((range) => model.supply(range)))
+    if (!Buffer.isBuffer(item)) addSpan(lost, item);
+  if (random.below(2) === 0) assert.deepEqual(await clock.wait(model.mender().repair()), lost);
+  const { ranges } = scene.log.damage;
+  const files = ranges
+    .map(({ path }) => host.disk.readFile(path))
+    .filter(({ length }) => length > 0);
+  const planned = await clock.wait(model.accept(true));
+  assert.deepEqual([planned.lost, scene.log.damage.ranges], [lost, ranges]);
+  let { abortedTransactions } = planned;
+  if (random.below(2) === 0) assert.deepEqual(await clock.wait(model.accept(false)), planned);
+  else {
+    await crashDuringLoss(model);
+    abortedTransactions += (await clock.wait(model.accept(false))).abortedTransactions;
+  }
+  const kept = host.disk
+    .files()
+    .filter((path) => path.includes("-stray/"))
+    .map((path) => host.disk.readFile(path));
+  for (const file of lost.length > 0 ? files : [])
+    assert.ok(kept.some((copy) => copy.equals(file)));
+  if (random.below(2) === 0) {
+    host.losePower();
+    await model.start();
+  }
+  model.produce(IDEMPOTENT_ID, 1);
+  model.endAll();
+  await model.check({ lost, abortedTransactions });
+  await scene.stop();
+  await model.start();
+  await model.check({ lost, abortedTransactions });
+}
+
+async function crashDuringLoss(model: MendingModel): Promise<void> {
+  const { host } = model.scene;
+  const losesPower = model.random.below(2) === 0;
+  let hasCrashed = false;
+  const crash = (): void => {
+    if (hasCrashed) return;
+    hasCrashed = true;
+    if (losesPower) host.losePower();
+    else host.kill();
+  };
+  host.disk.interruptAfter(model.random.below(150), crash);
+  model.accept(false).catch((error: unknown) => assert.ok(hasCrashed, String(error)));
+  await model.scene.settle();
+  host.disk.clearInterruption();
+  crash();
+  await model.start();
+}
