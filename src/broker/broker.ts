@@ -39,6 +39,8 @@ import {
   type LeadershipChanges,
   type ReplicaDirectories,
 } from "./partition/replica-manager.ts";
+import { LocalRepairs } from "./local-repair/local-repairs.ts";
+import { ReplicaRepairs } from "./repair/replica-repairs.ts";
 import { BrokerReplication } from "./replication/broker-replication.ts";
 import { ReplicaMoves } from "./replication/replica-moves.ts";
 import { ReplicationQuota } from "./partition/replication-quota.ts";
@@ -59,6 +61,8 @@ import { TaskLimit } from "./turns/task-limit.ts";
 const COORDINATOR_MS_MAX = 5000;
 /** Writing markers on all in-sync replicas may take as long as a produce request. */
 const MARKER_MS_MAX = 30_000;
+/** A damaged replica waits no longer for an answer of its leader. */
+const REPAIR_REQUEST_MS_MAX = 5000;
 /** A scrape of the metrics waits no longer for other brokers. */
 export const METRICS_REQUEST_MS_MAX = 1000;
 /** Large batches that are checked at a time: they share the threads that also write files. */
@@ -79,6 +83,8 @@ export interface BrokerOptions extends ScanThreadsOptions {
   readonly controller: ControllerChannel;
   readonly brokerWatches?: BrokerParts["brokerWatches"];
   readonly listeners: Listeners;
+  /** Takes this broker out of all in-sync replicas for a moment. */
+  readonly fenceBriefly: () => void;
   /** Absent without a bucket. */
   readonly makeTiering?: ((broker: Broker) => BrokerTiering) | undefined;
   readonly makeBackup?: ((broker: Broker) => BrokerBackup | undefined) | undefined;
@@ -110,12 +116,14 @@ export class Broker implements BrokerParts {
   readonly transactionPeers: TransactionPeers;
   /** Asks leaders for their offsets, for the lag of groups. */
   readonly metricsPeers: BrokerPeers;
-  readonly #peers: readonly BrokerPeers[];
+  readonly #peers: BrokerPeers[];
   readonly shareGroups: ShareGroups;
   readonly responses: TurnQueue;
   readonly logManager: LogManager;
   readonly replicas: ReplicaManager;
   readonly replicaMoves: ReplicaMoves;
+  readonly repairs: ReplicaRepairs;
+  readonly localRepairs: LocalRepairs;
   readonly tiering: BrokerTiering | undefined;
   readonly backup: BrokerBackup | undefined;
   readonly largeBatches = new TaskLimit(LARGE_BATCHES_MAX);
@@ -205,6 +213,30 @@ export class Broker implements BrokerParts {
     this.groups = options.makeGroupCoordinator(this);
     this.transactions = options.makeTransactionCoordinator(this);
     this.backup = options.makeBackup?.(this);
+    this.localRepairs = new LocalRepairs(this);
+    this.repairs = this.#makeRepairs(options, listenerName);
+  }
+
+  #makeRepairs(options: BrokerOptions, listenerName: string): ReplicaRepairs {
+    const { metadata, replicas, localRepairs } = this;
+    const parts = { ...options, metadata, replicas, localRepairs, listenerName };
+    const peers = new BrokerPeers({
+      ...parts,
+      purpose: "repairs",
+      requestTimeoutMs: REPAIR_REQUEST_MS_MAX,
+    });
+    this.#peers.push(peers);
+    return new ReplicaRepairs({
+      ...parts,
+      peers,
+      hasBucket: this.tiering !== undefined,
+      onChange: (partition) => this.#repairChanged(partition),
+    });
+  }
+
+  /** Whether the controller may still take a damaged replica of this broker for whole. */
+  get hasUnreportedLoss(): boolean {
+    return this.#directories.hasUnreportedLoss;
   }
 
   get image(): MetadataImage {
@@ -243,6 +275,8 @@ export class Broker implements BrokerParts {
   }
 
   close(): void {
+    this.repairs.close();
+    this.localRepairs.close();
     this.backup?.close();
     this.tiering?.close();
     this.shareGroups.close();
@@ -276,6 +310,7 @@ export class Broker implements BrokerParts {
         this.replicaMoves.resume(partition);
       },
       remove: (partition) => {
+        this.repairs.remove(partition);
         this.#directories.remove(partition);
         this.replicaMoves.remove(partition);
         this.tiering?.remove(partition);
@@ -284,7 +319,18 @@ export class Broker implements BrokerParts {
     };
   }
 
+  #repairChanged(partition: Partition): void {
+    this.#replication.update(partition);
+    this.#directories.update(partition);
+    this.tiering?.update(partition);
+    this.shareGroups.onMetadata(this.image);
+    if (partition.log.damage.isDamaged) {
+      this.#coordinatorOf(partition.topic)?.onResigned(partition.partition, undefined);
+    } else if (partition.isLeader) this.#coordinate({ elected: [partition], resigned: [] });
+  }
+
   #replicaChanged(partition: Partition): void {
+    this.repairs.update(partition);
     this.#directories.update(partition);
     if (this.backup !== undefined) this.backup.restores.update(partition);
     // A broker without backups cannot fill the log, and must not pass it on as it is.
@@ -312,8 +358,9 @@ export class Broker implements BrokerParts {
       const isGone = this.replicas.partitionOf(topic, index) !== partition;
       this.#coordinatorOf(topic)?.onResigned(index, isGone ? undefined : partition.leaderEpoch);
     }
-    for (const { topic, partition, leaderEpoch, isFilling } of changes.elected) {
-      if (!isFilling) this.#coordinatorOf(topic)?.onElected(partition, leaderEpoch);
+    for (const { topic, partition, leaderEpoch, isFilling, log } of changes.elected) {
+      if (isFilling || log.damage.isDamaged) continue;
+      this.#coordinatorOf(topic)?.onElected(partition, leaderEpoch);
     }
   }
 

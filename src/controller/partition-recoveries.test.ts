@@ -19,6 +19,7 @@ const reported: ReportedLog = {
   startOffset: 0,
   endOffset: 30,
   highWatermark: 0,
+  damage: [],
   lastEpoch: 4,
   epochs: [{ epoch: 4, startOffset: 0 }],
 };

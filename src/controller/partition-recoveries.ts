@@ -13,7 +13,7 @@ import { WireError } from "../wire/wire-error.ts";
 import { recoverPartitions } from "./decisions/recover-partitions.ts";
 import type { AskedPartition } from "./log-extents.ts";
 import { isActive, type ControllerState, type Decide, type Decision } from "./rules/decision.ts";
-import { latestStart, type LogExtent } from "./rules/log-comparison.ts";
+import { isDamaged, latestStart, type LogExtent } from "./rules/log-comparison.ts";
 import { needsRecovery, type Findings, type FindingsOf } from "./rules/unclean-recovery.ts";
 
 /** Between two looks at partitions that wait. The first is short: a broker soon has the metadata that it lacked. */
@@ -299,8 +299,9 @@ function epochKey({ topicId, partition, leaderEpoch }: Omit<AskedPartition, "top
 }
 
 function describeLogs(logs: Findings["logs"], leader: number): string {
-  const ends = Array.from(logs, ([id, { endOffset, lastEpoch }]) => {
-    return `broker ${id} ends at offset ${endOffset} in epoch ${lastEpoch}`;
+  const ends = Array.from(logs, ([id, log]) => {
+    const state = isDamaged(log) ? "is damaged and ends" : "ends";
+    return `broker ${id} ${state} at offset ${log.endOffset} in epoch ${log.lastEpoch}`;
   });
   const start = latestStart(logs.values());
   if (start > (logs.get(leader)?.startOffset ?? start)) {

@@ -28,6 +28,12 @@ export const CANNOT_ASK_REMEDY =
 
 const epochStart = struct("EpochStart", { epoch: int32("0+"), startOffset: int64("0+") });
 
+const reportedDamage = struct("ReportedDamage", {
+  keptTo: int64("0+"),
+  toOffset: int64("0+"),
+  offsetCount: int64("0+"),
+});
+
 const reportedLog = struct("ReportedLog", {
   topicId: uuid("0+"),
   partition: int32("0+"),
@@ -38,6 +44,8 @@ const reportedLog = struct("ReportedLog", {
   highWatermark: int64("0+"),
   lastEpoch: int32("0+"),
   epochs: array("0+", epochStart),
+  /** Has one entry if the log is damaged. */
+  damage: array("0+", reportedDamage, TAGGED),
 });
 export type ReportedLog = ValueOf<typeof reportedLog>;
 

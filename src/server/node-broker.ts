@@ -56,6 +56,7 @@ export function makeBroker(options: NodeBrokerOptions): Broker {
     metadata: quorum,
     controller: channel,
     brokerWatches,
+    fenceBriefly: () => options.roles.lifecycle?.fenceBriefly(),
     listeners: {
       servedApis: (listenerName) => routes.servedOn(listeners.kindOf(listenerName)),
       kindOf: (listenerName) => listeners.kindOf(listenerName),

@@ -15,7 +15,8 @@ import { logConfigOf } from "../config/log-config.ts";
 import { MoldauError } from "../core/errors.ts";
 import { ConfigResourceType, type EndpointImage } from "../metadata/image.ts";
 import type { Platform } from "../platform/platform.ts";
-import type { ConfigLookup } from "../storage/directories/log-folders.ts";
+import { sleep } from "../platform/waiting.ts";
+import type { ConfigLookup, DirectoryLookup } from "../storage/directories/log-folders.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import { storageSettingsOf } from "../storage/storage-settings.ts";
 import type { Logger } from "../logging/logger.ts";
@@ -49,6 +50,7 @@ import { startCoordinators } from "./start-coordinators.ts";
 
 /** After this time of waiting for the other nodes of the cluster, the log says so. */
 const JOIN_NOTICE_MS = 5000;
+const WITHDRAWAL_POLL_MS = 20;
 
 export interface NodeOptions {
   readonly platform: Platform;
@@ -312,8 +314,11 @@ class Node implements RunningNode {
     quorum.onMetadata((image, delta) => broker.onMetadata(image, delta));
     if (broker.tiering !== undefined) await broker.tiering.ownership?.start();
     this.#phase = "unfencing";
+    if ([...this.#logManager.logs()].some(({ damage }) => damage.isDamaged))
+      await this.#withdrawDamaged(broker);
     await roles.lifecycle?.unfence();
     await broker.replicas.settled();
+    broker.replicas.checksFiles = true;
     this.#checkAborted();
     this.#listeners.serve(handlerFor, "broker", (listener) => !usesSasl(listener));
     if (roles.isOnlyController) this.#listeners.serve(handlerFor, "controller");
@@ -324,6 +329,15 @@ class Node implements RunningNode {
     this.#protection.watchAcls(quorum, (error) => {
       if (this.#closing === undefined) this.#fail(error);
     });
+  }
+
+  /** A controller of Apache Kafka would elect a damaged replica as the last known leader as soon as its broker is unfenced. */
+  async #withdrawDamaged(broker: Broker): Promise<void> {
+    await broker.replicas.settled();
+    while (broker.hasUnreportedLoss && this.#closing === undefined) {
+      this.#checkAborted();
+      await sleep(broker.clock, WITHDRAWAL_POLL_MS);
+    }
   }
 
   /** Opens the logs of the partitions that the metadata assign to this node. */
@@ -338,10 +352,15 @@ class Node implements RunningNode {
       if (known?.name !== topic || !replicas.includes(this.nodeId)) return undefined;
       return logConfigOf(config, quorum.head.configsOf(ConfigResourceType.TOPIC, topic));
     };
-    return this.#logManager.loadLogs(configOf, ({ topic, partition }) => {
+    const directoryOf: DirectoryLookup = ({ topic, partition }) => {
       const state = quorum.head.partition(topic, partition);
       return state?.directories[state.replicas.indexOf(this.nodeId)];
-    });
+    };
+    return this.#logManager.loadLogs(
+      configOf,
+      directoryOf,
+      (topic) => quorum.head.topic(topic)?.id,
+    );
   }
 
   /** Waits for the other nodes, and ends with the signal of the start. */

@@ -194,6 +194,7 @@ for (const [damage, records] of [
       keepOnly(orders.cluster, 1, records);
       for (const id of BROKERS) await orders.start(id);
       assert.equal((await orders.areEqual()).log.logEndOffset, RECORDS);
+      assert.match(orders.cluster.errors.shift()!, /^1: orders-0 is damaged/);
     }));
 }
 

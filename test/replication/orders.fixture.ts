@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import type { LeaderAppend, Partition } from "../../src/broker/partition/partition.ts";
 import { contentOf } from "../../src/broker/partition/replica-host.fixture.ts";
 import { ACKS_LEADER, type Acks } from "../../src/broker/partition/waiting-appends.ts";
+import { formatStorage } from "../../src/controller/format.ts";
+import { CLUSTER_ID } from "../../src/controller/machine.fixture.ts";
 import { ErrorCode, errorName } from "../../src/protocol/error-code.ts";
 import {
   alterPartitionReassignmentsRequest,
@@ -32,6 +34,30 @@ const SHORT_TIMEOUTS = [
   "replica.socket.timeout.ms=2000",
 ];
 
+export interface OrdersOptions extends Pick<
+  SimulatedClusterOptions,
+  "seed" | "set" | "regionBytesMin"
+> {
+  /** The release of Apache Kafka whose features the cluster has. Default: the newest. */
+  readonly releaseVersion?: string | undefined;
+}
+
+function formatController(cluster: SimulatedCluster, releaseVersion: string): void {
+  const host = cluster.world.host(cluster.hostOf(CONTROLLER));
+  formatStorage({
+    platform: host.start().platform,
+    logDirs: ["/data"],
+    metadataLogDir: "/data",
+    nodeId: CONTROLLER,
+    clusterId: CLUSTER_ID,
+    isController: true,
+    quorum: { kind: "static" },
+    releaseVersion,
+    ignoreFormatted: false,
+  });
+  host.kill();
+}
+
 /** The one partition of the topic `orders` in a {@link SimulatedCluster}. Broker 1 leads it first. */
 export class Orders {
   readonly cluster: SimulatedCluster;
@@ -41,18 +67,24 @@ export class Orders {
   }
 
   static run(
-    { set = [], ...world }: Pick<SimulatedClusterOptions, "seed" | "set" | "regionBytesMin">,
+    { set = [], releaseVersion, ...world }: OrdersOptions,
     work: (orders: Orders) => Promise<void>,
   ): Promise<void> {
     const quorum = { roles: "controller", voters: [CONTROLLER] };
     const options = { ...quorum, ...world, set: [...SHORT_TIMEOUTS, ...set] };
-    return SimulatedCluster.run(options, async (cluster) => {
+    const cluster = new SimulatedCluster(options);
+    const whole = async (): Promise<void> => {
+      if (releaseVersion !== undefined) formatController(cluster, releaseVersion);
+      await cluster.start(CONTROLLER);
       const orders = new Orders(cluster);
       await Promise.all(BROKERS.map((id) => orders.start(id)));
       await orders.createTopic("orders");
       await work(orders);
       await Promise.all(orders.#brokers.map((node) => node.close()));
-    });
+      await Promise.all(cluster.running.map((node) => node.close()));
+      assert.deepEqual(cluster.errors, []);
+    };
+    return cluster.world.clock.wait(whole());
   }
 
   get #brokers(): RunningNode[] {

@@ -84,6 +84,7 @@ export class BrokerLifecycle {
   #brokers: MetadataImage["brokers"] | undefined;
   #isAmending = false;
   #areLogsWanted = false;
+  #isFencingBriefly = false;
   /** The last line about fencing says that this broker is fenced. */
   #isLoggedAsFenced = false;
 
@@ -320,6 +321,22 @@ export class BrokerLifecycle {
     if (this.#brokerEpoch < 0) return;
     const { errorCode } = await this.#heartbeat({});
     if (errorCode !== ErrorCode.NONE) throw refused("report a failed directory of", errorCode);
+  }
+
+  /**
+   * Leaves the in-sync replicas of all partitions, and returns at once. A metadata.version without directories has no way to
+   * withdraw one replica. It has no eligible leader replicas either, so this does as much as an unclean registration.
+   */
+  fenceBriefly(): void {
+    const { nodeId, metadata } = this.#options;
+    const isFenced = metadata().brokers.get(nodeId)?.fenced !== false;
+    if (this.#isFencingBriefly || this.#isStopped || isFenced) return;
+    this.#isFencingBriefly = true;
+    const end = (): void => {
+      this.#isFencingBriefly = false;
+      if (!this.#isStopped) this.#notify({});
+    };
+    this.#heartbeat({ wantFence: true }).then(end, end);
   }
 
   /** Gives up all leaderships. Resolves when that is committed, or the controller can't be reached. */

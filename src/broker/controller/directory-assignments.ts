@@ -3,7 +3,7 @@ import { supports } from "../../metadata/features.ts";
 import { isDirectoryFull, isDirectoryOnline } from "../../controller/rules/election-rules.ts";
 import { isActive } from "../../controller/rules/decision.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import { fullDirectoryId, type Uuid } from "../../core/uuid.ts";
+import { DIRECTORY_LOST, fullDirectoryId, type Uuid } from "../../core/uuid.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
@@ -45,12 +45,14 @@ type Assignment = readonly [Replica, Uuid];
  * Replicas in a full directory are reported under its {@link fullDirectoryId}, so that the controller takes their
  * leaderships and removes them from the in-sync replicas. They are reported under the real id again when there is space,
  * or when their partition has no other leader.
+ *
+ * A damaged replica is reported under {@link DIRECTORY_LOST} until it is repaired, so that no controller elects it.
  */
 export class DirectoryAssignments {
   readonly #options: DirectoryAssignmentsOptions;
   /** To report, by the names of the partitions. */
   readonly #waiting = new Map<string, Assignment>();
-  /** Replicas that were last reported as full. */
+  /** Replicas that were last reported as full or lost. */
   readonly #withdrawn = new WeakSet<Partition>();
   #hasWarnedOfEmpty = false;
   #isSending = false;
@@ -71,15 +73,20 @@ export class DirectoryAssignments {
     const isDeleted = partition.isOffline && !isOffline;
     if (state === undefined || id === undefined || isDeleted) {
       this.remove(partition);
+    } else if (!partition.isElectable) {
+      this.#withdrawn.add(partition);
+      this.#withdraw(partition, state, DIRECTORY_LOST);
     } else if (isFull && !isOffline && this.#hasOtherLeader(withNewestIsr(state, partition))) {
       this.#withdrawn.add(partition);
-      this.#withdraw(partition, state, id);
+      this.#withdraw(partition, state, fullDirectoryId(id));
     } else if (this.#wouldLeadEmpty(partition, state)) {
       this.remove(partition);
       this.#warnOfEmpty(partition);
     } else if (this.#assignedIn(state) !== id) {
-      // It may have been reported as full before a restart, or before it had a log.
-      if (this.#assignedIn(state) === fullDirectoryId(id)) this.#withdrawn.add(partition);
+      // It may have been withdrawn before a restart, or before it had a log.
+      const assigned = this.#assignedIn(state);
+      if (assigned === fullDirectoryId(id) || assigned === DIRECTORY_LOST)
+        this.#withdrawn.add(partition);
       this.#report(partition, id);
     } else if (this.#withdrawn.delete(partition) && state.leader === NO_LEADER) {
       // Apache Kafka's controller elects by the directories from before a report, so it needs a second one.
@@ -91,11 +98,16 @@ export class DirectoryAssignments {
   refused(replica: Replica, { id, isFull }: LogDirectory): void {
     const state = this.#stateOf(replica);
     if (state === undefined || id === undefined || !isFull) return;
-    if (this.#hasOtherLeader(state)) this.#withdraw(replica, state, id);
+    if (this.#hasOtherLeader(state)) this.#withdraw(replica, state, fullDirectoryId(id));
   }
 
   remove(replica: TopicPartition): void {
     this.#waiting.delete(nameOf(replica));
+  }
+
+  /** Whether the controller has yet to confirm that a replica is lost. */
+  get hasUnreportedLoss(): boolean {
+    return [...this.#waiting.values()].some(([, id]) => id === DIRECTORY_LOST);
   }
 
   /** `undefined` if the cluster keeps no directories. */
@@ -146,10 +158,10 @@ export class DirectoryAssignments {
     );
   }
 
-  #withdraw(replica: Replica, state: PartitionImage, directoryId: Uuid): void {
-    const id = fullDirectoryId(directoryId);
+  #withdraw(replica: Replica, state: PartitionImage, id: Uuid): void {
     // A leader may have added the replica again, because of its last fetch.
-    const isDone = this.#assignedIn(state) === id && !state.isr.includes(this.#options.nodeId);
+    const isInSync = state.leader !== NO_LEADER && state.isr.includes(this.#options.nodeId);
+    const isDone = this.#assignedIn(state) === id && !isInSync;
     if (isDone) this.remove(replica);
     else this.#report(replica, id);
   }

@@ -13,6 +13,7 @@ import type { ReplicaManager } from "../partition/replica-manager.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
 import { awaited, type Steps } from "../turns/turns.ts";
 import { BucketReads } from "./bucket-reads.ts";
+import { refusesForDamage } from "./damaged-leader.ts";
 import { preferredReadReplica } from "./preferred-replica.ts";
 import type { FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan, type Follower } from "./plan.ts";
@@ -250,7 +251,14 @@ function readPartition(
   if (apiVersion < ZSTD_VERSION && partition.log.config.compressionType === "zstd") {
     return refuse(wanted, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
   }
+  const followerId = plan.follower?.brokerId;
+  // With this size a damaged follower asks whether it may give up its own copy.
+  if (followerId !== undefined && wanted.partitionMaxBytes === 0) partition.log.checks.checkFiles();
   const diverging = divergence(partition, wanted);
+  if (partition.log.damage.isDamaged) {
+    const fetch = { followerId, fetchOffset: wanted.fetchOffset, diverging };
+    if (refusesForDamage(partition, fetch)) return refuse(wanted, ErrorCode.KAFKA_STORAGE_ERROR);
+  }
   if (diverging === "unknown") return refuse(wanted, ErrorCode.OFFSET_OUT_OF_RANGE);
   if (diverging !== undefined) return { ...offsetsOf(partition), divergingEpoch: diverging };
   if (plan.rack !== undefined && partition.isLeader) {
@@ -349,6 +357,7 @@ function readRecords(
     minOneBatch,
     withAborted: committed,
     acceptsRegion: plan.acceptsRegion,
+    verifies: follower !== undefined && !partition.state.isr.includes(follower.brokerId),
   };
   const read =
     tiering !== undefined && isOnlyInBucket(log, fetchOffset)

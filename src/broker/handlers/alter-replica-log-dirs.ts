@@ -66,7 +66,8 @@ function prepare(
     if (directory.id !== undefined) replicas.preferDirectory(topic, index, directory.id);
     return ErrorCode.REPLICA_NOT_AVAILABLE;
   }
-  return partition.isOffline ? ErrorCode.KAFKA_STORAGE_ERROR : { partition, directory };
+  const isUnusable = partition.isOffline || partition.log.damage.isDamaged;
+  return isUnusable ? ErrorCode.KAFKA_STORAGE_ERROR : { partition, directory };
 }
 
 export const alterReplicaLogDirs = route(

@@ -37,7 +37,10 @@ function describe(broker: Parts, topic: string, partitionIndex: number): Partiti
         : broker.replicas.missingReplicaError(topic, partitionIndex);
     return { partitionIndex, errorCode };
   }
-  const errorCode = partition.checkReplica(-1);
+  // Without the end of the log the producers are unknown.
+  const errorCode = partition.isEndUnknown
+    ? ErrorCode.KAFKA_STORAGE_ERROR
+    : partition.checkReplica(-1);
   if (errorCode !== ErrorCode.NONE) return { partitionIndex, errorCode };
   return {
     partitionIndex,

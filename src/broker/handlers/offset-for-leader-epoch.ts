@@ -50,6 +50,10 @@ function endOffset(
   }
   const errorCode = partition.checkLeader(wanted.currentLeaderEpoch, replicaId);
   if (errorCode !== ErrorCode.NONE) return { partition: wanted.partition, errorCode };
+  // A follower of Apache Kafka would truncate its log to an end that is too low.
+  if (partition.isEndUnknown && partition.hasFollower(replicaId)) {
+    return { partition: wanted.partition, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
+  }
   const { log } = partition;
   // The current epoch reaches up to the log end.
   const end =

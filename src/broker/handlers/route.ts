@@ -32,6 +32,8 @@ import type { ClientTelemetry } from "../telemetry/client-telemetry.ts";
 import type { BrokerTiering } from "../tiering/broker-tiering.ts";
 import type { TransactionPeers } from "../transactions/transaction-peers.ts";
 import type { TurnQueue } from "../turns/turn-queue.ts";
+import type { LocalRepairs } from "../local-repair/local-repairs.ts";
+import type { ReplicaRepairs } from "../repair/replica-repairs.ts";
 import type { ScanThreads } from "../produce/scan-threads.ts";
 import type { TaskLimit } from "../turns/task-limit.ts";
 
@@ -79,6 +81,8 @@ export interface BrokerParts {
   readonly logManager: LogManager;
   readonly replicas: ReplicaManager;
   readonly replicaMoves: ReplicaMoves;
+  readonly repairs: ReplicaRepairs;
+  readonly localRepairs: LocalRepairs;
   /** `undefined` without a bucket. */
   readonly tiering: BrokerTiering | undefined;
   /** Also `undefined` if backups are off, or the bucket is read-only. */

@@ -46,11 +46,15 @@ export class InternalTopicLog implements CoordinatorLog {
   ): CoordinatorReadResult | Promise<CoordinatorReadResult> {
     const replica = this.#partition(partition);
     if (replica === undefined) return { kind: "failed", error: ErrorCode.NOT_LEADER_OR_FOLLOWER };
+    // A state without some of its records would give wrong answers.
+    if (replica.log.damage.isDamaged)
+      return { kind: "failed", error: ErrorCode.KAFKA_STORAGE_ERROR };
     if (fromOffset >= replica.log.logEndOffset) return { kind: "batches", bytes: Buffer.alloc(0) };
     const result = replica.log.fetch(fromOffset, {
       maxBytes,
       upToOffset: replica.log.logEndOffset,
       minOneBatch: true,
+      verifies: true,
     });
     return result instanceof Promise ? result.then(copied) : copied(result);
   }

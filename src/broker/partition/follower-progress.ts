@@ -21,8 +21,6 @@ interface Follower extends FollowerFetch {
   atMs: number;
   /** When the follower last had all that the leader had. */
   caughtUpMs: number;
-  /** When it last got further, or had nothing to fetch. */
-  readonly movedMs: number;
   repeated: RepeatedFetch | undefined;
 }
 
@@ -40,14 +38,12 @@ export class FollowerProgress {
         brokerEpoch: UNKNOWN_BROKER_EPOCH,
         startOffset: Infinity,
         caughtUpMs: nowMs,
-        movedMs: nowMs,
         repeated: undefined,
       });
     }
   }
 
-  /** Returns for how many milliseconds the follower has asked for the same records. */
-  fetched(brokerId: number, fetch: FollowerFetch): number {
+  fetched(brokerId: number, fetch: FollowerFetch): void {
     const before = this.#followers.get(brokerId);
     // This may be a late fetch on a former connection, so the session has to report its offset again.
     before?.repeated?.changed();
@@ -57,9 +53,6 @@ export class FollowerProgress {
     else if (before !== undefined && fetch.endOffset >= before.leaderEndOffset) {
       caughtUpMs = Math.max(caughtUpMs, before.atMs);
     }
-    const isRepeated =
-      before?.endOffset === fetch.endOffset && before.endOffset < before.leaderEndOffset;
-    const movedMs = isRepeated ? before.movedMs : fetch.atMs;
     const { endOffset, leaderEndOffset, atMs, brokerEpoch, startOffset } = fetch;
     this.#followers.set(brokerId, {
       endOffset,
@@ -68,10 +61,8 @@ export class FollowerProgress {
       brokerEpoch,
       startOffset,
       caughtUpMs,
-      movedMs,
       repeated: undefined,
     });
-    return atMs - movedMs;
   }
 
   /** The follower's last fetch, which was at the log end, is repeated from now on, or no longer. */

@@ -70,6 +70,8 @@ export interface LeadershipChanges {
  * them does not wait for the others. {@link settled} waits for the last one.
  */
 export class ReplicaManager {
+  /** Whether a replica checks its files before it leads. During the start they have just been checked. */
+  checksFiles = false;
   readonly #options: ReplicaManagerOptions;
   readonly #topics = new Map<string, (Partition | undefined)[]>();
   /** Replicas to open, by folder name, and logs to delete. */
@@ -102,10 +104,10 @@ export class ReplicaManager {
 
   /** The replica of a partition, if this broker has one. One that waits to be opened is opened first. */
   partitionOf(topic: string, partition: number): Partition | undefined {
-    const opened = this.#openedOf(topic, partition);
+    const opened = this.openedOf(topic, partition);
     if (opened !== undefined || this.#work.isIdle) return opened;
     if (!this.#work.runFirst(topicPartitionName(topic, partition))) return undefined;
-    return this.#openedOf(topic, partition);
+    return this.openedOf(topic, partition);
   }
 
   /** Whether the disk of any log directory is too slow for its writers. */
@@ -120,7 +122,8 @@ export class ReplicaManager {
     }
   }
 
-  #openedOf(topic: string, partition: number): Partition | undefined {
+  /** Like {@link partitionOf}, but opens no replica. */
+  openedOf(topic: string, partition: number): Partition | undefined {
     return this.#topics.get(topic)?.[partition];
   }
 
@@ -207,7 +210,7 @@ export class ReplicaManager {
       this.#remove(topic, index, changes.resigned);
       return;
     }
-    const known = this.#openedOf(topic.name, index);
+    const known = this.openedOf(topic.name, index);
     if (known === undefined || known.topicId !== topic.id) {
       if (!this.#hasStarted) this.#mayHaveRecords.add(topicPartitionName(topic.name, index));
       this.#openSoon(topic, index);
@@ -216,6 +219,8 @@ export class ReplicaManager {
     const wasLeader = known.isLeader;
     const epochBefore = known.leaderEpoch;
     known.update(state);
+    // A deleted file stays readable while it is open.
+    if (this.checksFiles && known.isLeader && !wasLeader) known.log.checks.checkFiles();
     this.#options.replication.update(known);
     this.#options.directories.update(known);
     if (known.isLeader && (!wasLeader || known.leaderEpoch > epochBefore)) {

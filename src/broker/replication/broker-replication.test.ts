@@ -67,27 +67,6 @@ test("a follower that has caught up is added to the present in-sync replicas", a
   assert.deepEqual(asked, [[1, 2, 3]]);
 });
 
-for (const isDamaged of [true, false]) {
-  test(`the leader of a stalled follower ${isDamaged ? "names its damaged batch once" : "does not blame a sound log"}`, async () => {
-    const { host, replication } = replicationOf();
-    const partition = host.replica(leading, { rules: replication });
-    const batches = storedBatches(0, [5, 5, 5]);
-    if (isDamaged) batches[batches.length - 1]! ^= 1;
-    partition.log.appendAsFollower(batches, 0);
-    for (let second = 0; second < 20; second++) {
-      if (second === 5) assert.equal(host.lines.length, 0);
-      partition.followerFetched(3, 1, 300);
-      await host.clock.advance(1000);
-    }
-    const line =
-      "error: orders-0 in /a has a damaged batch at offset 2, which broker 3 cannot copy";
-    assert.deepEqual(
-      host.lines.map((text) => text.split(". ")[0]),
-      isDamaged ? [line] : [],
-    );
-  });
-}
-
 for (const [unregistered, replicaEpoch] of [
   [[], 100],
   [[NODE], -1],

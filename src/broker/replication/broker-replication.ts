@@ -1,10 +1,9 @@
-import { isDirectoryFull } from "../../controller/rules/election-rules.ts";
+import { isDirectoryFull, isDirectoryLost } from "../../controller/rules/election-rules.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { Replication } from "../partition/replica-manager.ts";
-import { DamageCheck } from "./damage-check.ts";
 import { InSyncChanges } from "./in-sync-changes.ts";
 import { ReplicationQuota } from "../partition/replication-quota.ts";
 import type { FetcherOptions } from "./leader-fetcher.ts";
@@ -26,7 +25,6 @@ export class BrokerReplication implements Replication {
   readonly #metadata: MetadataView;
   readonly #fetchers: ReplicaFetchers;
   readonly #inSyncChanges: InSyncChanges;
-  readonly #damageCheck: DamageCheck;
 
   constructor(options: BrokerReplicationOptions) {
     const { metadata, listenerName } = options;
@@ -44,8 +42,6 @@ export class BrokerReplication implements Replication {
       },
     });
     this.#inSyncChanges = new InSyncChanges({ ...options, brokerEpochOf, lagMaxMs: this.lagMaxMs });
-    const fetchBytes = options.config.get("replica.fetch.max.bytes");
-    this.#damageCheck = new DamageCheck({ ...options, fetchBytes });
   }
 
   update(partition: Partition): void {
@@ -65,6 +61,8 @@ export class BrokerReplication implements Replication {
     if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;
     const state = partition && image.partition(partition.topic, partition.partition);
     if (state !== undefined && isDirectoryFull(image, state, brokerId)) return false;
+    // Its last fetch may be from before it found its damage.
+    if (state !== undefined && isDirectoryLost(state, brokerId)) return false;
     return brokerEpoch === -1 || brokerEpoch === broker.epoch;
   }
 
@@ -75,10 +73,6 @@ export class BrokerReplication implements Replication {
   /** Any change that a leader proposes tells the controller that it has recovered (KIP-704). */
   reportRecovered(partition: Partition): void {
     this.#inSyncChanges.propose(partition, partition.state.isr);
-  }
-
-  stalled({ log }: Partition, brokerId: number, offset: number): void {
-    this.#damageCheck.stalled(log, brokerId, offset);
   }
 
   close(): void {

@@ -8,7 +8,13 @@ import {
   ReplicaHost,
   storedBatches,
 } from "../partition/replica-host.fixture.ts";
-import { appendFetched, lastRecordEpoch, moveIntoRange, divergingOffset } from "./follower-log.ts";
+import {
+  appendFetched,
+  continuesLog,
+  lastRecordEpoch,
+  moveIntoRange,
+  divergingOffset,
+} from "./follower-log.ts";
 
 const RECORD_BYTES = storedBatches(0, [0]).length;
 
@@ -131,4 +137,28 @@ test("a batch around the start of an empty log that the disk refuses is appended
   moveIntoRange(log, { start: 5, end: 6 });
   assert.equal(errorName(appendFetched({ log }, records, 0)), "NONE");
   assert.deepEqual([log.logStartOffset, log.logEndOffset], [5, 6]);
+});
+
+// The follower's records have the epochs 1 and 3. Each batch is given by its offset and epoch.
+// prettier-ignore
+for (const [what, batches, highWatermark, expected] of [
+  ["the next batches", [[2, 3], [3, 4]], 2, true],
+  ["a gap below the high watermark", [[7, 3]], 7, true],
+  ["a gap above the high watermark", [[7, 3]], 6, false],
+  ["such a gap before a later batch", [[2, 3], [7, 3]], 2, false],
+  ["an epoch below its own", [[2, 2]], 2, false],
+  ["an epoch that falls again", [[2, 5], [3, 4]], 2, false],
+] as const) {
+  test(`an in-sync follower ${expected ? "takes" : "refuses"} ${what}`, () => {
+    const log = new ReplicaHost().log({ records: [1, 3] });
+    const records = Buffer.concat(batches.map(([offset, epoch]) => storedBatches(offset, [epoch])));
+    assert.equal(continuesLog(log, records, highWatermark), expected);
+  });
+}
+
+test("every follower refuses batches whose offsets do not rise", () => {
+  const log = new ReplicaHost().log({ records: [1] });
+  const records = Buffer.concat([storedBatches(9, [1]), storedBatches(2, [1])]);
+  assert.equal(errorName(appendFetched({ log }, records, 0)), "CORRUPT_MESSAGE");
+  assert.equal(log.logEndOffset, 1);
 });

@@ -44,6 +44,27 @@ export function moveIntoRange(
 }
 
 /**
+ * Whether the offsets and leader epochs of fetched batches, which no checksum covers, are possible for an in-sync follower. Epochs
+ * do not fall, and compaction leaves gaps only below the high watermark. Old logs may break both rules, for example after a restore.
+ * So the rules do not hold for a follower that is out of sync, for which the leader verifies each read.
+ */
+export function continuesLog(log: Log, records: Buffer, highWatermark: number): boolean {
+  let nextOffset = log.logEndOffset;
+  let lastEpoch = lastRecordEpoch(log) ?? -1;
+  for (let at = 0; at < records.length;) {
+    const size = completeBatchSizeAt(records, at, records.length);
+    if (size === BATCH_CUT || size === BATCH_DAMAGED) break;
+    const epoch = leaderEpochAt(records, at);
+    if (epoch < lastEpoch) return false;
+    if (baseOffsetAt(records, at) > Math.max(nextOffset, highWatermark)) return false;
+    nextOffset = lastOffsetAt(records, at) + 1;
+    lastEpoch = epoch;
+    at += size;
+  }
+  return true;
+}
+
+/**
  * Appends what a leader sent, byte for byte. An incomplete batch at the end is left out: the next fetch brings it whole.
  * Returns `NONE`, or why not everything could be appended.
  *
@@ -58,11 +79,15 @@ export function appendFetched(
 ): ErrorCode {
   let from = 0;
   let at = 0;
+  let lastOffset = -1;
   while (at < records.length) {
     const size = completeBatchSizeAt(records, at, records.length);
     if (size === BATCH_CUT) break;
     if (size === BATCH_DAMAGED || !verifyChecksumAt(records, at)) return ErrorCode.CORRUPT_MESSAGE;
     if (leaderEpochAt(records, at) > leaderEpoch) break;
+    // The checksum does not cover the offset.
+    if (baseOffsetAt(records, at) <= lastOffset) return ErrorCode.CORRUPT_MESSAGE;
+    lastOffset = lastOffsetAt(records, at);
     // One append has to fit into a segment.
     if (at > from && at + size - from > log.config.segmentBytes) {
       const errorCode = append(log, records.subarray(from, at), nowMs);

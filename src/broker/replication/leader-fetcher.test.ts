@@ -57,6 +57,19 @@ test("the first fetch names this broker, its settings, and all partitions that c
   assert.equal(await leader.poll(), undefined, "a second fetch is under way");
 });
 
+test("only an in-sync follower refuses a gap above the high watermark", async () => {
+  for (const [isr, endOffset] of [
+    [[NODE, LEADER], 1],
+    [[LEADER], 65],
+  ] as const) {
+    const { leader, follow } = await fetcherWith();
+    const { log } = follow({ records: [3] }, { ...following, isr });
+    await (await leader.next()).answer({ ...recordsFrom(64, 5), highWatermark: 1 });
+    await leader.next();
+    assert.equal(log.logEndOffset, endOffset);
+  }
+});
+
 const damaged = storedBatches(3, [5]);
 damaged[damaged.length - 1]! ^= 1;
 /** For tests of the pauses after a truncation. */

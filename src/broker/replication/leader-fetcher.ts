@@ -21,6 +21,7 @@ import { FetcherSession, type SessionFields } from "./fetcher-session.ts";
 import { FollowedPartitions, type Followed } from "./followed-partitions.ts";
 import {
   appendFetched,
+  continuesLog,
   divergingOffset,
   moveIntoRange,
   mustFlush,
@@ -430,7 +431,10 @@ export class LeaderFetcher {
 
   #current(topicId: string, { partitionIndex }: FetchedPartition): Followed | undefined {
     const followed = this.#followed.get(fetchPartitionKey(topicId, partitionIndex));
-    return followed?.isAsked === true ? followed : undefined;
+    // A replica that has just found damage is removed in a later turn.
+    const isWanted =
+      followed?.isAsked === true && followed.partition.log.damage.ranges.length === 0;
+    return isWanted ? followed : undefined;
   }
 
   #takePartition(followed: Followed, answer: FetchedPartition): void {
@@ -454,7 +458,11 @@ export class LeaderFetcher {
     }
     if (records !== null && records.length > 0) {
       const nowMs = this.#options.clock.nowMs();
-      const appended = appendFetched(partition, records, nowMs, followed.leaderEpoch);
+      const isInSync = partition.state.isr.includes(this.#options.nodeId);
+      const appended =
+        isInSync && !continuesLog(partition.log, records, answer.highWatermark)
+          ? ErrorCode.CORRUPT_MESSAGE
+          : appendFetched(partition, records, nowMs, followed.leaderEpoch);
       if (appended !== ErrorCode.NONE) {
         // The log directory reports its own problems, once for all partitions.
         if (appended !== ErrorCode.KAFKA_STORAGE_ERROR) {

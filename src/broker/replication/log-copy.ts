@@ -32,6 +32,7 @@ export async function loadPart(log: Log, copy: Log): Promise<void> {
     maxBytes: PART_BYTES,
     upToOffset: log.logEndOffset,
     minOneBatch: true,
+    verifies: true,
   });
   read.release?.();
 }
@@ -43,11 +44,18 @@ export async function loadPart(log: Log, copy: Log): Promise<void> {
  */
 export function copyPart(log: Log, copy: Log, nowMs: number): number {
   if (log.isOffline || copy.isOffline) throw failed(copy, "a log went offline");
+  // The copy would look whole.
+  if (log.damage.isDamaged) throw failed(copy, "it is damaged; move it again after its repair");
   matchEnds(log, copy);
   if (isBelowLocalStart(log, copy)) return 0;
   const from = copy.logEndOffset;
   const upToOffset = log.logEndOffset;
-  const read = log.read(from, { maxBytes: PART_BYTES, upToOffset, minOneBatch: true });
+  const read = log.read(from, {
+    maxBytes: PART_BYTES,
+    upToOffset,
+    minOneBatch: true,
+    verifies: true,
+  });
   if (read.errorCode !== ErrorCode.NONE) throw failed(copy, errorName(read.errorCode));
   try {
     if (read.sizeBytes === 0) return 0;

@@ -17,6 +17,8 @@ export class ReplicaFetchers {
   /** The partition was opened, or has another state. */
   update(partition: Partition): void {
     const { leader } = partition.state;
+    // A fetch tells the leader that this replica has all earlier records.
+    if (partition.log.damage.ranges.length > 0) return this.remove(partition);
     const before = this.#leaders.get(partition);
     if (before !== undefined && before !== leader) this.remove(partition);
     if (this.#isClosed || partition.isLeader || leader === NO_LEADER) return;

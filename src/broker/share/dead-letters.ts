@@ -240,7 +240,12 @@ export class DeadLetters {
   /** The batch with the offset; `undefined` if the bucket has not delivered it yet. */
   async #read(source: Partition, offset: number): Promise<ReadResult | undefined> {
     const { tieredReader } = this.#options;
-    const options = { maxBytes: 1, upToOffset: source.highWatermark, minOneBatch: true };
+    const options = {
+      maxBytes: 1,
+      upToOffset: source.highWatermark,
+      minOneBatch: true,
+      verifies: true,
+    };
     if (tieredReader === undefined) return source.log.fetch(offset, options);
     return tieredReader.readWaiting(source, offset, {
       ...options,

@@ -150,7 +150,8 @@ export class ShareGroups {
 
   #leads(partition: Partition, leaderEpoch: number): boolean {
     const present = this.#options.replicas.partitionOf(partition.topic, partition.partition);
-    return present === partition && partition.isLeader && partition.leaderEpoch === leaderEpoch;
+    const serves = partition.isLeader && !partition.isWithdrawn;
+    return present === partition && serves && partition.leaderEpoch === leaderEpoch;
   }
 
   #overrides(groupId: string): GroupOverrides {

@@ -174,7 +174,13 @@ export class SharePartition {
     const { fromOffset, upToOffset } = available;
     const { clock, settings, tieredReader } = this.#options;
     const withAborted = settings().isCommittedOnly;
-    const options = { maxBytes: wanted.maxBytes, upToOffset, minOneBatch: true, withAborted };
+    const options = {
+      maxBytes: wanted.maxBytes,
+      upToOffset,
+      minOneBatch: true,
+      withAborted,
+      verifies: true,
+    };
     const take = (read: ReadResult): AcquiredRecords | Promise<AcquiredRecords> => {
       const acquired = this.#lockRecords(wanted, read);
       if (acquired !== NOTHING || this.#records.nextOffset() <= fromOffset) return acquired;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DIRECTORY_LOST } from "../../core/uuid.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { apiError } from "../rules/decision.ts";
 import { emptyChange } from "../rules/partition-change.ts";
@@ -244,4 +245,15 @@ test("a request that is refused as a whole has no topics and no records", () => 
   const reply = { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, topics: [] };
   assert.deepEqual(decideAlterPartition(stateWith(), request, VERSION), { records: [], reply });
   assert.deepEqual(alterPartition.refuse(request, apiError("STALE_BROKER_EPOCH", null)), reply);
+});
+
+test("a replica that is reported as lost leaves, is not eligible, and joins only with its directory", () => {
+  const machine = machineWithTopic(["min.insync.replicas=3"]);
+  const { directories, partitionEpoch } = machine.image.partition("orders", 0)!;
+  machine.assignDirectory(3, DIRECTORY_LOST, [0]);
+  assert.deepEqual(machine.image.partition("orders", 0)!.eligibleLeaderReplicas, []);
+  assert.equal(alter(machine, [1, 3], { partitionEpoch }), "INVALID_UPDATE_VERSION 1,2");
+  assert.equal(alter(machine, [1, 2, 3]), "INELIGIBLE_REPLICA 1,2");
+  machine.assignDirectory(3, directories[2]!, [0]);
+  assert.equal(alter(machine, [1, 2, 3]), "NONE 1,2,3");
 });

@@ -10,7 +10,7 @@ import {
 } from "../../protocol/messages/alter-partition.ts";
 import type { ControllerApi } from "../rules/controller-api.ts";
 import { isActive, type ControllerState, type Decision } from "../rules/decision.ts";
-import { electionRulesOf, isAcceptableLeader } from "../rules/election-rules.ts";
+import { electionRulesOf, isAcceptableLeader, isDirectoryLost } from "../rules/election-rules.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 import { partitionChange, type PartitionChange } from "../rules/partition-change.ts";
 
@@ -108,6 +108,9 @@ function refusalOf(
   ) {
     return ErrorCode.INVALID_REQUEST;
   }
+  // The leader may judge by a fetch from before the follower found its damage.
+  const joining = [...ids].filter((id) => !partition.isr.includes(id));
+  if (joining.some((id) => isDirectoryLost(partition, id))) return ErrorCode.INELIGIBLE_REPLICA;
   const areEligible = isr.every((replica) => mayBeInSync(image, replica));
   return areEligible ? undefined : ErrorCode.INELIGIBLE_REPLICA;
 }

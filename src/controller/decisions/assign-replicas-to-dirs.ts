@@ -16,6 +16,7 @@ import {
   electionRulesOf,
   isAcceptableLeader,
   isDirectoryFull,
+  isDirectoryLost,
   isDirectoryOnline,
 } from "../rules/election-rules.ts";
 import { emptyChange, partitionChange, type PartitionChange } from "../rules/partition-change.ts";
@@ -35,7 +36,8 @@ export const assignReplicasToDirs: ControllerApi<
 
 /**
  * AssignReplicasToDirs (KIP-858): the directories in which a broker keeps its replicas. A replica in a directory that has
- * failed meanwhile is out of sync. So is one in a directory that is full, unless no other replica can lead.
+ * failed meanwhile is out of sync. So is one in a directory that is full, unless no other replica can lead. A replica that
+ * is reported as lost is damaged, and is no eligible leader either.
  */
 export function decideAssignReplicasToDirs(
   state: ControllerState,
@@ -73,6 +75,8 @@ function reasonOf({ brokerId }: AssignReplicasToDirsRequest): ChangeReason {
     if (partition === undefined || isDirectoryOnline(image, partition, brokerId)) {
       return `${subject} was replaced or has space again`;
     }
+    if (isDirectoryLost(partition, brokerId))
+      return `broker ${brokerId} reports its replica as lost`;
     return `${subject} is ${isDirectoryFull(image, partition, brokerId) ? "full" : "offline"}`;
   };
 }
@@ -99,7 +103,9 @@ function assign(
     logDirs.length === 0 ? directoryId !== DIRECTORY_LOST : logDirs.includes(directoryId);
   const isFull = logDirs.includes(fullDirectoryId(directoryId));
   const wasFull = isDirectoryFull(state.image, partition, brokerId);
-  const mustLeave = isFull && partition.isr.includes(brokerId);
+  const isLost = directoryId === DIRECTORY_LOST;
+  const mustLeave =
+    (isFull || (isLost && partition.leader !== NO_LEADER)) && partition.isr.includes(brokerId);
   if (partition.directories[place] === directoryId && !mustLeave) return undefined;
   // The directory that had the records is gone, so this is a new log. From this record on nothing else tells the two apart,
   // and its clean election would empty the other replicas.
@@ -120,7 +126,7 @@ function assign(
     change = partitionChange({
       ...intent,
       targetIsr,
-      uncleanShutdown: isNew ? [brokerId] : [],
+      uncleanShutdown: isNew || isLost ? [brokerId] : [],
       isAcceptableLeader: (id) => id !== brokerId && isAcceptableLeader(state, partition, id),
     });
   } else if (wasFull && partition.leader === NO_LEADER) {

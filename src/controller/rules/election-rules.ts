@@ -45,7 +45,11 @@ export function isAcceptableLeader(
   brokerId: number,
 ): boolean {
   const { image } = state;
-  if (!isActive(image, brokerId) || !isDirectoryOnline(image, partition, brokerId)) return false;
+  if (!isActive(image, brokerId)) return false;
+  // An unclean recovery has chosen this damaged replica, which is about to report its directory again.
+  if (brokerId === partition.leader && isDirectoryLost(partition, brokerId))
+    return partition.leaderRecovering;
+  if (!isDirectoryOnline(image, partition, brokerId)) return false;
   // A leader stays until its session expires. Any other broker may have ended with the former controller: elected, it
   // would become the one replica that the partition trusts, although it is the one most likely to be damaged.
   return brokerId === partition.leader || state.takeover.seemsAlive(image.brokers.get(brokerId)!);
@@ -73,6 +77,14 @@ export function isDirectoryFull(
   const logDirs = image.brokers.get(brokerId)?.logDirs ?? [];
   if (directory === undefined || logDirs.includes(directory)) return false;
   return logDirs.includes(fullDirectoryId(directory));
+}
+
+/** Whether the broker has reported that its replica has lost records. */
+export function isDirectoryLost(
+  { directories, replicas }: PartitionImage,
+  brokerId: number,
+): boolean {
+  return directories[replicas.indexOf(brokerId)] === DIRECTORY_LOST;
 }
 
 /** A replica without an assigned directory gets one that is online (KIP-858). */

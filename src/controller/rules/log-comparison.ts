@@ -11,6 +11,16 @@ export interface LogExtent {
   readonly lastEpoch: number;
   /** The leader epochs of its records in ascending order, each with its first offset. */
   readonly epochs: readonly { readonly epoch: number; readonly startOffset: number }[];
+  /** Has one entry if the log is damaged. It then ends after its last sound record, or at its high watermark if that is later. */
+  readonly damage?: readonly LogLoss[];
+}
+
+interface LogLoss {
+  /** From here on a repair fetches the records again. */
+  readonly keptTo: number;
+  /** The offset after the last lost one. */
+  readonly toOffset: number;
+  readonly offsetCount: number;
 }
 
 /**
@@ -20,6 +30,9 @@ export interface LogExtent {
  * without writing one of its own (figure 8 of the Raft paper). The last leader had all committed
  * records, so a log that diverges from what is left of its log has no committed record from there
  * on. Where the last leader has lost records, high watermarks are the only such evidence.
+ *
+ * A damaged log wins only if every sound one lacks some of its sound or committed records. As the
+ * leader it passes those on and withdraws. Its start proves no deletion.
  */
 export function mostComplete<Log extends LogExtent>(
   logs: readonly Log[],
@@ -37,17 +50,40 @@ export function mostComplete<Log extends LogExtent>(
       (a, b) =>
         b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset || b.startOffset - a.startOffset,
     );
+  if (ranked[0] !== undefined && isDamaged(ranked[0])) return leastDamaged(ranked, ranked[0]);
   // If all records of the best log were deleted elsewhere, its election would bring them back.
   const emptied = ranked.find(
-    (log) => log.startOffset === ranked[0]!.endOffset && log.startOffset === log.endOffset,
+    (log) =>
+      !isDamaged(log) &&
+      log.startOffset === ranked[0]!.endOffset &&
+      log.startOffset === log.endOffset,
   );
   return emptied ?? ranked[0];
+}
+
+export function isDamaged({ damage = [] }: LogExtent): boolean {
+  return damage.length > 0;
+}
+
+/** Among the logs that reach as far as `best`: a sound one, else one that another can repair, else the one with the least loss. */
+function leastDamaged<Log extends LogExtent>(logs: readonly Log[], best: Log): Log {
+  const rank = (log: Log): number => {
+    const loss = log.damage?.[0];
+    if (loss === undefined) return -2;
+    const canHelp = (other: Log): boolean =>
+      other !== log && (other.damage?.[0]?.keptTo ?? other.endOffset) >= loss.toOffset;
+    return logs.some(canHelp) ? -1 : loss.offsetCount;
+  };
+  const asLong = logs.filter(
+    (log) => log.endOffset >= best.endOffset && hasPrefix(log, best, best.endOffset),
+  );
+  return asLong.sort((a, b) => rank(a) - rank(b))[0] ?? best;
 }
 
 /** The offset below which at least one replica has deleted all records. */
 export function latestStart(logs: Iterable<LogExtent>): number {
   return largest(
-    Array.from(logs, ({ startOffset }) => startOffset),
+    Array.from(logs, (log) => (isDamaged(log) ? 0 : log.startOffset)),
     0,
   );
 }

@@ -24,6 +24,7 @@ export interface DamagedRange {
 interface DamagedLog extends TieredLog {
   readonly topic: string;
   readonly partition: number;
+  extendLostEnd(offset: number): void;
 }
 
 interface DamagedSegment extends Pick<LogSegment, "baseOffset" | "loss"> {
@@ -189,6 +190,21 @@ export class LogDamage {
     }
     environment.onDamage(log.name);
     return true;
+  }
+
+  /** Counts the offsets that were not fetched again as lost, because the log has to lead. The files that were set aside stay. */
+  abandonRefetch(): void {
+    const log = this.#log;
+    const { refetchTo } = this;
+    if (refetchTo === undefined || log.isOffline) return;
+    if (log.logEndOffset < refetchTo) log.extendLostEnd(refetchTo);
+    const marker = this.#marker!;
+    const folders = marker.keptFolders.map((name) => `${log.directory.path}/${name}`);
+    this.#parts.environment.logger.warn(
+      `${log.name} is damaged, and has to lead before its repair has ended. Its old segments are kept in ${folders.join(", ")}`,
+    );
+    this.#save({ ...marker, refetchTo: -1, keptFolders: [] });
+    this.update();
   }
 
   /** Notes a segment that will replace a damaged one, so that the next start accepts either. False if the disk refuses. */
