@@ -3,6 +3,7 @@ import { Chronicle } from "./cluster/chronicle.ts";
 import { countCopies } from "./cluster/copy-counter.ts";
 import { FencedBrokers } from "./cluster/fenced-brokers.ts";
 import { whyNotWhole } from "./cluster/whole-cluster.ts";
+import { ClusterDamage } from "./damage/cluster-damage.ts";
 import { ClusterNemesis } from "./faults/cluster-nemesis.ts";
 import { LinkNemesis } from "./faults/link-nemesis.ts";
 import { IN_SYNC_MIN, type ClusterPlan } from "./knobs/cluster-plan.ts";
@@ -67,9 +68,16 @@ export class ClusterRun {
     await this.#becomeWhole();
     const features = this.#plan.hasEligibleReplicas ? [] : ["eligible.leader.replicas.version"];
     await this.#clients.begin({ withoutFeatures: features });
+    const damage = this.#plan.hasDamage
+      ? await ClusterDamage.prepare(scene, this.#plan)
+      : undefined;
     const nemesis = new ClusterNemesis(scene, this.#plan, this.#clients.hosts);
     const acting = this.#clients.run(nemesis.outages);
-    await Promise.all([nemesis.run(), new LinkNemesis(scene, this.#plan).run()]);
+    await Promise.all([
+      nemesis.run(),
+      new LinkNemesis(scene, this.#plan).run(),
+      damage && scene.prolong(damage.run(nemesis)),
+    ]);
     await acting;
     void scene.sleep(END_MS_MAX).then(() => {
       if (!scene.hasEnded) scene.history.violate("liveness", "the run does not end");

@@ -6,6 +6,7 @@
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { nodeClock } from "../platform/node/clock.ts";
+import { firstSeedWith } from "./knobs/damage-plan.ts";
 import { linesOfPlan } from "./knobs/plan-text.ts";
 import { hasParts } from "./knobs/reductions.ts";
 import { STEPS, TIERING_STEPS } from "./run-options.ts";
@@ -37,7 +38,7 @@ Options
 
 const { values } = parseArgs({
   options: {
-    seed: { type: "string", default: "1" },
+    seed: { type: "string" },
     seeds: { type: "string", default: "1" },
     nodes: { type: "string" },
     streams: { type: "boolean", default: false },
@@ -100,7 +101,6 @@ function* seedsToRun(): Generator<number> {
   }
 }
 
-const first = Number(values.seed);
 const count = Number(values.seeds);
 const { streams, tiering } = values;
 const steps = Number(values.steps ?? (tiering ? TIERING_STEPS : STEPS));
@@ -116,6 +116,7 @@ if (mode !== "" && nodes < 3 && !(tiering && nodes === 1)) {
 }
 const without = values.without === "" ? [] : values.without.split(",");
 const needed = values.with === "" ? [] : values.with.split(",");
+const first = Number(values.seed ?? firstSeedWith(needed));
 const startedMs = nodeClock.monotonicMs();
 let last = first;
 let passed = 0;

@@ -1,4 +1,5 @@
 import { ClusterRun } from "./cluster-run.ts";
+import { OnlyNodeRun } from "./damage/only-node-run.ts";
 import type { Violation } from "./history/history.ts";
 import {
   planClusterOf,
@@ -6,6 +7,7 @@ import {
   planTieredClusterOf,
   type ClusterPlan,
 } from "./knobs/cluster-plan.ts";
+import { withDamage } from "./knobs/damage-plan.ts";
 import { linesOfPlan } from "./knobs/plan-text.ts";
 import { reduced } from "./knobs/reductions.ts";
 import { planOf, type SeedPlan } from "./knobs/seed-plan.ts";
@@ -40,9 +42,20 @@ export function planFor(
   seed: number,
   { nodes = 1, streams = false, tiering = false, without = [] }: RunOptions,
 ): SeedPlan | ClusterPlan {
-  if (tiering) return reduced(planTieredClusterOf(seed, nodes), without);
+  if (tiering) return reduced(withDamage(planTieredClusterOf(seed, nodes)), without);
   if (streams) return reduced(planStreamsClusterOf(seed, nodes), without);
-  return reduced(nodes > 1 ? planClusterOf(seed, nodes) : planOf(seed), without);
+  return reduced(withDamage(nodes > 1 ? planClusterOf(seed, nodes) : planOf(seed)), without);
+}
+
+function runOf(
+  world: SimWorld,
+  plan: SeedPlan | ClusterPlan,
+  options: RunOptions,
+): ClusterRun | NodeRun | OnlyNodeRun {
+  if (plan.hasDamage && plan.nodeCount === 1) return new OnlyNodeRun(world, plan, options);
+  return "clusterFaults" in plan
+    ? new ClusterRun(world, plan, options)
+    : new NodeRun(world, plan, options);
 }
 
 /** Runs one seed: a cluster, its clients and its faults, with all checkers. */
@@ -64,10 +77,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
     },
   });
   for (const [name, value] of linesOfPlan(plan)) trace.note("setting", name, value);
-  const run =
-    "clusterFaults" in plan
-      ? new ClusterRun(world, plan, options)
-      : new NodeRun(world, plan, options);
+  const run = runOf(world, plan, options);
   const { stackTraceLimit } = Error;
   if (options.hasStacks !== true) Error.stackTraceLimit = 0;
   try {

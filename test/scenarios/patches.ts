@@ -10,6 +10,7 @@ import {
   planStreamsClusterOf,
   planTieredClusterOf,
 } from "../../src/simulator/knobs/cluster-plan.ts";
+import { firstSeedWith, withDamage } from "../../src/simulator/knobs/damage-plan.ts";
 import { hasParts } from "../../src/simulator/knobs/reductions.ts";
 import { planOf } from "../../src/simulator/knobs/seed-plan.ts";
 
@@ -72,15 +73,16 @@ function readScenario(path: string): Scenario {
 
 /** Whether the plan of a seed has what the bug needs. */
 export function canFind({ nodes, streams, tiering, needs }: Scenario, seed: number): boolean {
-  const planPrograms = tiering ? planTieredClusterOf : planClusterOf;
-  const planCluster = streams ? planStreamsClusterOf : planPrograms;
-  return hasParts(nodes > 1 ? planCluster(seed, nodes) : planOf(seed), needs);
+  if (streams) return hasParts(planStreamsClusterOf(seed, nodes), needs);
+  const planCluster = tiering ? planTieredClusterOf : planClusterOf;
+  return hasParts(withDamage(nodes > 1 ? planCluster(seed, nodes) : planOf(seed)), needs);
 }
 
 /** The first seeds whose plans have what the bug needs. Fewer than `count` if hardly any has. */
 export function seedsFor(scenario: Scenario, count: number): number[] {
   const seeds: number[] = [];
-  for (let seed = 1; seeds.length < count && seed <= count * RARITY_MAX; seed++) {
+  const first = firstSeedWith(scenario.needs);
+  for (let seed = first; seeds.length < count && seed < first + count * RARITY_MAX; seed++) {
     if (canFind(scenario, seed)) seeds.push(seed);
   }
   return seeds;

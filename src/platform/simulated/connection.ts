@@ -273,7 +273,8 @@ export class SimConnection implements Connection {
       const chunk = write.chunks[write.chunk];
       if (chunk !== undefined) {
         const count = Math.min(chunk.length - write.at, peer.#isClosed ? Infinity : free);
-        if (!peer.#isClosed) this.#sendPart(chunk, write.at, count);
+        if (!peer.#isClosed && !this.#sendPart(chunk, write.at, count))
+          return this.#network.reset(this);
         this.#pendingWriteBytes -= count;
         write.at += count;
         if (write.at < chunk.length) continue;
@@ -291,10 +292,11 @@ export class SimConnection implements Connection {
     if (this.#isPeerDone && this.#arrivingBytes === 0) this.closeWith(undefined);
   }
 
-  #sendPart(chunk: Chunk, at: number, count: number): void {
+  /** Returns false if the bytes of a region cannot be read. */
+  #sendPart(chunk: Chunk, at: number, count: number): boolean {
     if (!isRegion(chunk)) {
       this.peer.#arrive(Buffer.from(chunk.subarray(at, at + count)), undefined);
-      return;
+      return true;
     }
     assert(
       chunk instanceof SimRegion,
@@ -302,7 +304,8 @@ export class SimConnection implements Connection {
     );
     if (at === 0) this.#network.trace?.reached("sent regions");
     const piece = chunk.send(at, count);
-    this.peer.#arrive(piece.bytes, piece);
+    if (piece !== undefined) this.peer.#arrive(piece.bytes, piece);
+    return piece !== undefined;
   }
 
   #arrive(bytes: Buffer, piece: SentPiece | undefined): void {

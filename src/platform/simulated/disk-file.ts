@@ -26,6 +26,10 @@ export class SimFileContent {
   sentBytes = 0;
   /** Counts the changes that no process has made: flipped bits and power losses. */
   accidents = 0;
+  /** Whether a fault has changed stored bytes. */
+  isDamaged = false;
+  /** A page whose next reads fail. */
+  badPage: { readonly index: number; times: number } | undefined;
   #pages = new Map<number, Buffer>();
   #dirty = new Set<number>();
   /** Smallest size since the last sync. Old pages beyond it must not come back after the next one. */
@@ -67,6 +71,15 @@ export class SimFileContent {
     return count;
   }
 
+  /** Counts a read, and returns whether it meets a bad page. */
+  failsRead(length: number, position: number): boolean {
+    const { badPage } = this;
+    if (badPage === undefined) return false;
+    const start = Math.max(position, badPage.index * PAGE_BYTES);
+    const end = Math.min(position + length, this.sizeBytes, (badPage.index + 1) * PAGE_BYTES);
+    return start < end && badPage.times-- > 0;
+  }
+
   /** New pages that a write would allocate. */
   pagesMissing(length: number, position: number): number {
     let missing = 0;
@@ -84,6 +97,9 @@ export class SimFileContent {
       const within = (position + done) % PAGE_BYTES;
       const step = Math.min(PAGE_BYTES - within, length - done);
       const part = bytes.subarray(offset + done, offset + done + step);
+      const replacesPage =
+        within === 0 && step >= Math.min(PAGE_BYTES, this.sizeBytes - position - done);
+      if (replacesPage && index === this.badPage?.index) this.badPage = undefined;
       if (step === PAGE_BYTES && ZERO_PAGE.equals(part)) {
         this.#pages.set(index, ZERO_PAGE);
         this.#dirty.add(index);
@@ -112,6 +128,7 @@ export class SimFileContent {
     if (sizeBytes < this.sizeBytes) {
       this.#cutTo = Math.min(this.#cutTo, sizeBytes);
       const pagesKept = Math.ceil(sizeBytes / PAGE_BYTES);
+      if (pagesKept <= (this.badPage?.index ?? -1)) this.badPage = undefined;
       for (const index of this.#pages.keys()) {
         if (index < pagesKept) continue;
         this.#pages.delete(index);
@@ -169,6 +186,25 @@ export class SimFileContent {
       page[position % PAGE_BYTES]! ^= mask;
       pages.set(index, page);
     }
+  }
+
+  /** Replaces bytes within one page, in both versions. */
+  replace(position: number, bytes: Uint8Array): void {
+    this.accidents++;
+    const index = Math.floor(position / PAGE_BYTES);
+    for (const pages of [this.#pages, this.#devicePages]) {
+      const page = Buffer.from(pages.get(index) ?? ZERO_PAGE);
+      page.set(bytes, position % PAGE_BYTES);
+      pages.set(index, page);
+    }
+  }
+
+  /** Truncates both versions, whatever sockets still refer to. */
+  shorten(sizeBytes: number): void {
+    this.accidents++;
+    this.sentBytes = 0;
+    this.truncate(sizeBytes);
+    this.completeSync(this.beginSync());
   }
 
   /**

@@ -16,6 +16,8 @@ export class SimFileNode {
   syncedAtMs = 0;
   /** The bytes that were last loaded into the page cache, and when. */
   loaded = { from: 0, to: 0, atMs: -Infinity };
+  /** The bytes below this position have left the page cache, however recent the last write is. */
+  evictedBytes = 0;
 
   constructor(id: number, modifiedMs: number) {
     this.id = id;

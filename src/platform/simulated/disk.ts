@@ -6,6 +6,7 @@ import {
   type DiskLock,
   type FileStatus,
 } from "../disk.ts";
+import { SimFileDamage } from "./disk-damage.ts";
 import type { DiskFaults } from "./disk-faults.ts";
 import { PAGE_BYTES } from "./disk-file.ts";
 import { SimProcessDisk } from "./process-disk.ts";
@@ -163,9 +164,31 @@ export class SimDisk implements Disk {
     return position;
   }
 
-  /** Paths of all files, sorted; for checkers. */
-  files(): string[] {
-    return [...filesBelow(this.#root, "")].map(([path]) => path);
+  /** The ways to damage the content of a file. */
+  damage(path: string): SimFileDamage {
+    return new SimFileDamage(this.#machine, this.#fileAt(path, "damage"));
+  }
+
+  /** Another program deletes a file or a folder. Open files stay readable. */
+  removeDurably(path: string): void {
+    this.removeTree(path);
+    this.#machine.names.sync(this.#parentAt(path, "remove").directory);
+  }
+
+  /** Whether {@link damage} has changed bytes of the file; for checkers. */
+  isDamaged(path: string): boolean {
+    return this.#fileAt(path, "stat").content.isDamaged;
+  }
+
+  /** Whether all reads of some page of the file fail; for checkers. */
+  hasBadSector(path: string): boolean {
+    return this.#fileAt(path, "stat").content.badPage?.times === Infinity;
+  }
+
+  /** Paths of all files, or of those below a folder, sorted; for checkers. */
+  files(folder = ""): string[] {
+    const node = this.#find(folder);
+    return node?.kind === "directory" ? [...filesBelow(node, folder)].map(([path]) => path) : [];
   }
 
   /** Whether the content of the file is synced. */
@@ -209,6 +232,8 @@ export class SimDisk implements Disk {
     this.#checkOpenFiles("read", path);
     const { content } = this.#fileAt(path, "read");
     this.#machine.checkFault("read", path);
+    if (content.failsRead(content.sizeBytes, 0))
+      throw this.#fail("failed", "read", path, "bad sector");
     const bytes = Buffer.allocUnsafe(content.sizeBytes);
     content.read(bytes, 0, bytes.length, 0);
     return bytes;

@@ -52,8 +52,13 @@ export class SimRegion implements FileRegion {
     this.#isOpen = file.isOpen;
   }
 
-  send(at: number, length: number): SentPiece {
+  /** Returns `undefined` if a fault has made the bytes unreadable. */
+  send(at: number, length: number): SentPiece | undefined {
     assert(this.#isOpen(), "the file of a region must stay open until its write is done");
-    return new SentPiece(this.#content, this.position + at, length);
+    const content = this.#content;
+    const position = this.position + at;
+    const isShortened = content.isDamaged && position + length > content.sizeBytes;
+    if (isShortened || content.failsRead(length, position)) return undefined;
+    return new SentPiece(content, position, length);
   }
 }

@@ -43,6 +43,7 @@ export class SimDiskFile implements DiskFile {
     this.#checkOpen("read");
     this.#machine.enter("read", this.path);
     this.#machine.checkFault("read", this.path);
+    this.#checkSectors(length, position);
     if (!this.#isCached(position, length)) this.#machine.block("readMs");
     return this.#node.content.read(target, targetOffset, length, position);
   }
@@ -60,9 +61,10 @@ export class SimDiskFile implements DiskFile {
   }
 
   #isCached(position: number, length: number): boolean {
-    const { content, modifiedMs, loaded } = this.#node;
+    const { content, modifiedMs, loaded, evictedBytes } = this.#node;
     const oldestMs = this.#machine.clock.nowMs() - CACHED_MS;
-    if (modifiedMs >= oldestMs && content.sizeBytes - position <= CACHED_BYTES) return true;
+    const isRecent = modifiedMs >= oldestMs && position >= evictedBytes;
+    if (isRecent && content.sizeBytes - position <= CACHED_BYTES) return true;
     const end = Math.min(position + length, content.sizeBytes);
     return loaded.atMs >= oldestMs && loaded.from <= position && end <= loaded.to;
   }
@@ -91,6 +93,7 @@ export class SimDiskFile implements DiskFile {
       try {
         this.#checkOpen("read");
         machine.checkFault("read", this.path);
+        this.#checkSectors(length, position);
       } catch (thrown) {
         this.#later("disk read", machine.delayMs(machine.delays.readMs), () => reject(thrown));
         return;
@@ -220,6 +223,11 @@ export class SimDiskFile implements DiskFile {
     this.#machine.clock.schedule(delayMs, label, () => {
       this.#machine.complete(this.#process, done);
     });
+  }
+
+  #checkSectors(length: number, position: number): void {
+    if (this.#node.content.failsRead(length, position))
+      throw this.#fail("failed", "read", "bad sector");
   }
 
   #checkOpen(operation: string): void {

@@ -19,7 +19,7 @@ import type { ClusterUnderTest } from "./cluster-under-test.ts";
 import { CommittedGroups } from "./committed-groups.ts";
 import type { NodeUnderTest } from "./node-under-test.ts";
 
-const METADATA_PARTITION = "__cluster_metadata-0";
+export const METADATA_PARTITION = "__cluster_metadata-0";
 const QUORUM_STATE_FILE = "quorum-state";
 const LOG_FILE = /^\d+\.log$/;
 
@@ -32,8 +32,8 @@ export class ClusterObserver {
   readonly #history: History;
   readonly #cleaned = new CleanedRanges();
   readonly #groups: CommittedGroups;
-  /** The partitions with acknowledged records. */
-  readonly #written = new Set<string>();
+  /** The partitions with acknowledged records, and whether tiering removes their first segments. */
+  readonly #written = new Map<string, { readonly isTiered: boolean }>();
 
   constructor(cluster: ClusterUnderTest, history: History) {
     this.#cluster = cluster;
@@ -48,10 +48,10 @@ export class ClusterObserver {
       return { node, files };
     });
     for (const { node, files } of found) this.#observeNode(node, files);
-    for (const partition of this.#written) {
+    for (const [partition, { isTiered }] of this.#written) {
       const replicas = found.map(({ node: { address, host, losses }, files }) => {
         const segments = files.get(partition) ?? [];
-        const logStart = Number(basename(segments[0] ?? "0", ".log"));
+        const logStart = isTiered ? Number(basename(segments[0] ?? "0", ".log")) : 0;
         const strays = [...files]
           .filter(([folder]) => folder.startsWith(`${partition}.`) && folder.endsWith("-stray"))
           .flatMap(([, paths]) => paths);
@@ -84,7 +84,7 @@ export class ClusterObserver {
       const leaderEpoch = log?.epochOf(offset);
       if (log === undefined || leaderEpoch === undefined) continue;
       if (log.config.compact || log.highWatermark <= offset) continue;
-      this.#written.add(name);
+      this.#written.set(name, { isTiered: log.config.tiered });
       const holder = { node: address.id, losses };
       this.#history.emit({
         kind: "acknowledged record found",
@@ -118,7 +118,8 @@ export class ClusterObserver {
       if (partition.isOffline) continue;
       const name = `${partition.topic}-${partition.partition}`;
       const id = `${name} (${partition.topicId})`;
-      const { highWatermark, log } = partition;
+      const { log } = partition;
+      const highWatermark = under.readableEnd(name, partition.highWatermark);
       const { compact, flushMessages } = log.config;
       // A directory that is offline may have an older replica.
       const segments = (files.get(name) ?? []).filter((path) => dirname(path) === log.folder);
@@ -134,7 +135,7 @@ export class ClusterObserver {
     }
     const { image } = broker;
     if (image.isEmpty) return;
-    this.#observeMetadataLog(host.disk, nodeId, image);
+    this.#observeMetadataLog(under, nodeId, image);
     const { offset } = image.provenance;
     const digest = digestOf(image);
     this.#history.emit({ kind: "metadata applied", node: nodeId, offset, digest });
@@ -145,16 +146,17 @@ export class ClusterObserver {
   }
 
   /** The metadata log is committed up to the applied image; the leader is in a file beside it. */
-  #observeMetadataLog(disk: SimDisk, node: number, image: MetadataImage): void {
+  #observeMetadataLog(under: NodeUnderTest, node: number, image: MetadataImage): void {
+    const { disk } = under.host;
     const partition = METADATA_PARTITION;
     const files = disk.files().filter((path) => basename(dirname(path)) === partition);
     const state = files.find((path) => basename(path) === QUORUM_STATE_FILE);
-    if (state !== undefined) {
+    if (state !== undefined && !disk.isDamaged(state)) {
       const { leaderId, epoch } = decodeQuorumState(disk.readWritten(state), state);
       if (leaderId !== undefined) this.#emitLeader(partition, epoch, leaderId);
     }
     const segments = files.filter((path) => LOG_FILE.test(basename(path)));
-    const highWatermark = image.provenance.offset + 1;
+    const highWatermark = under.readableEnd(partition, image.provenance.offset + 1);
     const batches = readBatches(disk, segments, highWatermark);
     // After a fetched snapshot the log is an empty segment that begins behind it.
     const logStart = batches[0]?.baseOffset ?? Number(basename(segments[0] ?? "0", ".log"));
@@ -214,6 +216,7 @@ function readBatches(
 ): StoredBatch[] {
   const batches: StoredBatch[] = [];
   for (const path of paths) {
+    if (Number(basename(path, ".log")) >= highWatermark) break;
     const bytes = disk.readWritten(path);
     for (let at = 0; ;) {
       const size = completeBatchSizeAt(bytes, at, bytes.length);

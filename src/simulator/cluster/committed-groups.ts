@@ -17,7 +17,7 @@ import { isCommitMarker } from "../../coordinator/runtime/end-marker.ts";
 import { Timeline } from "../../coordinator/runtime/timeline.ts";
 import { MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
+import type { AnyBatchView } from "../../records/legacy.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import type { Broker } from "../../broker/broker.ts";
 import type { Partition } from "../../broker/partition/partition.ts";
@@ -26,8 +26,8 @@ import type { GroupCoordinator } from "../../coordinator/group/group-coordinator
 import type { CommittedGroup } from "../history/cluster-history.ts";
 import type { History } from "../history/history.ts";
 import type { ClusterUnderTest } from "./cluster-under-test.ts";
-
-const READ_BYTES = 1 << 20;
+import type { NodeUnderTest } from "./node-under-test.ts";
+import { storedBatches } from "./stored-batches.ts";
 
 /** The groups of one partition of `__consumer_offsets`, as its committed records give them. */
 interface Replayed {
@@ -52,18 +52,19 @@ export class CommittedGroups {
   }
 
   observe(): void {
-    const brokers = this.#cluster.nodes.flatMap(({ isUp, node }) =>
-      isUp && node !== undefined ? [node.broker] : [],
+    const brokers = this.#cluster.nodes.flatMap((under) =>
+      under.isUp && under.node !== undefined ? [{ under, broker: under.node.broker }] : [],
     );
-    for (const { image } of brokers) {
+    for (const { broker } of brokers) {
+      const { image } = broker;
       if (image.provenance.offset > this.#image.provenance.offset) this.#image = image;
     }
     const count = this.#image.topic(GROUP_METADATA_TOPIC)?.partitions.length ?? 0;
     for (let index = 0; index < count; index++) {
-      for (const broker of brokers) {
+      for (const { under, broker } of brokers) {
         const partition = broker.replicas.partitionOf(GROUP_METADATA_TOPIC, index);
         if (partition === undefined || partition.isOffline) continue;
-        const replayed = this.#replay(partition);
+        const replayed = this.#replay(under, partition);
         if (partition.isLeader && partition.highWatermark === replayed.nextOffset) {
           this.#compare(replayed.machine, broker);
         }
@@ -71,27 +72,20 @@ export class CommittedGroups {
     }
   }
 
-  #replay(partition: Partition): Replayed {
+  #replay(under: NodeUnderTest, partition: Partition): Replayed {
     const { partition: index, log, highWatermark } = partition;
     let replayed = this.#partitions.get(index);
     if (replayed === undefined) {
       replayed = { machine: emptyMachine(index), nextOffset: 0 };
       this.#partitions.set(index, replayed);
     }
-    while (replayed.nextOffset < highWatermark) {
-      const { chunks, release } = log.read(replayed.nextOffset, {
-        maxBytes: READ_BYTES,
-        upToOffset: highWatermark,
-        minOneBatch: true,
-      });
-      const bytes = Buffer.concat(chunks);
-      release?.();
-      if (bytes.length === 0) break;
-      for (const batch of anyBatchesIn(bytes)) {
-        if (batch.nextOffset <= replayed.nextOffset) continue;
-        for (const id of replayBatch(replayed.machine, batch)) this.#emit(replayed.machine, id);
-        replayed.nextOffset = batch.nextOffset;
-      }
+    const range = {
+      fromOffset: replayed.nextOffset,
+      toOffset: under.readableEnd(log.name, highWatermark),
+    };
+    for (const batch of storedBatches(under.host.disk, log.folder, range)) {
+      for (const id of replayBatch(replayed.machine, batch)) this.#emit(replayed.machine, id);
+      replayed.nextOffset = batch.nextOffset;
     }
     return replayed;
   }

@@ -1,6 +1,6 @@
 import { dirname } from "node:path/posix";
 import { loadNodeConfig } from "../../config/node-config.ts";
-import { messageOf } from "../../core/errors.ts";
+import { messageOf, MoldauError } from "../../core/errors.ts";
 import { startNode, type RunningNode } from "../../server/node.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { directoryOn, NODE_ENDS, type Excuses } from "../history/excuses.ts";
@@ -53,11 +53,16 @@ export class NodeUnderTest {
   lostDisk: { readonly atMs: number; readonly logEnds: ReadonlyMap<string, number> } | undefined;
   /** Settings, `name=value`, that replace the usual ones from the next start on. */
   readonly overrides = new Set<string>();
+  /** By partition, the first offset of a segment that a fault has damaged, until the node must have repaired it. */
+  readonly damagedFrom = new Map<string, number>();
+  /** A fault has damaged a file without which the node may exit with a message, though not by a broken assertion. */
+  mayExit = false;
   readonly #options: NodeUnderTestOptions;
   #node: RunningNode | undefined;
   #state: NodeState = "down";
   #incarnation = 0;
   #losses = 0;
+  #crashes = 0;
   #isDestroyed = false;
   /** The worst end since {@link inspected}. */
   #ended: RestartKind = "clean";
@@ -87,6 +92,16 @@ export class NodeUnderTest {
   /** Counts the faults that may have taken data from its disk. */
   get losses(): number {
     return this.#losses;
+  }
+
+  /** Counts the ends that were not clean. */
+  get crashes(): number {
+    return this.#crashes;
+  }
+
+  /** The offset up to which checkers can read a committed log from the files of this node. */
+  readableEnd(partition: string, highWatermark: number): number {
+    return Math.min(highWatermark, this.damagedFrom.get(partition) ?? Infinity);
   }
 
   /** The state that the node came back with is checked. */
@@ -246,6 +261,7 @@ export class NodeUnderTest {
       this.#options.world.trace.milestone("node ended", this.address.host, how);
       this.#options.world.trace.reached(ENDS[how]);
     }
+    if (how !== "clean") this.#crashes++;
     this.#node = undefined;
     this.#state = "down";
     if (this.#ended === "clean" || how === "power loss") this.#ended = how;
@@ -255,7 +271,8 @@ export class NodeUnderTest {
     if (incarnation !== this.#incarnation || this.#state === "down") return;
     const { world, history, excuses } = this.#options;
     world.trace.milestone("node died", messageOf(thrown));
-    if (!excuses.hasAny(NODE_ENDS, { host: this.address.host })) {
+    const isRefusal = this.mayExit && thrown instanceof MoldauError;
+    if (!isRefusal && !excuses.hasAny(NODE_ENDS, { host: this.address.host })) {
       const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
       history.violate(
         "survival",

@@ -70,6 +70,13 @@ export class ClusterNemesis {
     ]);
   }
 
+  /** No further fault begins during `work`. */
+  async holdFaults(work: () => Promise<void>): Promise<void> {
+    this.#waitingIncidents++;
+    await work();
+    this.#waitingIncidents--;
+  }
+
   /** Ends all faults, and starts the nodes that are down. */
   heal(): void {
     const { network } = this.#scene.world;

@@ -42,6 +42,8 @@ export class Outages {
   #isLosing = false;
   /** Where the metadata log ended on the last disk that was lost. */
   #lostMetadataEnd = 0;
+  /** A node may have a damaged file, so the others must keep all their records. */
+  #hasDamage = false;
   #crashesWhileStarting = 0;
   /** A sync has failed there: the page cache says that the data is clean, and the disk does not have it. */
   readonly #needReboot = new Set<NodeUnderTest>();
@@ -164,14 +166,24 @@ export class Outages {
    * metadata again. If so, the caller must bring that fault at once.
    */
   claimDataLoss(): boolean {
+    return !this.#hasDamage && this.#hasAllCopies() && this.#allows("power loss");
+  }
+
+  /** The same for damage to a file. If so, no other fault destroys data until {@link endDamage}. */
+  claimDamage(): boolean {
+    this.#hasDamage = !this.#isLosing && this.#hasAllCopies();
+    return this.#hasDamage;
+  }
+
+  endDamage(): void {
+    this.#hasDamage = false;
+  }
+
+  #hasAllCopies(): boolean {
     const { cluster } = this.#scene;
     const hasMetadata = ({ host }: NodeUnderTest): boolean =>
       metadataEndOnDisk(host.disk) >= this.#lostMetadataEnd;
-    return (
-      whyNotWhole(cluster) === undefined &&
-      cluster.nodes.every(hasMetadata) &&
-      this.#allows("power loss")
-    );
+    return whyNotWhole(cluster) === undefined && cluster.nodes.every(hasMetadata);
   }
 
   wipe(node: NodeUnderTest): void {
@@ -209,6 +221,7 @@ export class Outages {
     if (isWhole) this.#isRecovering = false;
     if (this.#isRecovering) return false;
     if (kind !== "power loss") return true;
+    if (this.#hasDamage) return false;
     this.#isRecovering = isWhole;
     this.#isLosing = isWhole;
     return isWhole;

@@ -86,6 +86,12 @@ export type ClusterEvent =
     }
   /** A fault has damaged a file of a partition, or one that all partitions of a directory share. */
   | { readonly kind: "file damaged"; readonly host: string; readonly partition: string | undefined }
+  /** The operator has given up these records of an only replica. `partition` is as in {@link StoredLog}. */
+  | {
+      readonly kind: "loss accepted";
+      readonly partition: string;
+      readonly lost: readonly { readonly fromOffset: number; readonly toOffset: number }[];
+    }
   /** A node has logged a warning or an error about damage. */
   | { readonly kind: "damage reported"; readonly host: string; readonly text: string }
   | { readonly kind: "group committed"; readonly group: CommittedGroup }

@@ -13,6 +13,7 @@ export function linesOfPlan(
   if (plan.hasLongGaps === true && plan.clusterFaults?.has("crash of all nodes") === true) {
     faults.push("long gaps");
   }
+  if (plan.hasDamage) faults.push("damaged file");
   const requests = [
     `${plan.idempotentProducers} idempotent and ${plan.plainProducers} plain producers`,
     `${plan.consumers} consumers`,

@@ -1,4 +1,5 @@
 import { FAILOVER_TIMEOUTS, nameOf, type ClusterPlan } from "./cluster-plan.ts";
+import { NEEDED_DAMAGE_SETTINGS } from "./damage-plan.ts";
 import type { SeedPlan } from "./seed-plan.ts";
 import { NEEDED_TIERING_SETTINGS } from "./tiering-plan.ts";
 
@@ -19,7 +20,12 @@ type Plan = SeedPlan & Partial<ClusterPlan>;
 /** The parts that a plan can do without: faults, settings, and client programs, by name. */
 export function reductionsOf(plan: Plan): string[] {
   const { clients } = plan;
-  const settings = plan.brokerSettings.map(nameOf).filter((name) => !neededSettings.has(name));
+  const settings = plan.brokerSettings
+    .map(nameOf)
+    .filter(
+      (name) =>
+        !neededSettings.has(name) && !(plan.hasDamage && NEEDED_DAMAGE_SETTINGS.includes(name)),
+    );
   const programs = [
     ...(clients.admins > 0 ? ["admins"] : []),
     ...(clients.copiers > 0 ? ["transactions"] : []),
@@ -43,6 +49,7 @@ export function reductionsOf(plan: Plan): string[] {
     ...(plan.tiering?.faults ?? []),
     ...(plan.tiering?.parts ?? []),
     ...(plan.hasLongGaps === true ? ["long gaps"] : []),
+    ...(plan.hasDamage ? ["damaged file"] : []),
   ];
   const layout = [
     ...(plan.controllerCount > 0 ? ["controllers apart"] : []),
@@ -102,6 +109,7 @@ export function reduced<P extends Plan>(plan: P, names: readonly string[]): P {
     ...(tiering && {
       tiering: { ...tiering, faults: tiering.faults.filter(has), parts: tiering.parts.filter(has) },
     }),
+    hasDamage: plan.hasDamage && has("damaged file"),
     controllerCount: has("controllers apart") ? plan.controllerCount : 0,
     machineNames: has("machine names") ? plan.machineNames : "as voters",
     brokerSettings: plan.brokerSettings.filter((setting) => has(nameOf(setting))),

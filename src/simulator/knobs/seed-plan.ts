@@ -46,6 +46,8 @@ export interface SeedPlan {
   readonly codecs: readonly CompressionCodec[];
   readonly valueBytesMax: number;
   readonly faults: ReadonlyMap<FaultKind, number>;
+  /** Synced files of one node are damaged. */
+  readonly hasDamage: boolean;
   /** Mean time between two faults. */
   readonly faultIntervalMs: number;
   readonly networkDelayMsMax: number;
@@ -90,6 +92,7 @@ export function planOf(seed: number): SeedPlan {
     codecs: random.chance(0.8) ? ["none"] : ["none", "gzip", "snappy", "lz4", "zstd"],
     valueBytesMax: random.pick([20, 100, 100, 1000, 5000]),
     faults: planFaults(random, new SimRandom(seed, "faults of shortage")),
+    hasDamage: false,
     faultIntervalMs: random.pick([200, 1000, 4000, 15_000]),
     networkDelayMsMax: random.pick([0.5, 2, 10, 50]),
     resetProbability: random.chance(0.2) ? 0.002 : 0,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { STEPS } from "../run-options.ts";
-import { runSeed } from "../simulation.ts";
+import { planFor, runSeed } from "../simulation.ts";
 
 /** Half of the default: many short runs of a cluster reach more than a few long ones. */
 const CLUSTER_STEPS = 150;
@@ -28,15 +28,25 @@ interface Seeds {
   readonly nodes: number;
   readonly streams?: boolean;
   readonly tiering?: boolean;
+  /** Leaves out the seeds without damaged files. */
+  readonly damage?: boolean;
   readonly first: number;
   readonly last: number;
 }
 
 /** Declares a test for each seed. The seeds are spread over several files, so that these run side by side. */
-export function testSeeds({ nodes, streams = false, tiering = false, first, last }: Seeds): void {
+export function testSeeds({
+  nodes,
+  streams = false,
+  tiering = false,
+  damage = false,
+  first,
+  last,
+}: Seeds): void {
   const size = nodes === 1 ? "one node" : `${nodes} nodes`;
-  const cluster = `${size}${streams ? " and a stream program" : ""}${tiering ? " and a bucket" : ""}`;
+  const cluster = `${size}${streams ? " and a stream program" : ""}${tiering ? " and a bucket" : ""}${damage ? " and damaged files" : ""}`;
   for (let seed = first; seed <= last; seed++) {
+    if (damage && !planFor(seed, { nodes, tiering }).hasDamage) continue;
     test(`every invariant holds with ${cluster} under seed ${seed}`, () =>
       assertInvariants(seed, nodes, { streams, tiering }));
   }

@@ -1,18 +1,14 @@
 import { REMOTE_LOG_METADATA_TOPIC } from "../../broker/metadata/internal-topics.ts";
 import type { Partition } from "../../broker/partition/partition.ts";
-import { completeBatchSizeAt, RecordBatchView } from "../../records/record-batch.ts";
 import { decodeSegmentEvent } from "../../tiering/catalogue/segment-event.ts";
 import { logEndOnDisk } from "../cluster/cluster-observer.ts";
-import type { SimDisk } from "../../platform/simulated/disk.ts";
+import type { NodeUnderTest } from "../cluster/node-under-test.ts";
+import { storedBatches } from "../cluster/stored-batches.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { SegmentStates, type KnownSegment } from "./segment-states.ts";
 
-/** No run fills it. */
-const FIRST_SEGMENT = "00000000000000000000.log";
-
 interface Place {
   offset: number;
-  position: number;
 }
 
 /** Replays the committed records of `__remote_log_metadata` from the disks. */
@@ -28,12 +24,13 @@ export class SegmentJournal {
 
   /** The segments by their ids, as the running brokers have them now. */
   read(): ReadonlyMap<string, KnownSegment> {
-    for (const { node, host } of this.#scene.cluster.brokers) {
+    for (const under of this.#scene.cluster.brokers) {
+      const { node } = under;
       const count = node?.broker.image.topic(REMOTE_LOG_METADATA_TOPIC)?.partitions.length ?? 0;
       for (let index = 0; index < count; index++) {
-        const place = (this.#places[index] ??= { offset: 0, position: 0 });
+        const place = (this.#places[index] ??= { offset: 0 });
         const replica = node?.broker.replicas.partitionOf(REMOTE_LOG_METADATA_TOPIC, index);
-        if (replica?.isOffline === false) this.#replay(host.disk, replica, place);
+        if (replica?.isOffline === false) this.#replay(under, replica, place);
       }
     }
     return this.#states.byId;
@@ -48,18 +45,18 @@ export class SegmentJournal {
     );
   }
 
-  #replay(disk: SimDisk, { log, highWatermark }: Partition, place: Place): void {
-    if (highWatermark <= place.offset) return;
-    const bytes = disk.readWritten(`${log.folder}/${FIRST_SEGMENT}`);
-    while (place.offset < highWatermark) {
-      const batch = new RecordBatchView(bytes, place.position);
+  #replay(under: NodeUnderTest, { log, highWatermark }: Partition, place: Place): void {
+    const range = {
+      fromOffset: place.offset,
+      toOffset: under.readableEnd(log.name, highWatermark),
+    };
+    for (const batch of storedBatches(under.host.disk, log.folder, range)) {
       for (const { value } of batch.records()) {
         const event = value === null ? undefined : decodeSegmentEvent(value);
         const wrong = event === undefined ? "a record is no event" : this.#states.apply(event);
         if (wrong !== undefined) this.#scene.history.violate("segment-states", wrong);
       }
       place.offset = batch.nextOffset;
-      place.position += completeBatchSizeAt(bytes, place.position, bytes.length);
     }
   }
 }

@@ -2,6 +2,7 @@ import { isComplete } from "../../backup/format/schemas.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { partitionIdKey, SegmentState } from "../../tiering/catalogue/remote-segment.ts";
+import { KNOWN, KNOWN_START } from "../damage/known-records.ts";
 import type { Outages } from "../faults/outages.ts";
 import type { ClusterPlan } from "../knobs/cluster-plan.ts";
 import { tieredTopicConfigs, type TieringPlan } from "../knobs/tiering-plan.ts";
@@ -134,6 +135,7 @@ export class TieredPrograms implements Workload {
   }
 
   #deletableTo(topic: string): number {
+    if (topic === KNOWN) return KNOWN_START;
     return this.#operator?.deletableTo(topic) ?? this.#expiring.deletableTo(topic);
   }
 

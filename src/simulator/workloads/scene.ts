@@ -34,6 +34,7 @@ export class Scene {
   readonly #stepsMax: number;
   #steps = 0;
   #isOver = false;
+  #isProlonged = false;
   #pauses = 0;
   #resumed: (() => void)[] = [];
   #nextBatch = 1;
@@ -66,7 +67,15 @@ export class Scene {
 
   /** Whether the workload has reached its end, or an invariant was broken. */
   get isOver(): boolean {
-    return this.#isOver || this.#steps >= this.#stepsMax || this.history.violation !== undefined;
+    const hasAllSteps = this.#steps >= this.#stepsMax && !this.#isProlonged;
+    return this.#isOver || hasAllSteps || this.history.violation !== undefined;
+  }
+
+  /** Programs and faults continue beyond their steps until `work` is done. */
+  async prolong(work: Promise<void>): Promise<void> {
+    this.#isProlonged = true;
+    await work;
+    this.#isProlonged = false;
   }
 
   /** Whether {@link end} was called. */

@@ -48,9 +48,10 @@ export async function untilSettled(
   scene: Waiting,
   missing: () => Promise<string | undefined>,
   checker = "client-liveness",
+  waitMsMax = SETTLE_MS_MAX,
 ): Promise<void> {
   const { history, world } = scene;
-  const untilMs = world.clock.monotonicMs() + SETTLE_MS_MAX;
+  const untilMs = world.clock.monotonicMs() + waitMsMax;
   while (history.violation === undefined) {
     const what = await missing();
     if (what === undefined) return;

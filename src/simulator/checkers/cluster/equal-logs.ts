@@ -24,6 +24,15 @@ export class EqualLogs implements Checker {
 
   on(event: HistoryEvent): void {
     if (event.kind === "log stored") this.#check(event.log);
+    if (event.kind === "loss accepted") {
+      const batches = this.#logs.get(event.partition)?.batches;
+      for (const { baseOffset, nextOffset } of batches?.values() ?? []) {
+        if (
+          event.lost.some((range) => range.fromOffset < nextOffset && baseOffset < range.toOffset)
+        )
+          batches?.delete(baseOffset);
+      }
+    }
     if (event.kind !== "restarted" || event.how !== "power loss") return;
     for (const [partition, { isSynced, nodes }] of this.#logs) {
       if (!isSynced && nodes.size === 1) this.#logs.delete(partition);

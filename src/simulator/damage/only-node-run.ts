@@ -1,0 +1,165 @@
+import type { SimWorld } from "../../platform/simulated/platform.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
+import { METADATA_PARTITION } from "../cluster/cluster-observer.ts";
+import { resetAll } from "../faults/network-faults.ts";
+import { REBOOT_MS_MIN } from "../faults/outages.ts";
+import type { SeedPlan } from "../knobs/seed-plan.ts";
+import { playStory } from "../play-story.ts";
+import { runLogger } from "../run-logger.ts";
+import type { RunOptions } from "../run-options.ts";
+import { makeScene } from "../workloads/make-scene.ts";
+import type { Scene } from "../workloads/scene.ts";
+import { untilSettled } from "../workloads/transactional-programs.ts";
+import { connectOn } from "../workloads/workload.ts";
+import { DamagedNode, NOTED_AFTER_MS } from "./damaged-node.ts";
+import { kindOf, partitionOf, type FileDamage } from "./file-damage.ts";
+import { KnownRecords } from "./known-records.ts";
+
+const ROUNDS = 5;
+/** After so many exits in a round the node is taken to refuse its files. */
+const EXITS_MAX = 3;
+
+/**
+ * The run of a single node whose files are damaged. It may answer with errors, but never wrongly. With a bucket it must
+ * repair itself. Without one it must serve the sound segments, and all else once the operator has accepted the loss.
+ */
+export class OnlyNodeRun {
+  readonly scene: Scene;
+  readonly #random: SimRandom;
+  readonly #victim: DamagedNode;
+  readonly #hasBucket: boolean;
+  #exits = 0;
+
+  constructor(world: SimWorld, plan: SeedPlan, options: RunOptions) {
+    const logger = runLogger(options, world.clock);
+    this.scene = makeScene(world, plan, {
+      stepsMax: ROUNDS,
+      logger,
+      wallClockMaxMs: () => Infinity,
+    });
+    this.#random = this.scene.random("damage");
+    this.#victim = new DamagedNode(this.scene, this.scene.cluster.nodes[0]!, this.#random);
+    this.#hasBucket = options.tiering === true;
+    this.#victim.node.onDeath = () => {
+      if (++this.#exits < EXITS_MAX) void this.#start();
+    };
+  }
+
+  play(): Promise<void> {
+    return playStory(this.scene, () => this.#story());
+  }
+
+  async #story(): Promise<void> {
+    const { scene } = this;
+    if (!(await scene.cluster.start())) return;
+    const known = new KnownRecords(scene, await connectOn(scene, "client-damage"));
+    await known.create();
+    while (!scene.isOver) {
+      scene.step("damage");
+      await scene.sleep(NOTED_AFTER_MS);
+      const damage = await this.#damage();
+      await known.check();
+      // The bucket cannot have records that are written to a deleted file.
+      if (!this.#hasBucket) await known.add();
+      if (!(await this.#repair(damage, known))) break;
+      await untilSettled(
+        scene,
+        async () => (await known.check()) ?? known.whyMetadataIsOld(),
+        "right-answers",
+      );
+      await untilSettled(scene, () => known.add(), "right-answers");
+    }
+    scene.end();
+  }
+
+  async #damage(): Promise<FileDamage> {
+    const random = this.#random;
+    const { node } = this.#victim;
+    this.#exits = 0;
+    this.#victim.begin();
+    if (random.chance(0.3))
+      this.#victim.crashInRepair(random.pick(["kill", "losePower"]), () => void this.#start());
+    if (random.chance(0.6)) await this.#end();
+    // Only the last round may leave a node that cannot start.
+    const damage = this.#victim.damage((path) => this.scene.isOver || !isIrreplaceable(path))!;
+    if (node.isUp && random.chance(0.3)) await this.#end();
+    if (!node.isUp) await this.#start();
+    return damage;
+  }
+
+  /** Returns false if the node refuses to start. */
+  async #repair(damage: FileDamage, known: KnownRecords): Promise<boolean> {
+    const { scene } = this;
+    const victim = this.#victim;
+    const { node } = victim;
+    let scrubbed = -1;
+    const whyNotRepaired = async (): Promise<string | undefined> => {
+      if (this.#exits >= EXITS_MAX && isIrreplaceable(damage.path)) return undefined;
+      if (scrubbed !== node.incarnation && (await victim.scrub())) scrubbed = node.incarnation;
+      if (!this.#hasBucket) await this.#acceptLoss(damage, known);
+      return (
+        victim.whyStillDamaged() ?? (scrubbed === node.incarnation ? undefined : "no scrub ends")
+      );
+    };
+    await untilSettled(scene, whyNotRepaired, "recovery");
+    victim.cancelCrash();
+    if (node.isUp) victim.checkRepaired(damage);
+    else scene.world.trace.reached("refusals to start");
+    return node.isUp;
+  }
+
+  async #acceptLoss({ partition, segments, path }: FileDamage, known: KnownRecords): Promise<void> {
+    const { history, world } = this.scene;
+    const { node, host } = this.#victim.node;
+    const replica = [...(node?.broker.replicas.partitions() ?? [])].find(
+      (one) => !one.isOffline && one.log.damage.isDamaged,
+    );
+    if (node === undefined || replica === undefined || segments === undefined) return;
+    const { life } = host.process!;
+    const error = await known.checkAround(partition, segments);
+    if (!life.isAlive || !replica.log.damage.isDamaged) return;
+    if (error !== undefined)
+      history.violate("right-answers", `sound records are not served: ${error}`);
+    const accept = async (): Promise<void> => {
+      const loss = await node.broker.repairs.acceptLoss(replica, { dryRun: true });
+      world.trace.milestone("accepted loss", replica.log.name, JSON.stringify(loss));
+      world.trace.reached("accepted losses");
+      for (const { fromOffset, toOffset } of loss.lost) {
+        if (fromOffset < segments.fromOffset || toOffset > segments.toOffset)
+          history.violate(
+            "surviving-records",
+            `the loss of offsets ${fromOffset} to ${toOffset} exceeds ${path}`,
+          );
+      }
+      known.lose(replica.log.name, loss);
+      history.emit({
+        kind: "loss accepted",
+        partition: `${replica.log.name} (${replica.topicId})`,
+        lost: loss.lost,
+      });
+      await node.broker.repairs.acceptLoss(replica, { dryRun: false });
+    };
+    await Promise.race([accept(), life.ended]).catch((thrown: unknown) => {
+      if (life.isAlive) throw thrown;
+    });
+  }
+
+  async #end(): Promise<void> {
+    if (this.#random.chance(0.5)) await this.#victim.node.stop();
+    else this.#victim.node.kill();
+  }
+
+  async #start(): Promise<void> {
+    const { node } = this.#victim;
+    await this.scene.sleep(REBOOT_MS_MIN);
+    if (node.state !== "down") return;
+    // A rebooted machine resets the connections that it does not know.
+    resetAll(this.scene.world.network);
+    if (await node.start()) node.inspected();
+  }
+}
+
+/** An only node has no other source of its metadata and its identity. */
+function isIrreplaceable(path: string): boolean {
+  return partitionOf(path) === METADATA_PARTITION || kindOf(path) === "meta.properties";
+}
