@@ -90,7 +90,7 @@ export function damageFile(disk: SimDisk, path: string, random: SimRandom): File
   }
   const { firstLost, detail } = inflict(disk, { harm, path, bytes, position }, random);
   const damage = { harm, path, detail, partition: partitionOf(path) };
-  if (!isSegment(path)) return damage;
+  if (!isSegment(path) || /-(stray|delete)$/.test(dirname(path))) return damage;
   const isAll = harm === "deleted segments" || harm === "deleted folder";
   const next = isAll ? undefined : siblings[siblings.indexOf(path) + 1];
   const segments = {

@@ -230,7 +230,9 @@ export class KnownRecords {
     );
     const timer = this.#scene.world.clock.setTimer(CALL_MS_MAX, () => void consumer.close());
     try {
-      for await (const { offset, value } of consumer) {
+      for await (const { offset, key, value } of consumer) {
+        // An accepted loss of schemas leaves a record in its gap that reserves their ids.
+        if (String(key).includes('"NOOP"') && offset < due[0]!.offset) continue;
         const known = records.find((record) => record.offset === offset);
         if (offset > due[0]!.offset)
           this.#fail(`a consumer of ${topic} skips offset ${due[0]!.offset}, and gets ${offset}`);

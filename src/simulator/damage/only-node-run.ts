@@ -18,6 +18,8 @@ import { KnownRecords } from "./known-records.ts";
 const ROUNDS = 5;
 /** After so many exits in a round the node is taken to refuse its files. */
 const EXITS_MAX = 3;
+/** A recovery point does not have the logs of these topics. */
+const WITHOUT_COPY = /^__(transaction_state|remote_log_metadata)-/;
 
 /**
  * The run of a single node whose files are damaged. It may answer with errors, but never wrongly. With a bucket it must
@@ -96,7 +98,8 @@ export class OnlyNodeRun {
     const whyNotRepaired = async (): Promise<string | undefined> => {
       if (this.#exits >= EXITS_MAX && isIrreplaceable(damage.path)) return undefined;
       if (scrubbed !== node.incarnation && (await victim.scrub())) scrubbed = node.incarnation;
-      if (!this.#hasBucket) await this.#acceptLoss(damage, known);
+      const isInBucket = this.#hasBucket && !WITHOUT_COPY.test(damage.partition ?? "");
+ if (!isInBucket) await this.#acceptLoss(damage, known);
       return (
         victim.whyStillDamaged() ?? (scrubbed === node.incarnation ? undefined : "no scrub ends")
       );
