@@ -43,15 +43,17 @@ export class LogChecks {
   checkFiles(segments = this.#log.segments): void {
     if (!this.#keepsLosses || this.#log.isOffline) return;
     const { disk } = this.#parts.environment;
+    const isShort = ({ file: { path, holes }, sizeBytes }: LogSegment): boolean => {
+      const hole = holes.find(({ endPosition }) => endPosition === sizeBytes);
+      return (disk.status(path)?.sizeBytes ?? -1) < (hole?.position ?? sizeBytes);
+    };
     try {
-      for (const segment of segments) {
-        const { path, holes } = segment.file;
-        const hole = holes.find(({ endPosition }) => endPosition === segment.sizeBytes);
-        if ((disk.status(path)?.sizeBytes ?? -1) >= (hole?.position ?? segment.sizeBytes)) continue;
-        // Files are seldom deleted alone.
-        if (segments !== this.#log.segments) return this.checkFiles();
-        readNow(this.#check(segment, segment.file));
-      }
+      if (!segments.some(isShort)) return;
+      // Files are seldom deleted alone, and one write of the marker is enough for all.
+      const short = this.#log.segments.filter(isShort);
+      for (const segment of short)
+        applyFindings(segment, readNow(inspectRecords(this.#parts, segment)));
+      this.#markAndRebuild(short);
     } catch (error) {
       this.#failed(error);
     }
@@ -150,20 +152,31 @@ export class LogChecks {
     if (findings.holes.length > 0 && !this.#keepsLosses) return false;
     const isHealed = segment.loss !== undefined && findings.holes.length === 0;
     if (isHealed) log.damage.replaced(segment);
-    const isChanged = applyFindings(segment, findings);
-    try {
+    if (applyFindings(segment, findings)) this.#markAndRebuild([segment]);
+    else {
       if (this.#keepsLosses) this.#restoreFolder();
-      if (isChanged) this.#parts.invalidateReads();
-    } finally {
-      if (isChanged) log.damage.update();
+      if (yield* repairIndexes(this.#parts, segment, { mustRebuild: false }))
+        this.#parts.invalidateReads();
+      if (log.damage.isDamaged) log.damage.update();
     }
-    if (log.isOffline || !log.segments.includes(segment)) return true;
-    segment.file.create();
-    const repair = repairIndexes(this.#parts, segment, { mustRebuild: isChanged });
-    if (isChanged ? readNow(repair) : yield* repair) this.#parts.invalidateReads();
-    if (log.damage.isDamaged) log.damage.update();
     if (isHealed) void log.damage.mended();
     return true;
+  }
+
+  /** The holes of these segments have changed. The marker comes before the empty files that replace missing ones. */
+  #markAndRebuild(segments: readonly LogSegment[]): void {
+    const { damage } = this.#log;
+    this.#parts.invalidateReads();
+    try {
+      this.#restoreFolder();
+    } finally {
+      damage.update();
+    }
+    if (this.#log.isOffline) return;
+    for (const segment of segments) segment.file.create();
+    for (const segment of segments)
+      readNow(repairIndexes(this.#parts, segment, { mustRebuild: true }));
+    damage.update();
   }
 
   /** Without its topic id, the next start would take the folder for a stray one. */

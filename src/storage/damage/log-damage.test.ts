@@ -262,3 +262,12 @@ for (const cause of [
     assert.deepEqual([region?.length, nextOffset], [position, baseOffset]);
   });
 }
+
+test("a wrong leader epoch below the log start costs no other record", async () => {
+  const scene = await filled(1);
+  const { path, nextOffset } = scene.stored()[0]!;
+  scene.log.advanceLogStartOffset(nextOffset);
+  scene.host.disk.flipBits(path, 15, 8);
+  await scene.scrub();
+  assert.deepEqual(lostOffsets(scene), []);
+});

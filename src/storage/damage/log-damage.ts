@@ -98,10 +98,13 @@ export class LogDamage {
       .flatMap((segment) => rangesOf(segment, logStartOffset))
       .sort((a, b) => a.fromOffset - b.fromOffset);
     const areAbortsUnknown = damaged.some(({ loss }) => loss?.areAbortsUnknown === true);
+    // Without its first local segment, a log has no trace of the transactions that began in the bucket.
+    const hasLostTieredAborts =
+      logStartOffset < this.#log.localStartOffset && segments[0]!.loss?.areAbortsUnknown === true;
     this.#hidesTransactions =
       this.#ranges.length > 0 &&
       (areAbortsUnknown || this.#replaced.length > 0) &&
-      usesTransactions(this.#parts);
+      (hasLostTieredAborts || usesTransactions(this.#parts));
     const isKnown = (range: DamagedRange): boolean =>
       before.some((old) => old.fromOffset <= range.fromOffset && range.toOffset <= old.toOffset);
     this.#report(this.#ranges.filter((range) => !isKnown(range)));

@@ -71,6 +71,8 @@ class Walk {
   readonly #otherEpochs: (Hole & { readonly epoch: number })[] = [];
   #epoch = -1;
   #hasEpochFallen = false;
+  /** The end of the batches below the log start, whose epochs the epoch file has forgotten. */
+  #deleted: Pick<Hole, "endPosition" | "toOffset"> | undefined;
   #position = 0;
   #offset: number;
   /** The sum of the headers that the summary describes. */
@@ -135,6 +137,8 @@ class Walk {
       const end = { endPosition: this.#position, toOffset: this.#offset };
       this.#otherEpochs.push({ position, fromOffset, ...end, epoch });
     }
+    if (fromOffset < (epochs.entries[0]?.startOffset ?? 0))
+      this.#deleted = { endPosition: this.#position, toOffset: this.#offset };
     this.#hasEpochFallen ||= epoch < this.#epoch;
     this.#epoch = epoch;
     this.digest.add(bytes, at, position, isOther);
@@ -152,7 +156,11 @@ class Walk {
   #blameHeaders(): Hole[] {
     const { sizeBytes, offsetLimit, expected } = this.#segment;
     if (expected.isRegular && this.#otherEpochs.length === 1) return this.#otherEpochs;
-    const all = { endPosition: sizeBytes, toOffset: offsetLimit };
+    const areOthersRight = expected.isRegular && this.#otherEpochs.length === 0;
+    const all = (areOthersRight ? this.#deleted : undefined) ?? {
+      endPosition: sizeBytes,
+      toOffset: offsetLimit,
+    };
     const impossible = this.#impossibleEpochs();
     return impossible.length > 0
       ? impossible

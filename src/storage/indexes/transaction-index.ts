@@ -64,11 +64,11 @@ export class TransactionIndex {
 
   /**
    * Loads the file. Returns false if its entries cannot belong to a segment with this base offset, or if it does not begin with
-   * the `synced` ones. Entries after those are cut, because recovery finds them again.
+   * the `synced` ones. If it `mayHaveGrown`, the entries after those are cut, because recovery finds them again.
    */
   load(
     baseOffset: number,
-    synced?: { readonly count: number; readonly checksum: number },
+    synced?: { readonly count: number; readonly checksum: number; readonly mayHaveGrown: boolean },
   ): boolean {
     this.#checksums = [];
     try {
@@ -83,7 +83,10 @@ export class TransactionIndex {
   #load(baseOffset: number, synced: Parameters<TransactionIndex["load"]>[1]): boolean {
     if (this.#disk.status(this.#path) === undefined) return (synced?.count ?? 0) === 0;
     const all = this.#disk.readFile(this.#path);
-    const bytes = all.subarray(0, synced === undefined ? all.length : synced.count * ENTRY_BYTES);
+    const bytes = all.subarray(
+      0,
+      synced?.mayHaveGrown === true ? synced.count * ENTRY_BYTES : all.length,
+    );
     this.#written(bytes);
     if (bytes.length < all.length) this.#withFile((file) => file.truncate(bytes.length));
     if (synced !== undefined)

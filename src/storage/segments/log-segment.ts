@@ -187,7 +187,7 @@ export class LogSegment {
     ) {
       const areOffsetsSame = offsetIndex.file.expect(synced.offsetEntries, synced.offsetChecksum);
       const areTimesSame = timeIndex.file.expect(synced.timeEntries, synced.timeChecksum);
-      const aborts = { count: synced.abortEntries, checksum: synced.abortChecksum };
+      const aborts = { count: synced.abortEntries, checksum: synced.abortChecksum, mayHaveGrown };
       const hasAborts = transactionIndex.load(baseOffset, aborts);
       const areSame = mayHaveGrown || this.#sizeBytes === 0 || (areOffsetsSame && areTimesSame);
       return hasOffsets && hasTimes && hasAborts && areSame;
@@ -368,7 +368,7 @@ export class LogSegment {
 
   /** The greatest timestamp of the records, else the time at which the file was last changed. */
   largestTimestampMs(): number {
-    const { timestamp } = this.maxTimestamp;
+    const timestamp = Math.max(this.maxTimestamp.timestamp, this.loss?.expected.maxTimestamp ?? -1);
     // The lost records may have been newer than the others.
     if (this.loss?.expected.maxTimestampOffset === UNKNOWN)
       return Math.max(timestamp, this.modifiedMs());
