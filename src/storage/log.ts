@@ -519,17 +519,11 @@ export class Log implements TopicPartition {
 
   /** Adds lost offsets to the end of a damaged log, so that no append gets them. */
   extendLostEnd(offset: number): void {
+    this.roll();
     const { active } = this.#segments;
-    const { sizeBytes, file } = active;
-    const last = file.holes.find(({ toOffset }) => toOffset === this.#logEndOffset);
-    const hole = last ?? {
-      position: sizeBytes,
-      endPosition: sizeBytes,
-      fromOffset: this.#logEndOffset,
-    };
-    const { expected = active.summary(), reason = "its end is lost" } = active.loss ?? {};
-    file.holes = [...file.holes.filter((one) => one !== last), { ...hole, toOffset: offset }];
-    active.loss = { expected: { ...expected, endOffset: offset }, reason, areAbortsUnknown: true };
+    const expected = { ...active.summary(), endOffset: offset };
+    active.file.holes = [{ position: 0, endPosition: 0, fromOffset: active.baseOffset, toOffset: offset }];
+    active.loss = { expected, reason: "the end of the log is lost", areAbortsUnknown: true };
     active.digest.endOffset = offset;
     this.#logEndOffset = offset;
     this.#queries.invalidate();

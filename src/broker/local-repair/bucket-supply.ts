@@ -136,7 +136,10 @@ export class BucketSupply {
     if (await this.#hasLostSize(source, range)) return true;
     // A newer source may fill the later ranges, and may lack the tombstones.
     const isAlone = state?.isNewest === true || newest === undefined;
-    if (!isAlone) return false;
+    const mayHideCompaction = log.segments.some(
+      ({ loss, file }) => loss?.expected.isRegular === false && file.holes.some(({ toOffset }) => toOffset > source.toOffset),
+    );
+    if (!isAlone || mayHideCompaction) return false;
     if (!this.#isUncompacted.has(range.toOffset))
       this.#isUncompacted.set(range.toOffset, await isUncompactedFrom(log, range.toOffset));
     return this.#isUncompacted.get(range.toOffset)!;

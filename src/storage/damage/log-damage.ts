@@ -241,11 +241,12 @@ export class LogDamage {
     return true;
   }
 
-  /** Writes the producers at the base offset of a segment, unless the log still has them. */
+  /** Writes the producers at the base offset of the first segment, unless the log still knows them. */
   async restoreSnapshot(offset: number, entries: readonly SnapshotEntry[]): Promise<void> {
     const { producers } = this.#parts;
-    if (this.#log.isOffline || producers.snapshots.readIfSoundNow(offset) !== undefined) return;
-    await this.#saveSnapshot(offset, entries);
+    // The start of a log without snapshots has written an empty one.
+    const isKnown = (producers.snapshots.readIfSoundNow(offset) ?? []).length > 0;
+    if (!this.#log.isOffline && !isKnown) await this.#saveSnapshot(offset, entries);
   }
 
   /** Forgets the producers whose last batches may be lost, because an unknown producer may continue with any sequence. */

@@ -213,7 +213,9 @@ export class LogFlusher {
     const wantsComplete = options.complete === true && this.#completeTo < this.#logEndOffset();
     this.#requestedTo = this.#logEndOffset();
     const isDone = this.#recoveryPoint >= this.#logEndOffset() && !this.hasUnsyncedNames;
-    if (isDone && !wantsComplete) return Promise.resolve();
+    // The sync of the folder may be under way.
+    const awaitsRemovals = options.complete === true && this.#removals !== this.#syncedRemovals;
+    if (isDone && !wantsComplete && !awaitsRemovals) return Promise.resolve();
     if (wantsComplete) this.#isCompleteWanted = true;
     this.#areRecordsWanted = true;
     return this.#commit.request();

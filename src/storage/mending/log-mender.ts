@@ -8,7 +8,7 @@ import type { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import { DamagedFileError } from "../storage-error.ts";
-import { addSpan, type OffsetSpan } from "./offset-span.ts";
+import { addSpan, formatSpans, type OffsetSpan } from "./offset-span.ts";
 import { soundBatches } from "./sound-batches.ts";
 
 const TURN_MS = 2;
@@ -99,12 +99,12 @@ export class LogMender {
     const { log } = this;
     this.check(segment);
     if (segment === log.segments.at(-1)) log.roll();
+    const { holes, truncations } = segment.file;
     // Checksums omit offsets and epochs, and the new segment would make wrong ones look sound.
     await log.checks.scrub(segment);
     // A supplied record may have been compacted since its copy. It must be removed again before its tombstone is.
     await this.#options.logManager?.compactAgain(log, segment.baseOffset);
     this.check(segment);
-    const { holes, truncations } = segment.file;
     const rebuilt = log.beginCleanedSegment(segment.baseOffset);
     let isPlaced = false;
     try {
@@ -112,7 +112,7 @@ export class LogMender {
       this.check(segment);
       if (
         truncations !== segment.file.truncations ||
-        JSON.stringify(holes) !== JSON.stringify(segment.file.holes)
+        formatSpans(holes) !== formatSpans(segment.file.holes)
       )
         throw this.interrupted("the segment has changed");
       this.#passOnDoubt();

@@ -107,10 +107,14 @@ export class MendingModel {
     }
   }
 
-  /** Starts the log, and lets it find all of its damage. */
   async start(): Promise<void> {
+    await this.scene.start();
+    await this.scrub();
+  }
+
+  /** Lets the log find all of its damage. */
+  async scrub(): Promise<void> {
     const { scene } = this;
-    await scene.start();
     for (const segment of scene.log.segments)
       await scene.clock.wait(scene.log.checks.scrub(segment));
     scene.log.advanceHighWatermark(scene.log.logEndOffset);
@@ -217,9 +221,11 @@ export async function checkMending(seed: number): Promise<void> {
   await scene.start();
   model.write(5 + random.below(40));
   const paths = scene.log.segments.map(({ file }) => file.path);
-  await scene.stop();
+  const isRunning = random.below(3) === 0;
+  if (isRunning) await clock.wait(scene.log.flush({ complete: true }));
+  else await scene.stop();
   model.damage(paths);
-  await model.start();
+  await (isRunning ? model.scrub() : model.start());
   const lost: OffsetSpan[] = [];
   for (const item of scene.log.damage.ranges.flatMap((range) => model.supply(range)))
     if (!Buffer.isBuffer(item)) addSpan(lost, item);

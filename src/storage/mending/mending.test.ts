@@ -1,6 +1,47 @@
+import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkMending } from "./mending-model.fixture.ts";
+import { checkMending, MendingModel } from "./mending-model.fixture.ts";
 
 test("a mended log has every record that is not reported as lost, and shows no aborted one", async () => {
   for (let seed = 1; seed <= 8; seed++) await checkMending(seed);
+});
+
+for (const [hasIndex, abortedTransactions] of [[true, 0], [false, 4]] as const) {
+  test(`one lost marker among four transactions aborts ${abortedTransactions} of them as unknown`, async () => {
+    const model = new MendingModel(1, 0);
+    const { scene } = model;
+    await scene.start();
+    for (const id of [2, 3, 4, 5]) model.produce(id, 1);
+    const { file, sizeBytes, transactionIndex } = scene.log.segments[0]!;
+    model.end(3, "aborted");
+    scene.log.roll();
+    for (const id of [2, 3, 4]) model.produce(id, 1);
+    for (const id of [2, 3]) model.end(id, "committed");
+    await scene.stop();
+    scene.host.disk.flipBits(file.path, sizeBytes + 30, 1);
+    if (!hasIndex) scene.host.disk.remove(transactionIndex.path);
+    await model.start();
+    const loss = await scene.clock.wait(model.accept(false));
+    assert.deepEqual(loss, { lost: [{ fromOffset: 4, toOffset: 5 }], abortedTransactions });
+    model.endAll();
+    await model.check(loss);
+  });
+}
+
+test("a full disk leaves the log as it was, and the loss can be accepted later", async () => {
+  const model = new MendingModel(1, 0);
+  const { scene } = model;
+  const { disk } = scene.host;
+  await scene.start();
+  model.write(20);
+  await scene.settle();
+  disk.remove(scene.log.segments[0]!.file.path);
+  await model.scrub();
+  const { capacityBytes } = disk;
+  disk.capacityBytes = disk.usedBytes;
+  await assert.rejects(scene.clock.wait(model.accept(false)), { code: "DISK_FULL" });
+  disk.capacityBytes = capacityBytes;
+  const loss = await scene.clock.wait(model.accept(false));
+  model.endAll();
+  await model.check(loss);
 });
