@@ -522,7 +522,9 @@ export class Log implements TopicPartition {
     this.roll();
     const { active } = this.#segments;
     const expected = { ...active.summary(), endOffset: offset };
-    active.file.holes = [{ position: 0, endPosition: 0, fromOffset: active.baseOffset, toOffset: offset }];
+    active.file.holes = [
+      { position: 0, endPosition: 0, fromOffset: active.baseOffset, toOffset: offset },
+    ];
     active.loss = { expected, reason: "the end of the log is lost", areAbortsUnknown: true };
     active.digest.endOffset = offset;
     this.#logEndOffset = offset;

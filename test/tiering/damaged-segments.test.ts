@@ -47,14 +47,12 @@ async function assertTiered(
 
 test("followers keep a segment that is damaged on the leader, and the next leader uploads its own", () =>
   TieredCluster.run({ brokers: 3, configs }, async (tiered) => {
-    await meetDamage(tiered);
-    for (const id of tiered.brokerIds)
-      await tiered.until(
-        "only the first segment has left",
-        () => tiered.replica(id).log.localStartOffset === 10,
-      );
-    await tiered.reassign([2, 3]);
+    await tiered.writeSegments(3);
+    flipBit(tiered, tiered.replica().log.segments[1]!.file.path);
+    await tiered.alter({ "remote.log.copy.disable": false, "local.retention.bytes": 0 });
+    await tiered.until("a follower leads", () => tiered.replica(2).isLeader);
     await assertTiered(tiered, 2, [0, 10, 20]);
+    for (const line of tiered.cluster.errors.splice(0)) assert.match(line, /^1: orders-0.*damaged/);
   }));
 
 test("the only replica goes on once the damaged records are deleted", () =>

@@ -137,7 +137,9 @@ export class BucketSupply {
     // A newer source may fill the later ranges, and may lack the tombstones.
     const isAlone = state?.isNewest === true || newest === undefined;
     const mayHideCompaction = log.segments.some(
-      ({ loss, file }) => loss?.expected.isRegular === false && file.holes.some(({ toOffset }) => toOffset > source.toOffset),
+      ({ loss, file }) =>
+        loss?.expected.isRegular === false &&
+        file.holes.some(({ toOffset }) => toOffset > source.toOffset),
     );
     if (!isAlone || mayHideCompaction) return false;
     if (!this.#isUncompacted.has(range.toOffset))

@@ -109,11 +109,21 @@ class Walk {
     const scan = new BatchScan(source, this.#position, sizeBytes, "whole");
     let gapPosition = -1;
     let gapOffset = -1;
+    let positionBefore = -1;
     while (scan.isNextLoaded ? scan.next() : yield* scan.nextWhole()) {
       const { position, baseOffset, lastOffset } = scan;
       const isGap = baseOffset > this.#offset;
       if (lastOffset >= offsetLimit) return position;
-      if (isGap && expected.isRegular && position < expected.sizeBytes) return position;
+      const isWrongGap = isGap && expected.isRegular && position < expected.sizeBytes;
+      const hole = this.#holes.at(-1);
+      if ((isWrongGap || baseOffset < this.#offset) && hole?.endPosition === positionBefore) {
+        // Nothing has confirmed the offset of the first batch after a hole.
+        this.#holes.pop();
+        [this.#position, this.#offset] = [hole.position, hole.fromOffset];
+        return positionBefore;
+      }
+      positionBefore = position;
+      if (isWrongGap) return position;
       if (baseOffset < this.#offset) {
         // If the batch before follows a gap, either of the two may have the wrong offset.
         if (gapPosition >= 0) [this.#position, this.#offset] = [gapPosition, gapOffset];

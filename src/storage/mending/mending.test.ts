@@ -6,7 +6,10 @@ test("a mended log has every record that is not reported as lost, and shows no a
   for (let seed = 1; seed <= 8; seed++) await checkMending(seed);
 });
 
-for (const [hasIndex, abortedTransactions] of [[true, 0], [false, 4]] as const) {
+for (const [hasIndex, abortedTransactions] of [
+  [true, 0],
+  [false, 4],
+] as const) {
   test(`one lost marker among four transactions aborts ${abortedTransactions} of them as unknown`, async () => {
     const model = new MendingModel(1, 0);
     const { scene } = model;
@@ -39,7 +42,7 @@ test("a full disk leaves the log as it was, and the loss can be accepted later",
   await model.scrub();
   const { capacityBytes } = disk;
   disk.capacityBytes = disk.usedBytes;
-  await assert.rejects(scene.clock.wait(model.accept(false)), { code: "DISK_FULL" });
+  await assert.rejects(scene.clock.wait(model.accept(false)), { remedy: /space/ });
   disk.capacityBytes = capacityBytes;
   const loss = await scene.clock.wait(model.accept(false));
   model.endAll();

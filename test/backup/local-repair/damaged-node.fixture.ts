@@ -22,7 +22,10 @@ export class DamagedNode {
     this.disk = tiered.cluster.world.host("node-1").disk;
   }
 
-  static run(options: TieredClusterOptions, work: (node: DamagedNode) => Promise<void>): Promise<void> {
+  static run(
+    options: TieredClusterOptions,
+    work: (node: DamagedNode) => Promise<void>,
+  ): Promise<void> {
     const set = ["log.cleaner.backoff.ms=3600000", ...(options.set ?? [])];
     return withOperator({ ...options, set }, async (operator, tiered, backup) => {
       await work(new DamagedNode(operator, tiered, backup));
@@ -49,7 +52,9 @@ export class DamagedNode {
 
   accept(request: Partial<LossRequest> = {}, topic = "orders"): Promise<AcceptedLoss> {
     const { tiered } = this;
-    return tiered.node().broker.repairs.acceptLoss(tiered.replica(1, topic), { dryRun: false, ...request });
+    return tiered
+      .node()
+      .broker.repairs.acceptLoss(tiered.replica(1, topic), { dryRun: false, ...request });
   }
 
   /** Lets no further recovery point be made, until the returned function is called. */
@@ -64,7 +69,10 @@ export class DamagedNode {
       this.tiered.roll();
       const { log } = this.tiered.leader();
       await log.flush();
-      await this.tiered.until("no point holds the cleaner", () => log.pins.cleanerLimit === Infinity);
+      await this.tiered.until(
+        "no point holds the cleaner",
+        () => log.pins.cleanerLimit === Infinity,
+      );
       await this.tiered.node().broker.logManager.compactLogs();
     }
   }

@@ -4,7 +4,12 @@ import { SimRandom } from "../../../src/platform/simulated/random.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import { COMPACTED, DamagedNode } from "./damaged-node.fixture.ts";
 
-const KINDS = [UNTIERED, {}, { "local.retention.bytes": -2 }, { ...COMPACTED, "delete.retention.ms": 0 }];
+const KINDS = [
+  UNTIERED,
+  {},
+  { "local.retention.bytes": -2 },
+  { ...COMPACTED, "delete.retention.ms": 0 },
+];
 
 async function restart({ tiered }: DamagedNode): Promise<void> {
   await tiered.start();
@@ -15,6 +20,7 @@ async function damage(node: DamagedNode, random: SimRandom): Promise<void> {
   const { tiered, disk } = node;
   const { segments, folder } = tiered.replica().log;
   const filled = segments.filter(({ sizeBytes }) => sizeBytes > 0);
+  if (filled.length === 0) return;
   const { file, sizeBytes } = filled[random.below(filled.length)]!;
   const [moment, kind] = [random.below(3), random.below(4)];
   // Damage to records that are not synced would look like a torn end.
@@ -57,7 +63,10 @@ for (let seed = 1; seed <= 40; seed++) {
         }
         await node.until("repaired");
         tiered.bucket.heal();
-        assert.deepEqual([await operator.values(), tiered.replica().log.logEndOffset], [expected, logEndOffset]);
+        assert.deepEqual(
+          [await operator.values(), tiered.replica().log.logEndOffset],
+          [expected, logEndOffset],
+        );
       }
     }));
 }

@@ -10,7 +10,12 @@ test("a single node waits for its bucket, repairs itself, and continues its back
     await tiered.writeSegments(3);
     const { batches } = await backup.assertEqualsLog();
     const records = await operator.records();
-    const heal = tiered.bucket.plan({ host: "node-1", operation: "get", key: ".pack", times: Infinity });
+    const heal = tiered.bucket.plan({
+      host: "node-1",
+      operation: "get",
+      key: ".pack",
+      times: Infinity,
+    });
     await node.flip(1);
     await tiered.writeSegments(1, "other");
     await backup.assertEqualsLog("other");

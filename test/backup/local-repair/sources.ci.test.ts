@@ -6,21 +6,27 @@ import { destroy, restoreNode } from "../restore/lost-cluster.fixture.ts";
 import { COMPACTED, DamagedNode } from "./damaged-node.fixture.ts";
 
 test("a node without backups repairs itself from tiered segments, but not from damaged ones", () =>
-  DamagedNode.run({ configs: { "local.retention.bytes": -2 }, set: ["rsm.config.backup.enable=false"] }, async (node) => {
-    const { tiered, operator } = node;
-    await tiered.writeSegments(2);
-    await tiered.copied();
-    const records = await operator.records();
-    await node.flip(1);
-    await node.until("repaired");
-    assert.deepEqual(await operator.records(), records);
-    operator.damage(tiered.objects().find((key) => /\/0{20}-.*log/.test(key))!, (bytes) => bytes.fill(9, 15, 16));
-    await node.flip(0);
-    await node.until("unrepairable");
-    await tiered.writeSegments(1);
-    await node.accept();
-    await tiered.copied();
-  }));
+  DamagedNode.run(
+    { configs: { "local.retention.bytes": -2 }, set: ["rsm.config.backup.enable=false"] },
+    async (node) => {
+      const { tiered, operator } = node;
+      await tiered.writeSegments(2);
+      await tiered.copied();
+      const records = await operator.records();
+      await node.flip(1);
+      await node.until("repaired");
+      assert.deepEqual(await operator.records(), records);
+      operator.damage(
+        tiered.objects().find((key) => /\/0{20}-.*log/.test(key))!,
+        (bytes) => bytes.fill(9, 15, 16),
+      );
+      await node.flip(0);
+      await node.until("unrepairable");
+      await tiered.writeSegments(1);
+      await node.accept();
+      await tiered.copied();
+    },
+  ));
 
 test("a deleted folder gets back its unsynced end, and the transaction that began in a tiered segment", () =>
   DamagedNode.run({}, async (node) => {
@@ -28,7 +34,9 @@ test("a deleted folder gets back its unsynced end, and the transaction that bega
     await tiered.append(transactional(0));
     tiered.roll();
     await tiered.append(transactional(1));
-    tiered.leader().appendAsLeader(ending("abort"), { origin: "coordinator", nowMs: backup.nowMs, acks: 1 });
+    tiered
+      .leader()
+      .appendAsLeader(ending("abort"), { origin: "coordinator", nowMs: backup.nowMs, acks: 1 });
     await tiered.offloaded();
     await tiered.stop();
     await tiered.start(1, ["replica.high.watermark.checkpoint.interval.ms=3600000"]);
@@ -60,23 +68,32 @@ test("an older point supplies what the newest has lost, and is held until the lo
     assert.deepEqual([await operator.values(), backup.keys(".hold")], [["a"], []]);
   }));
 
-for (const [retentionMs, outcome] of [[0, "unrepairable"], [3_600_000, "repaired"]] as const) {
+for (const [retentionMs, outcome] of [
+  [0, "unrepairable"],
+  [3_600_000, "repaired"],
+] as const) {
   test(`a copy from before a compaction brings no deleted key back: ${outcome}`, () =>
-    DamagedNode.run({ configs: { ...COMPACTED, "delete.retention.ms": retentionMs } }, async (node) => {
-      const { tiered, backup, operator } = node;
-      for (const key of ["deleted", "kept"]) await backup.write(key, { key });
-      await backup.next();
-      node.stopPoints();
-      await backup.write(null, { key: "deleted" });
-      await node.compact();
-      await node.flip(0);
-      await node.until(outcome);
-      if (outcome === "unrepairable") await node.accept();
-      else await node.compact();
-      const values = await operator.values();
-      assert.deepEqual([values.includes("deleted"), values.includes("kept")], [false, outcome === "repaired"]);
-      tiered.bucket.heal();
-    }));
+    DamagedNode.run(
+      { configs: { ...COMPACTED, "delete.retention.ms": retentionMs } },
+      async (node) => {
+        const { tiered, backup, operator } = node;
+        for (const key of ["deleted", "kept"]) await backup.write(key, { key });
+        await backup.next();
+        node.stopPoints();
+        await backup.write(null, { key: "deleted" });
+        await node.compact();
+        await node.flip(0);
+        await node.until(outcome);
+        if (outcome === "unrepairable") await node.accept();
+        else await node.compact();
+        const values = await operator.values();
+        assert.deepEqual(
+          [values.includes("deleted"), values.includes("kept")],
+          [false, outcome === "repaired"],
+        );
+        tiered.bucket.heal();
+      },
+    ));
 }
 
 test("records of another leader epoch at the same offsets are not taken", () =>
@@ -119,7 +136,8 @@ test("committed offsets come back, and lost schemas do not free their ids", () =
     await operator.ok("consume orders -g mail -e");
     await backup.write("unread");
     await tiered.stop();
-    for (const topic of ["__consumer_offsets", "_schemas"]) node.disk.removeTree(`/data/${topic}-0`);
+    for (const topic of ["__consumer_offsets", "_schemas"])
+      node.disk.removeTree(`/data/${topic}-0`);
     await tiered.start();
     await node.until("repaired");
     assert.equal(await operator.ok("consume orders -g mail -e -o raw"), "unread\n");

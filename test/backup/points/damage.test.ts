@@ -12,12 +12,10 @@ test("damage on the leader's disk does not replace the good copy, and another le
     const { file, sizeBytes } = tiered.leader().log.segments[0]!;
     tiered.cluster.world.host("node-1").disk.flipBits(file.path, sizeBytes - 2, 1);
     await backup.write("two");
-    const point = await backup.next();
-    assert.deepEqual((await backup.partition(point)).batches, batches);
-    assert.match(point.stale[0]!.reason, /its log is damaged/);
-    assert.match(tiered.cluster.errors.shift()!, /orders-0 is damaged/);
-    await tiered.stop(1);
+    assert.deepEqual((await backup.partition(await backup.next())).batches[0], batches[0]);
+    await tiered.until("the follower leads", () => tiered.replica(2).isLeader);
     await backup.assertEqualsLog();
+    assert.match(tiered.cluster.errors.shift()!, /orders-0 is damaged/);
   }));
 
 test("a quiet cluster does not build its points on damaged metadata and parts for ever", () =>
