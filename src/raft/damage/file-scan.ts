@@ -1,5 +1,5 @@
 /** Reads the batches of a file by its path, so that a deleted or replaced file is noticed. */
-import type { Disk, DiskFile } from "../../platform/disk.ts";
+import { readFromDevice, type Disk, type DiskFile } from "../../platform/disk.ts";
 import { BATCH_HEADER_BYTES, batchSizeAt, magicAt } from "../../records/record-batch.ts";
 import { isLostFile } from "../../storage/directories/sealed-json.ts";
 import { soundSizeAt } from "./batch-checks.ts";
@@ -92,14 +92,14 @@ function runNow(steps: Scan): ScanEnd {
   return step.value;
 }
 
-/** Reads on other threads. */
+/** Reads on other threads, and from the device, because the page cache may hide damage until the next boot. */
 export async function scanFile(disk: Disk, range: FileRange, visit: Visitor): Promise<ScanEnd> {
   const steps = scan(disk, range, visit, false);
   let step = steps.next();
   while (step.done !== true) {
     const [file, target, position] = step.value;
     try {
-      step = steps.next(await file.readAsync(target, 0, target.length, position));
+      step = steps.next(await readFromDevice(disk, file.path, target, target.length, position));
     } catch (error) {
       step = steps.throw(error);
     }
