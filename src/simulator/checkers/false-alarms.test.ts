@@ -10,11 +10,12 @@ for (const [host, line, broken] of [
   ["broker", "orders-1 is damaged", "false-alarms"],
   ["broker", "the file /data/orders-1/0.index is corrupt", "false-alarms"],
   ["broker-2", "orders-0 is damaged", "false-alarms"],
+  ["broker-2", "orders-0 is damaged on broker 1", undefined],
   ["broker-2", "orders-0 has a torn end", undefined],
 ] as const) {
   test(`after damage to orders-0 on broker, "${line}" on ${host} is ${broken ? "a" : "no"} false alarm`, () => {
     const run = new TestRun();
-    run.emit({ kind: "file damaged", host: "broker", partition: "orders-0" });
+    run.emit({ kind: "file damaged", node: 1, host: "broker", partition: "orders-0" });
     watchDamageReports(silentLogger, (text) => run.emit({ kind: "damage reported", host, text }))
       .child({ module: "storage" })
       .warn(line);

@@ -7,7 +7,7 @@ const PARTITION = /(?:^|\/)([\w-]+-\d+)(?![\w-])/;
 export class FalseAlarms implements Checker {
   readonly name = "false-alarms";
   readonly #fail: Fail;
-  readonly #damaged: { readonly host: string; readonly partition: string | undefined }[] = [];
+  readonly #damaged: Extract<HistoryEvent, { kind: "file damaged" }>[] = [];
 
   constructor(fail: Fail) {
     this.#fail = fail;
@@ -17,11 +17,12 @@ export class FalseAlarms implements Checker {
     if (event.kind === "file damaged") this.#damaged.push(event);
     if (event.kind !== "damage reported") return;
     const { host, text } = event;
-    const isExplained = this.#damaged.some(
-      (file) =>
-        file.host === host &&
-        (file.partition === undefined || text.includes(file.partition) || !PARTITION.test(text)),
-    );
+    const isExplained = this.#damaged.some(({ partition, ...file }) => {
+      const namesPartition = partition !== undefined && text.includes(partition);
+      // A controller or a follower may say which broker has the damage.
+      if (file.host !== host) return namesPartition && text.includes(`broker ${file.node}`);
+      return partition === undefined || namesPartition || !PARTITION.test(text);
+    });
     if (!isExplained) this.#fail(`${host} reports damage that no fault has caused: ${text}`);
   }
 }

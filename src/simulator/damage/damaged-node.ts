@@ -34,7 +34,7 @@ export class DamagedNode {
     scene.history.add(() => ({
       name: "damaged-node",
       on: (event) => {
-        if (event.kind !== "damage reported") return;
+        if (event.kind !== "damage reported" || event.host !== node.host.name) return;
         if (this.#reports.push(event.text) > 1) return;
         scene.world.trace.milestone("damage reported", event.text);
         scene.world.trace.reached("reports of damage");
@@ -78,7 +78,7 @@ export class DamagedNode {
     );
     for (const what of ["damaged files", `× ${harm}`, `× damage to ${kindOf(path)}`])
       world.trace.reached(what);
-    history.emit({ kind: "file damaged", host: host.name, partition });
+    history.emit({ kind: "file damaged", node: this.node.address.id, host: host.name, partition });
     return damage;
   }
 

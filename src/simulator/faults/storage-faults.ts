@@ -120,7 +120,12 @@ export class StorageFaults {
       disk.flipBits(path, position, 1 << this.#random.below(8));
       node.lostUnsyncedData();
       const partition = basename(dirname(path));
-      this.#scene.history.emit({ kind: "file damaged", host: node.host.name, partition });
+      this.#scene.history.emit({
+        kind: "file damaged",
+        node: node.address.id,
+        host: node.host.name,
+        partition,
+      });
     }
     await this.#keeper.comeBack();
   }

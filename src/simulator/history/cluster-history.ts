@@ -85,7 +85,12 @@ export type ClusterEvent =
       readonly digest: string;
     }
   /** A fault has damaged a file of a partition, or one that all partitions of a directory share. */
-  | { readonly kind: "file damaged"; readonly host: string; readonly partition: string | undefined }
+  | {
+      readonly kind: "file damaged";
+      readonly node: number;
+      readonly host: string;
+      readonly partition: string | undefined;
+    }
   /** The operator has given up these records of an only replica. `partition` is as in {@link StoredLog}. */
   | {
       readonly kind: "loss accepted";
