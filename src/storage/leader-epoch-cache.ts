@@ -195,6 +195,11 @@ export class LeaderEpochCache {
     this.#replace([...entries], 0);
   }
 
+  /** Whether the file has exactly the entries. */
+  isFileCurrent(): boolean {
+    return this.#disk.readFile(this.#path).toString() === formatLeaderEpochs(this.#entries);
+  }
+
   /** Makes {@link persist} write the file, which a killed process may not have synced. */
   markUnsynced(): void {
     this.#replace(this.#entries, 0);

@@ -665,6 +665,7 @@ export class LogManager {
       for (const directory of this.#directories.logDirs) {
         if (!directory.isLoaded || directory.isOffline) continue;
         try {
+          if (this.#metadataLog?.directory.isOffline === false) this.#inventories.writeId();
           this.#inventories.of(directory).rewrite();
           this.#inventories.of(directory).saveNow();
           const isDamaged = (log: Log): boolean =>

@@ -1,10 +1,14 @@
 import type { Uuid } from "../../core/uuid.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import { DiskError } from "../../platform/disk.ts";
-import { PARTITION_METADATA_FILE, restorePartitionMetadata } from "../partition-metadata.ts";
+import {
+  PARTITION_METADATA_FILE,
+  readPartitionMetadata,
+  restorePartitionMetadata,
+} from "../partition-metadata.ts";
 import { readNow, readWhile, type FileReads, type ReadableFile } from "../reading/file-reads.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
-import { DamagedFileError } from "../storage-error.ts";
+import { DamagedFileError, indicatesDamage } from "../storage-error.ts";
 import type { TieredLog } from "../tiered/tiered-log.ts";
 import { reportRebuilt } from "./damage-events.ts";
 import type { LogDamage } from "./log-damage.ts";
@@ -91,6 +95,11 @@ export class LogChecks {
       // The failed operation ends first.
       checking = Promise.resolve()
         .then(() => this.#run(segment, () => this.#checkAfterError(segment)))
+        // Compaction or retention may have removed the segment meanwhile.
+        .then(
+          (isChecked) =>
+            isChecked || !(this.#log.isOffline || this.#log.segments.includes(segment)),
+        )
         .finally(() => underWay.delete(segment));
       underWay.set(segment, checking);
     }
@@ -154,7 +163,7 @@ export class LogChecks {
     if (isHealed) log.damage.replaced(segment);
     if (applyFindings(segment, findings)) this.#markAndRebuild([segment]);
     else {
-      if (this.#keepsLosses) this.#restoreFolder();
+      if (this.#keepsLosses && segment === log.segments.at(-1)) this.#restoreSmallFiles();
       if (yield* repairIndexes(this.#parts, segment, { mustRebuild: false }))
         this.#parts.invalidateReads();
       if (log.damage.isDamaged) log.damage.update();
@@ -168,7 +177,7 @@ export class LogChecks {
     const { damage } = this.#log;
     this.#parts.invalidateReads();
     try {
-      this.#restoreFolder();
+      this.#restoreSmallFiles();
     } finally {
       damage.update();
     }
@@ -179,16 +188,20 @@ export class LogChecks {
     damage.update();
   }
 
-  /** Without its topic id, the next start would take the folder for a stray one. */
-  #restoreFolder(): void {
-    const { folder, topicId, leaderEpochs } = this.#log;
+  /** The small files and the inventory stand in for each other at a start, so neither may stay damaged. */
+  #restoreSmallFiles(): void {
+    const { folder, topicId, leaderEpochs, listing, directory } = this.#log;
     const { environment } = this.#parts;
-    const path = `${folder}/${PARTITION_METADATA_FILE}`;
-    if (topicId === undefined || environment.disk.status(path) !== undefined) return;
-    this.#log.directory.checkDevice();
+    listing.inventory?.rewrite();
+    if (!matches(() => leaderEpochs.isFileCurrent())) leaderEpochs.markUnsynced();
+    if (
+      topicId === undefined ||
+      matches(() => readPartitionMetadata(environment.disk, folder) === topicId)
+    )
+      return;
+    directory.checkDevice();
     restorePartitionMetadata(environment.disk, folder, topicId);
-    leaderEpochs.markUnsynced();
-    reportRebuilt(environment, path);
+    reportRebuilt(environment, `${folder}/${PARTITION_METADATA_FILE}`);
   }
 
   #failed(error: unknown): void {
@@ -199,5 +212,15 @@ export class LogChecks {
     else if (error instanceof DiskError) log.directory.fail(error);
     // The replay of transactions has met damage in another segment.
     else void this.suspect(error);
+  }
+}
+
+/** Compares a file with what it should be. A file that cannot be read differs. */
+function matches(compare: () => boolean): boolean {
+  try {
+    return compare();
+  } catch (error) {
+    if (indicatesDamage(error)) return false;
+    throw error;
   }
 }

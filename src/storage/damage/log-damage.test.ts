@@ -4,6 +4,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { losePowerAfter } from "../power-loss.fixture.ts";
 import { batchOf, TOPIC_ID } from "../storage.fixture.ts";
 import { damageLogs, DamageScene, FOLDER, PLACE } from "./damaged-log.fixture.ts";
+import { noValidBatch } from "../storage-error.ts";
 
 const INVENTORY = "/data/moldau-inventory";
 
@@ -270,4 +271,30 @@ test("a wrong leader epoch below the log start costs no other record", async () 
   scene.host.disk.flipBits(path, 15, 8);
   await scene.scrub();
   assert.deepEqual(lostOffsets(scene), []);
+});
+
+test("a first read succeeds although compaction replaces the segment that it waits for", async () => {
+  const scene = await filled(1, { compact: true, minCleanableDirtyRatio: 0 });
+  await scene.stop();
+  await scene.start();
+  const { log } = scene;
+  const first = log.segments.find(({ digest }) => digest.regularBytes < Infinity)!;
+  const checking = log.checks.suspect(noValidBatch(first.file.path, 0));
+  assert.ok(log.replaceSegments([first], log.beginCleanedSegment(first.baseOffset)));
+  assert.equal(await scene.wait(checking), true);
+});
+
+test("a scrub restores the small files of a log and the inventory", async () => {
+  const scene = await filled(1);
+  const { disk } = scene.host;
+  await scene.world.clock.advance(6000);
+  const paths = [INVENTORY, `${FOLDER}/partition.metadata`, `${FOLDER}/leader-epoch-checkpoint`];
+  const before = paths.map((path) => disk.readFile(path));
+  for (const [i, path] of paths.entries()) disk.flipBits(path, before[i]!.length - 2, 1);
+  await scene.scrub();
+  await scene.world.clock.advance(6000);
+  assert.deepEqual(
+    paths.map((path) => disk.readFile(path)),
+    before,
+  );
 });
