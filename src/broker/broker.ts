@@ -324,9 +324,9 @@ export class Broker implements BrokerParts {
     this.#directories.update(partition);
     this.tiering?.update(partition);
     this.shareGroups.onMetadata(this.image);
-    if (partition.log.damage.isDamaged) {
-      this.#coordinatorOf(partition.topic)?.onResigned(partition.partition, undefined);
-    } else if (partition.isLeader) this.#coordinate({ elected: [partition], resigned: [] });
+    // A coordinator loads again in the same leader epoch only after it has resigned.
+    this.#coordinatorOf(partition.topic)?.onResigned(partition.partition, undefined);
+    if (partition.isLeader) this.#coordinate({ elected: [partition], resigned: [] });
   }
 
   #replicaChanged(partition: Partition): void {

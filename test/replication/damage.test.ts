@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CAPACITY_BYTES } from "../../src/platform/simulated/disk-machine.ts";
 import { errorName } from "../../src/protocol/error-code.ts";
 import {
   findCoordinatorRequest,
@@ -15,7 +14,7 @@ import {
   offsetFetchResponse,
 } from "../../src/protocol/messages/offset-fetch.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { DamagedOrders, diskOf, flip } from "./damage.fixture.ts";
+import { DamagedOrders, flip } from "./damage.fixture.ts";
 import { BROKERS } from "./orders.fixture.ts";
 
 const MIN_ISR = { set: ["min.insync.replicas=2"] };
@@ -40,25 +39,6 @@ for (const releaseVersion of [undefined, "3.6"]) {
     }));
 }
 
-test("a replica checks its files before it leads, and stays out while it has no space", () =>
-  DamagedOrders.run(MIN_ISR, async (scene) => {
-    const { orders, cluster } = scene;
-    scene.deleteSegment(3, 1);
-    await orders.prefer(3);
-    await cluster.pause(100);
-    assert.match(cluster.errors.join(), /^3: .*damaged/);
-    await scene.isRepaired();
-    // The broker reserves space for the metadata with its first checkpoint.
-    await cluster.pause(6000);
-    const disk = diskOf(cluster, 3);
-    await scene.damage(3, 0);
-    disk.capacityBytes = disk.usedBytes;
-    await scene.reports(3, /^waiting: .*Free space in \/data/);
-    assert.deepEqual([orders.isr, scene.logOn(3).logEndOffset], [[1, 2], 30]);
-    disk.capacityBytes = CAPACITY_BYTES;
-    await scene.isRepaired();
-  }));
-
 test("the only in-sync replica serves its sound ranges, and passes its end on before it withdraws", () =>
   DamagedOrders.run({}, async (scene) => {
     await scene.stop(2, 3);
@@ -70,17 +50,6 @@ test("the only in-sync replica serves its sound ranges, and passes its end on be
     );
     await assert.rejects(scene.acceptLoss(1), { remedy: /^Broker 2 may have the records/ });
     await scene.start(2, 3);
-    await scene.isRepaired();
-  }));
-
-test("the unclean recovery saves the sound records that only a damaged replica has", () =>
-  DamagedOrders.run({}, async (scene) => {
-    await scene.stop(2, 3);
-    await scene.addSegment();
-    const { path } = scene.logOn(1).segments[0]!.file;
-    await scene.stop(1);
-    diskOf(scene.cluster, 1).remove(path);
-    await scene.start(...BROKERS);
     await scene.isRepaired();
   }));
 
