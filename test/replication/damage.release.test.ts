@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CAPACITY_BYTES } from "../../src/platform/simulated/disk-machine.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
-import { createTopicsRequest, createTopicsResponse } from "../../src/protocol/messages/create-topics.ts";
+import {
+  createTopicsRequest,
+  createTopicsResponse,
+} from "../../src/protocol/messages/create-topics.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
 import { ElectionType } from "../../src/protocol/constants.ts";
@@ -170,6 +173,10 @@ for (const remedy of ["election", "acceptance"]) {
       await cluster.until("a follower leads", () => orders.isr.length === 2);
       for (let i = 0; i < 3; i++) await scene.addRecords();
       await scene.start(1);
+      for (let ms = 0; ms < 5000 && scene.strayFolders(1).length === 0; ms++)
+        await cluster.pause(1);
+      orders.losePower(1);
+      await scene.start(1);
       await scene.isRepaired();
       assert.equal(
         scene.strayFolders(1).length,
@@ -186,7 +193,10 @@ test("a move to another directory ends when its replica is damaged", () => {
     await scene.stop(2, 3);
     const { logManager, replicaMoves } = orders.node(1).broker;
     const { directory } = scene.logOn(1);
-    await replicaMoves.begin(orders.leader!, logManager.directories().find((one) => one !== directory)!);
+    await replicaMoves.begin(
+      orders.leader!,
+      logManager.directories().find((one) => one !== directory)!,
+    );
     await cluster.pause(100);
     await scene.damage(1, 0);
     await cluster.until("the move has ended", () => [...replicaMoves.underWay()].length === 0);
@@ -202,7 +212,8 @@ test("a single node without the folder of a partition serves the others, and reu
     const topics = [{ name: "orders", numPartitions: 2, replicationFactor: 1 }];
     await client.send(createTopicsRequest, createTopicsResponse, 7, { topics });
     client.close();
-    const replica = (index: number) => cluster.running[0]!.broker.replicas.partitionOf("orders", index)!;
+    const replica = (index: number) =>
+      cluster.running[0]!.broker.replicas.partitionOf("orders", index)!;
     const append = (index: number): number | undefined => {
       const options = { origin: "client", nowMs: cluster.world.clock.nowMs(), acks: 1 } as const;
       const result = replica(index).appendAsLeader(batchOf(5), options);

@@ -3,7 +3,12 @@ import { test } from "node:test";
 import { ORDERS_ID, stateWith } from "../../controller/cluster-state.fixture.ts";
 import { directoryOf } from "../../controller/machine.fixture.ts";
 import { apiError } from "../../controller/rules/decision.ts";
-import { DIRECTORY_UNASSIGNED, fullDirectoryId, type Uuid } from "../../core/uuid.ts";
+import {
+  DIRECTORY_LOST,
+  DIRECTORY_UNASSIGNED,
+  fullDirectoryId,
+  type Uuid,
+} from "../../core/uuid.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { AssignReplicasToDirsRequest } from "../../protocol/messages/assign-replicas-to-dirs.ts";
@@ -78,6 +83,21 @@ test("a full leader stays if it knows before the metadata that it is the last in
   assert.deepEqual(await after(id), [fullId]);
   partition.endInSyncChange({ ...leading, partitionEpoch: 11, isr: [NODE] });
   assert.deepEqual(await after(id), []);
+});
+
+test("a damaged replica is reported as lost until it is out, and twice when it may lead again", async () => {
+  const { partition, id, after } = reporting();
+  appendRecords(partition.log, [5]);
+  partition.isElectable = false;
+  assert.deepEqual(await after(id), [DIRECTORY_LOST]);
+  // Apache Kafka's controller lets a leader add it again.
+  assert.deepEqual(await after(DIRECTORY_LOST, { leader: 2 }), [DIRECTORY_LOST]);
+  assert.deepEqual(await after(DIRECTORY_LOST, { leader: 2, isr: [2] }), []);
+  const last = { leader: NO_LEADER, isr: [NODE] };
+  assert.deepEqual(await after(DIRECTORY_LOST, last), []);
+  partition.isElectable = true;
+  assert.deepEqual(await after(DIRECTORY_LOST, last), [id]);
+  assert.deepEqual(await after(id, last), [id]);
 });
 
 const LOST = directoryOf(7);

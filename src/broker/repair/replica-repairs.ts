@@ -246,6 +246,7 @@ export class ReplicaRepairs {
     const { damage, truncation } = partition.log;
     const isAnswerOld =
       repair.supply === undefined || clock.monotonicMs() - repair.askedAtMs >= ANSWER_MS;
+    if (repair.keepsFiles) damage.keepSetAside();
     if (step === "withdraw") {
       if (!facts.hasDirectories) fenceBriefly();
     } else if (step === "lead-alone") {
@@ -296,19 +297,20 @@ export class ReplicaRepairs {
     return true;
   }
 
-  #setAside({ partition }: Repair): void {
+  #setAside({ partition, keepsFiles }: Repair): void {
     const { clock, logger } = this.#options;
     const { log, state } = partition;
     const begun = { nowMs: clock.monotonicMs(), sizeBytes: bytesToSetAside(log) };
     if (!log.damage.setAside()) return;
+    if (keepsFiles) log.damage.keepSetAside();
     this.#histories.set(partition, withRepair(this.#histories.get(partition), begun));
     logger.info(
       `${log.name} fetches its records from offset ${log.logEndOffset} on again from broker ${state.leader}`,
     );
   }
 
-  async #finish({ partition: { log }, keepsFiles }: Repair): Promise<boolean> {
-    if (!(await log.damage.refetched({ keepsFiles }))) return false;
+  async #finish({ partition: { log } }: Repair): Promise<boolean> {
+    if (!(await log.damage.refetched())) return false;
     this.repaired++;
     this.#options.logger.warn(
       `${log.name} was damaged and is repaired: it has fetched its records again up to offset ${log.logEndOffset}`,

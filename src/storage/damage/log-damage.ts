@@ -174,25 +174,34 @@ export class LogDamage {
   }
 
   /** Ends the repair of a log that has caught up with its leader. With `keepsFiles` the old segments stay. False if it is still damaged. */
-  async refetched({ keepsFiles } = { keepsFiles: false }): Promise<boolean> {
+  async refetched(): Promise<boolean> {
     const log = this.#log;
     const { environment } = this.#parts;
     const marker = this.#marker;
     if (marker === undefined) return true;
     if (!(await this.#sync()) || this.#ranges.length > 0 || this.#marker !== marker)
       return !this.isDamaged;
+    if (log.recoveryPoint < marker.refetchTo) this.keepSetAside();
+    const folders = this.#foldersSetAside;
     this.#save(undefined);
-    const folders = marker.keptFolders.map((name) => `${log.directory.path}/${name}`);
-    if (!keepsFiles && log.recoveryPoint >= marker.refetchTo)
-      environment.unlinkLater(log.directory, folders, 0);
-    else {
-      environment.logger.warn(
-        `${log.name} ends at offset ${log.logEndOffset} now, and ended at ${marker.refetchTo} when it was damaged. ` +
-          `Its old segments may have records that the leader lacks, so they are kept in ${folders.join(", ")}`,
-      );
-    }
+    if (folders.length > 0) environment.unlinkLater(log.directory, folders, 0);
     environment.onDamage(log.name);
     return true;
+  }
+
+  /** Leaves the segments that were set aside to the operator, also after a restart. */
+  keepSetAside(): void {
+    const folders = this.#foldersSetAside;
+    if (this.#marker === undefined || folders.length === 0) return;
+    this.#parts.environment.logger.warn(
+      `${this.#log.name} ended at offset ${this.#marker.refetchTo} when it was damaged. ` +
+        `Its old segments may have records that the leader lacks, so they are kept in ${folders.join(", ")}`,
+    );
+    this.#save({ ...this.#marker, keptFolders: [] });
+  }
+
+  get #foldersSetAside(): string[] {
+    return (this.#marker?.keptFolders ?? []).map((name) => `${this.#log.directory.path}/${name}`);
   }
 
   /** Counts the offsets that were not fetched again as lost, because the log has to lead. The files that were set aside stay. */
@@ -201,12 +210,8 @@ export class LogDamage {
     const { refetchTo } = this;
     if (refetchTo === undefined || log.isOffline) return;
     if (log.logEndOffset < refetchTo) log.extendLostEnd(refetchTo);
-    const marker = this.#marker!;
-    const folders = marker.keptFolders.map((name) => `${log.directory.path}/${name}`);
-    this.#parts.environment.logger.warn(
-      `${log.name} is damaged, and has to lead before its repair has ended. Its old segments are kept in ${folders.join(", ")}`,
-    );
-    this.#save({ ...marker, refetchTo: -1, keptFolders: [] });
+    this.keepSetAside();
+    this.#save({ ...this.#marker!, refetchTo: -1 });
     this.update();
   }
 
