@@ -574,3 +574,105 @@ tests:
             exp_annotations:
               summary: "The cluster has no recent recovery point that is complete."
               description: A restore would lose more than two intervals of records. The logs of the brokers say why.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_damage_found_total{job="kafka",instance="one:9404"}'
+        values: 0x9 1x70
+    alert_rule_test:
+      - { alertname: MoldauDamageFound, eval_time: 9m }
+      - alertname: MoldauDamageFound
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 has found a damaged file."
+              description: Check its disk, even if the damage is repaired. Its log names the file.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_damaged_replicas{job="kafka",instance="one:9404",state="waiting"}'
+        values: 0x9 1x70
+    alert_rule_test:
+      - { alertname: MoldauRepairStalled, eval_time: 39m }
+      - alertname: MoldauRepairStalled
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 has not finished a repair."
+              description: moldau cluster health says what the repair waits for. Keep the other nodes running.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_damaged_replicas{job="kafka",instance="one:9404",state="unrepairable"}'
+        values: 0x9 1x70
+    alert_rule_test:
+      - { alertname: MoldauDamageUnrepairable, eval_time: 10m }
+      - alertname: MoldauDamageUnrepairable
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The broker at one:9404 has damaged records without another copy."
+              description: moldau cluster health names the partitions. Put the files back, or run moldau topic accept-loss.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_scrub_overdue{job="kafka",instance="one:9404"}'
+        values: 0x9 1x70
+    alert_rule_test:
+      - { alertname: MoldauScrubOverdue, eval_time: 69m }
+      - alertname: MoldauScrubOverdue
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 has not completed a scrub for two intervals."
+              description: Damaged records may go unnoticed. Run moldau cluster scrub.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_log_logcleanermanager_uncleanable_partitions_count{job="kafka",instance="one:9404"}'
+        values: 0x9 1x70
+    alert_rule_test:
+      - { alertname: MoldauCompactionStopped, eval_time: 24m }
+      - alertname: MoldauCompactionStopped
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The broker at one:9404 has stopped compacting a partition."
+              description: The partition keeps growing. moldau cluster health names it.
+
+  # The damage is found at the start, before the first scrape.
+  - interval: 1m
+    input_series:
+      - series: 'moldau_damage_found_total{job="kafka",instance="one:9404"}'
+        values: _x10 1x70
+      - series: 'process_start_time_seconds{job="kafka",instance="one:9404"}'
+        values: _x10 590x70
+    alert_rule_test:
+      - { alertname: MoldauDamageFound, eval_time: 9m }
+      - { alertname: MoldauDamageFound, eval_time: 75m }
+      - alertname: MoldauDamageFound
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 has found a damaged file."
+              description: Check its disk, even if the damage is repaired. Its log names the file.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_damaged_metadata_log{job="kafka",instance="one:9404"}'
+        values: 0x9 1x70
+    alert_rule_test:
+      - { alertname: MoldauRepairStalled, eval_time: 39m }
+      - alertname: MoldauRepairStalled
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 has not finished a repair."
+              description: moldau cluster health says what the repair waits for. Keep the other nodes running.

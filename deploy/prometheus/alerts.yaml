@@ -159,6 +159,49 @@ groups:
           summary: "The directory {{ $labels.path }} at {{ $labels.instance }} has failed."
           description: Repair or replace the disk, and restart the node.
 
+      - alert: MoldauDamageFound
+        expr: |-
+          increase(moldau_damage_found_total[1h]) > 0
+          or (moldau_damage_found_total > 0 and on (job, instance) time() - process_start_time_seconds < 3600)
+        labels: { severity: warning }
+        annotations:
+          summary: "The node at {{ $labels.instance }} has found a damaged file."
+          description: Check its disk, even if the damage is repaired. Its log names the file.
+
+      - alert: MoldauRepairStalled
+        expr: |-
+          sum without (state) (moldau_damaged_replicas{state!="unrepairable"}) > 0
+          or moldau_damaged_metadata_log == 1
+        for: 30m
+        labels: { severity: critical }
+        annotations:
+          summary: "The node at {{ $labels.instance }} has not finished a repair."
+          description: moldau cluster health says what the repair waits for. Keep the other nodes running.
+
+      - alert: MoldauDamageUnrepairable
+        expr: sum without (state) (moldau_damaged_replicas{state="unrepairable"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The broker at {{ $labels.instance }} has damaged records without another copy."
+          description: moldau cluster health names the partitions. Put the files back, or run moldau topic accept-loss.
+
+      - alert: MoldauScrubOverdue
+        expr: moldau_scrub_overdue == 1
+        for: 60m
+        labels: { severity: warning }
+        annotations:
+          summary: "The node at {{ $labels.instance }} has not completed a scrub for two intervals."
+          description: Damaged records may go unnoticed. Run moldau cluster scrub.
+
+      - alert: MoldauCompactionStopped
+        expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The broker at {{ $labels.instance }} has stopped compacting a partition."
+          description: The partition keeps growing. moldau cluster health names it.
+
       - alert: MoldauBucketFailing
         expr: moldau_bucket_failing == 1
         for: 5m

@@ -32,7 +32,12 @@ export function formatsDocument(): string {
     parts.push(`### ${module}\n`);
     parts.push(`${messages.map(recordLine).join("\n")}\n`);
   }
-  for (const name of ["stream-formats.md", "tiering-formats.md", "backup-formats.md"]) {
+  for (const name of [
+    "damage-formats.md",
+    "stream-formats.md",
+    "tiering-formats.md",
+    "backup-formats.md",
+  ]) {
     parts.push(readFileSync(new URL(name, import.meta.url), "utf8"));
   }
   parts.push(`${backupSchemas.map(recordLine).join("\n")}\n`);

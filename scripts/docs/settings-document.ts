@@ -60,6 +60,7 @@ policies and quota callbacks do, a node refuses every value but the default. It 
 environment variables and flags, and names them in one warning at startup. A running cluster refuses to change them.
 
 [Buckets](../operate/buckets.md#settings) has the settings that start with \`rsm.config.\` and \`rlmm.config.\`.
+\`moldau.scrub.interval.ms\` sets how often a node [verifies its records](../operate/damage.md#scrubbing).
 `;
 
 export function settingsDocument(): string {

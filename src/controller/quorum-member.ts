@@ -116,6 +116,7 @@ export class QuorumMember {
         },
       ),
     );
+    options.logManager.scrubber.metadataLog = this.driver;
     this.#stepDownWhenFull();
   }
 

@@ -5,6 +5,13 @@
 import { request, response } from "./api-message.ts";
 import { ApiKey } from "./apis.ts";
 import { backupRequest, backupResponse } from "./backup-request.ts";
+import {
+  DAMAGE_TAG,
+  damageReport,
+  damageRequest,
+  lossRequest,
+  lossResponse,
+} from "./damage-report.ts";
 import { describeLogDirsRequest, describeLogDirsResponse } from "./messages/describe-log-dirs.ts";
 import { array, bool, int32, int64, nested, string, struct, type ValueOf } from "./schema.ts";
 import { restoreReport } from "./topic-restore.ts";
@@ -12,6 +19,8 @@ import { restoreReport } from "./topic-restore.ts";
 /** Far above the tags that Kafka counts up from 0. */
 const TAGGED = { tag: 19_788, taggedVersions: "2+", ignorable: true } as const;
 const BACKUP_TAGGED = { ...TAGGED, tag: 19_789 } as const;
+const DAMAGE_TAGGED = { ...TAGGED, tag: DAMAGE_TAG } as const;
+const LOSS_TAGGED = { ...TAGGED, tag: 19_791 } as const;
 
 const failure = struct("BucketFailure", {
   /** As in the metric `moldau_bucket_failing`. */
@@ -75,10 +84,14 @@ export const logDirsAndBucketRequest = request(ApiKey.DESCRIBE_LOG_DIRS, {
   ...describeLogDirsRequest.fields,
   includeBucket: bool("2+", TAGGED),
   backup: nested("2+", backupRequest, BACKUP_TAGGED),
+  damage: nested("2+", damageRequest, DAMAGE_TAGGED),
+  loss: nested("2+", lossRequest, LOSS_TAGGED),
 });
 
 export const logDirsAndBucketResponse = response(ApiKey.DESCRIBE_LOG_DIRS, {
   ...describeLogDirsResponse.fields,
   bucket: nested("2+", bucketReport, TAGGED),
   backup: nested("2+", backupResponse, BACKUP_TAGGED),
+  damage: nested("2+", damageReport, DAMAGE_TAGGED),
+  loss: nested("2+", lossResponse, LOSS_TAGGED),
 });

@@ -1,15 +1,15 @@
+import { reportDamage } from "../broker/handlers/damage-requests.ts";
 import { route, type Route } from "../broker/handlers/route.ts";
 import { alterConfigs } from "../controller/decisions/alter-configs.ts";
 import { incrementalAlterConfigs } from "../controller/decisions/incremental-alter-configs.ts";
 import type { QuorumMember } from "../controller/quorum-member.ts";
 import { EndpointType } from "../protocol/constants.ts";
+import { clusterWithDamageRequest, clusterWithDamageResponse } from "../protocol/damage-report.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { alterConfigsRequest, alterConfigsResponse } from "../protocol/messages/alter-configs.ts";
-import {
-  describeClusterRequest,
-  describeClusterResponse,
-  type DescribeClusterRequest,
-  type DescribeClusterResponseInput,
+import type {
+  DescribeClusterRequest,
+  DescribeClusterResponseInput,
 } from "../protocol/messages/describe-cluster.ts";
 import {
   incrementalAlterConfigsRequest,
@@ -24,7 +24,7 @@ import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED } from "../security/authorized
  */
 export function controllerAdminRoutes(quorum: QuorumMember): readonly Route[] {
   return [
-    route(describeClusterRequest, describeClusterResponse, (body, context, node) => {
+    route(clusterWithDamageRequest, clusterWithDamageResponse, (body, context, node) => {
       const refusal = wrongEndpointType(body, context.apiVersion);
       if (refusal !== undefined) return refusal;
       const brokers = controllersOf(quorum, context.listenerName);
@@ -38,6 +38,7 @@ export function controllerAdminRoutes(quorum: QuorumMember): readonly Route[] {
         clusterAuthorizedOperations: body.includeClusterAuthorizedOperations
           ? CLUSTER_OPERATIONS
           : OPERATIONS_NOT_ASKED,
+        ...reportDamage(body.damage, node),
       };
     }),
     // A broker changes only its own settings. A controller changes those of any broker, also of one that cannot start.

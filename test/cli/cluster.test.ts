@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { onKafka } from "../client/target.fixture.ts";
 import { devNull } from "node:os";
 import { Session } from "./session.fixture.ts";
 
@@ -37,7 +38,14 @@ test("cluster health shows every check, also for scripts", async () => {
   const items = await moldau.lines(["cluster", "health"]);
   assert.deepEqual(
     items.map(({ check, status }) => `${String(check)} ${String(status)}`),
-    ["brokers ok", "leaders ok", "replicas ok", "directories ok", "quorum ok"],
+    [
+      "brokers ok",
+      "leaders ok",
+      "replicas ok",
+      "directories ok",
+      "quorum ok",
+      onKafka ? "damage unknown" : "damage ok",
+    ],
   );
   assert.match(
     await moldau.ok(["cluster", "health", "--wait", "1s", "-o", "table"]),

@@ -43,6 +43,7 @@ export class Machines implements Disposable {
   protectionOverride: NodeOptions["protectionOverride"];
   readonly warnings: string[] = [];
   beforeLogins: NodeOptions["beforeLogins"];
+  replaceRoute: NodeOptions["replaceRoute"];
   #started = 0;
 
   /** The settings of a node; `more` replace the usual ones. */
@@ -73,6 +74,7 @@ export class Machines implements Disposable {
       platform: this.platformOf(id),
       config,
       logger: { ...silentLogger, warn: (message) => void this.warnings.push(message) },
+      ...(this.replaceRoute && { replaceRoute: this.replaceRoute }),
       beforeLogins: this.beforeLogins,
       protectionOverride: this.protectionOverride,
       ...(this.clusterId === undefined ? {} : { clusterId: this.clusterId }),

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { onKafka } from "../client/target.fixture.ts";
 import { jsonLines } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
 
@@ -98,6 +99,7 @@ test("the output of commands matches --schema, and CSV has a column for each fie
     ["cluster", []],
     ["cluster describe", []],
     ["cluster health", []],
+    ["cluster scrub", [], onKafka ? 1 : 0],
     ["cluster features", []],
     ["cluster api-versions", []],
     ["broker list", []],

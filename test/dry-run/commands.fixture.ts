@@ -162,6 +162,14 @@ export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   "backup hold POINT --name audit -y",
   "backup release POINT --name audit -y",
   "backup forget --topic orders -y",
+  "cluster scrub",
+  async (machines) => {
+    await machines.ok("topic create flipped -p 1 -c flush.messages=1");
+    await machines.ok("produce flipped a");
+    machines.diskOf(1).flipBits("/data/flipped-0/00000000000000000000.log", 65, 1);
+    await machines.run("cluster scrub");
+  },
+  "topic accept-loss flipped --partition 0 -y",
   (machines) => machines.nodes.get(1)?.close(),
   (machines) => machines.kill(1),
   `backup copy ${BUCKET} s3://vault --prune -y`,

@@ -21,8 +21,9 @@ export function nodeState(node: RunningNode): string[] {
     ),
     ...Array.from(
       node.state.logManager.logs(),
-      (log) => `${log.name} ${log.logStartOffset}..${log.logEndOffset}`,
+      (log) => `${log.name} ${log.logStartOffset}..${log.logEndOffset} ${log.damage.isDamaged}`,
     ),
+    `scrubbed ${node.state.logManager.scrubber.readBytes}`,
   ];
 }
 

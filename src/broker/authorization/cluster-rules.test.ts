@@ -2,6 +2,10 @@ import { test } from "node:test";
 import { BackupAction } from "../../protocol/backup-request.ts";
 import { logDirsAndBucketRequest, logDirsAndBucketResponse } from "../../protocol/bucket-report.ts";
 import { AclOperation, CoordinatorType } from "../../protocol/constants.ts";
+import {
+  clusterWithDamageRequest,
+  clusterWithDamageResponse,
+} from "../../protocol/damage-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   alterReplicaLogDirsRequest,
@@ -50,6 +54,38 @@ for (const [name, action] of Object.entries({ ...BackupAction, UNKNOWN: 99 })) {
     { response: { errorCode } },
   );
 }
+
+// A harmless field in the same request must not lower the permission that another field needs.
+for (const action of [BackupAction.NONE, BackupAction.DESCRIBE]) {
+  const asking = (fields: object) =>
+    exchange(logDirsAndBucketRequest, logDirsAndBucketResponse, {
+      version: 4,
+      request: { backup: { action }, damage: { wantsReport: true }, ...fields },
+    });
+  const response = { errorCode };
+  needs(asking({}), "DESCRIBE CLUSTER", { response });
+  needs(asking({ damage: { wantsReport: true, startsScrub: true } }), "ALTER CLUSTER", {
+    response,
+  });
+  for (const isDryRun of [true, false]) {
+    const loss = asking({ loss: { topic: "secret", isDryRun } });
+    needs(loss, "ALTER CLUSTER", { beside: ["DELETE TOPIC secret"], response });
+    needs(loss, "DELETE TOPIC secret", {
+      beside: ["ALTER CLUSTER"],
+      response: { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED },
+    });
+  }
+}
+
+needs(
+  exchange(clusterWithDamageRequest, clusterWithDamageResponse, {
+    version: 1,
+    listener: "controller",
+    request: { damage: { wantsReport: true, startsScrub: true } },
+  }),
+  "ALTER CLUSTER",
+  { response: { errorCode } },
+);
 
 needs(
   exchange(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse, {

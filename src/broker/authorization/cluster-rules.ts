@@ -63,11 +63,16 @@ export const clusterRules: readonly Rule[] = [
       : undefined,
   ),
 
-  rule(logDirsAndBucketRequest, logDirsAndBucketResponse, ({ backup }, access) =>
-    access.toCluster(operationFor(backup))
-      ? undefined
-      : { response: { errorCode: clusterFailed.errorCode, results: [] } },
-  ),
+  rule(logDirsAndBucketRequest, logDirsAndBucketResponse, ({ backup, damage, loss }, access) => {
+    const acceptsLoss = loss.topic !== "";
+    const operation = acceptsLoss || damage.startsScrub ? AclOperation.ALTER : operationFor(backup);
+    if (!access.toCluster(operation))
+      return { response: { errorCode: clusterFailed.errorCode, results: [] } };
+    // Records are given up, as with DeleteRecords.
+    if (acceptsLoss && !access.toTopic(AclOperation.DELETE, loss.topic))
+      return { response: { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, results: [] } };
+    return undefined;
+  }),
 
   rule(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse, ({ dirs }, access) => {
     if (access.toCluster(AclOperation.ALTER)) return undefined;

@@ -9,6 +9,7 @@ import type { InputOf, ValueOf } from "../../protocol/schema.ts";
 import type { Log } from "../../storage/log.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { RequestContext } from "../request/request-context.ts";
+import { acceptLoss, reportDamage } from "./damage-requests.ts";
 import { route, type Uses } from "./route.ts";
 
 type Answer = InputOf<typeof logDirsAndBucketResponse>;
@@ -21,15 +22,18 @@ type ReplicasByTopic = Map<string, ReplicaAnswer[]>;
  * DescribeLogDirs, versions 1 to 5.
  *
  * v2 flexible. v3 top-level error. v4 size of the volume (KIP-827). v5 cordoned directories.
- * A tagged field carries requests about the backup.
+ * Tagged fields carry requests about the backup and about damage.
  */
 function handle(
   request: ValueOf<typeof logDirsAndBucketRequest>,
   _context: RequestContext,
-  broker: Uses<"logManager" | "replicaMoves" | "replicas" | "tiering" | "backup">,
+  broker: Uses<
+    "logManager" | "replicaMoves" | "replicas" | "tiering" | "backup" | "repairs" | "localRepairs"
+  >,
 ): Answer | Promise<Answer> {
   if (request.backup.action !== BackupAction.NONE)
     return broker.backup?.requests.serve(request.backup).then((backup) => ({ backup })) ?? {};
+  if (request.loss.topic !== "") return acceptLoss(request.loss, broker).then((loss) => ({ loss }));
   const wanted = wantedPartitions(request);
   const byDirectory = new Map<string, ReplicasByTopic>();
   const add = (partition: Partition, log: Log, offsetLag: number, isFutureKey: boolean): void => {
@@ -67,7 +71,12 @@ function handle(
   const bucket = request.includeBucket
     ? broker.tiering?.report(broker.backup?.figures())
     : undefined;
-  return { errorCode: ErrorCode.NONE, results, ...(bucket && { bucket }) };
+  return {
+    errorCode: ErrorCode.NONE,
+    results,
+    ...(bucket && { bucket }),
+    ...reportDamage(request.damage, broker),
+  };
 }
 
 /** The partitions of the request by topic, `undefined` for all. */

@@ -15,6 +15,10 @@ export const clusterCommands: readonly CommandSpec[] = [
     async () => (await import("../commands/cluster/cluster-health.ts")).run,
   ),
   withCode(
+    specs.clusterScrub,
+    async () => (await import("../commands/cluster/cluster-scrub.ts")).run,
+  ),
+  withCode(
     specs.clusterMoves,
     async () => (await import("../commands/cluster/cluster-moves.ts")).runMoves,
   ),

@@ -32,4 +32,8 @@ export const topicCommands: readonly CommandSpec[] = [
     specs.topicEmpty,
     async () => (await import("../commands/topics/topic-change.ts")).runEmpty,
   ),
+  withCode(
+    specs.topicAcceptLoss,
+    async () => (await import("../commands/topics/topic-accept-loss.ts")).run,
+  ),
 ];

@@ -72,6 +72,24 @@ export const healthShape = shape("Health", "the result of one check", {
 
 export type HealthItem = ItemOf<typeof healthShape>;
 
+export const scrubShape = shape("Scrub", "the running or last scrub of one node", {
+  nodeId: integer("id of the node"),
+  state: choice(
+    ["running", "complete", "never run", "unknown"],
+    "unknown if the node does not report it",
+  ),
+  scrubbedBytes: nullable(integer("bytes of partitions that the scrub has verified")),
+  totalBytes: nullable(integer("bytes that it has to verify")),
+  found: nullable(integer("damaged files that it has found, even if they are repaired now")),
+  damaged: nullable(list(text(""), "up to 100 partitions that are damaged now")),
+  repairs: nullable(integer("repairs since the start of the node")),
+  completeAgeMs: nullable(integer("time since the last complete scrub ended")),
+  intervalMs: nullable(integer("time between scheduled scrubs; 0 if they are off")),
+  error: nullable(text("why the state is unknown")),
+});
+
+export type ScrubRow = ItemOf<typeof scrubShape>;
+
 export const featureShape = shape("Feature", "one feature of the cluster", {
   feature: text("such as metadata.version"),
   level: nullable(integer("level in use; null if disabled")),

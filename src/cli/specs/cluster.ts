@@ -1,6 +1,12 @@
 import { command } from "./command-spec.ts";
 import { choice, duration, flag, text, texts, whole } from "./option.ts";
-import { changeOptions, connectionOptions, outputOptions, waitOptions } from "./common.ts";
+import {
+  changeOptions,
+  connectionOptions,
+  dryRunOption,
+  outputOptions,
+  waitOptions,
+} from "./common.ts";
 
 const common = { ...outputOptions, ...connectionOptions };
 const changeShape = async () => (await import("../shapes/change.ts")).changeShape;
@@ -26,7 +32,7 @@ export const clusterDescribe = command({
 
 export const clusterHealth = command({
   name: "cluster health",
-  about: "Check leaders, replicas, directories and controllers",
+  about: "Check leaders, replicas, directories, controllers and damage",
   options: {
     wait: duration({ takes: "duration", about: "wait this long for the cluster to be healthy" }),
     ...common,
@@ -36,6 +42,24 @@ export const clusterHealth = command({
     ["moldau cluster health --wait 2m", "for scripts that restart brokers"],
   ],
   shape: async () => (await shapes()).healthShape,
+});
+
+export const clusterScrub = command({
+  name: "cluster scrub",
+  about: "Verify all stored records now, so that damaged files are found and repaired",
+  options: {
+    broker: whole({ takes: "id", min: 0, about: "only this node", completes: "brokers" }),
+    status: flag({ about: "show the running or last scrub without starting one" }),
+    "no-wait": flag({ about: "do not wait for the end of the scrub" }),
+    ...dryRunOption,
+    ...common,
+  },
+  examples: [
+    ["moldau cluster scrub", "all brokers; exit code 1 if damage remains"],
+    ["moldau cluster scrub --status", "progress, and the age of the last complete scrub"],
+  ],
+  changes: true,
+  shape: async () => (await shapes()).scrubShape,
 });
 
 export const clusterMoves = command({

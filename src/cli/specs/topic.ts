@@ -251,3 +251,29 @@ export const topicEmpty = command({
   changes: true,
   shape: changeShape,
 });
+
+export const topicAcceptLoss = command({
+  name: "topic accept-loss",
+  about: "Give up damaged records that cannot be repaired, and print their offsets",
+  args: [{ name: "<topic>", about: "name of the topic", completes: "topics" }],
+  options: {
+    partition: whole({
+      takes: "number",
+      min: 0,
+      max: PARTITIONS_MAX,
+      about: "the damaged partition (required)",
+    }),
+    "without-bucket": flag({
+      about: "continue although the bucket is unavailable and may have the records",
+    }),
+    ...changeOptions,
+    ...outputOptions,
+    ...connectionOptions,
+  },
+  examples: [
+    ["moldau topic accept-loss orders --partition 0 --dry-run", "show the lost offsets"],
+    ["moldau topic accept-loss orders --partition 0", "asks for confirmation"],
+  ],
+  changes: true,
+  shape: changeShape,
+});

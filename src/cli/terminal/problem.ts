@@ -88,6 +88,8 @@ const known: Readonly<Record<string, Known>> = {
   BACKUP_COPY_REFUSED: { code: "MLD1041" },
   BACKUP_OVERTAKEN: { code: "MLD1042" },
   APPLY_FAILED: { code: "MLD1043" },
+  DAMAGE_UNKNOWN: { code: "MLD1045" },
+  LOSS_REFUSED: { code: "MLD1046" },
   PROTECTION_LOST: { code: "MLD1026" },
   NODE_FOLDERS_FOREIGN: { code: "MLD1027" },
   ALREADY_FORMATTED: { code: "MLD1011" },

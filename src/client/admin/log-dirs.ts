@@ -5,6 +5,7 @@ import {
   logDirsAndBucketResponse,
   type BucketReport,
 } from "../../protocol/bucket-report.ts";
+import type { DamageReport } from "../../protocol/damage-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   alterReplicaLogDirsRequest,
@@ -146,19 +147,29 @@ export async function describeLogDirs(
 interface LogDirsQuestion {
   readonly partitions: readonly TopicPartition[] | undefined;
   readonly includeBucket: boolean;
+  readonly includeDamage?: boolean;
 }
 
 /** Asks one broker for its log directories, once. Without `partitions` they list all replicas. */
 export async function describeLogDirsAt(
   connection: BrokerConnection,
-  { partitions, includeBucket }: LogDirsQuestion,
+  { partitions, includeBucket, includeDamage = false }: LogDirsQuestion,
   bounds: RequestOptions,
-): Promise<{ readonly logDirs: readonly LogDir[]; readonly bucket: BucketReport | undefined }> {
+): Promise<{
+  readonly logDirs: readonly LogDir[];
+  readonly bucket: BucketReport | undefined;
+  readonly damage: DamageReport | undefined;
+}> {
   const topics = partitions === undefined ? null : topicsOf(partitions);
-  const response = await connection.request(describeLogDirsCall, { topics, includeBucket }, bounds);
+  const body = { topics, includeBucket, damage: { wantsReport: includeDamage } };
+  const response = await connection.request(describeLogDirsCall, body, bounds);
   throwOnError(response.errorCode, { broker: connection.where, api: "DescribeLogDirs" });
-  const { results, bucket } = response;
-  return { logDirs: results.map(logDirOf), bucket: bucket.hasBucket ? bucket : undefined };
+  const { results, bucket, damage } = response;
+  return {
+    logDirs: results.map(logDirOf),
+    bucket: bucket.hasBucket ? bucket : undefined,
+    damage: damage.isKnown ? damage : undefined,
+  };
 }
 
 function topicsOf(partitions: readonly TopicPartition[]) {

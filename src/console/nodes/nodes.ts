@@ -1,4 +1,8 @@
-import { clusterFacts, type ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
+import {
+  clusterFacts,
+  type ClusterFacts,
+  type NodeFacts,
+} from "../../client/admin/health/cluster-facts.ts";
 import { nodesOf, type NodeDescription } from "../../client/admin/placement/nodes.ts";
 import {
   cancelMoves,
@@ -98,7 +102,10 @@ export class Nodes {
     const throttle = await throttleOf(cluster, answering, soon).catch(() => null);
     return {
       atMs: cluster.platform.clock.nowMs(),
-      nodes: nodes.map(nodeRow),
+      nodes: nodes.map((node) => ({
+        ...nodeRow(node),
+        ...damageOf(facts.nodes.find(({ id }) => id === node.id)),
+      })),
       health: healthInfoOf(facts),
       ...(facts.isLimited ? { isLimited: true as const } : {}),
       ...(quorum === null
@@ -249,6 +256,21 @@ function nodeRow(node: NodeDescription): NodeRow {
             ...(dir.error === undefined ? {} : { error: dir.error.message }),
           })),
         }),
+  };
+}
+
+function damageOf(node: NodeFacts | undefined): Pick<NodeRow, "damage"> {
+  if (node?.damage === undefined) return {};
+  const { damagedReplicas, metadataDamage, repairs, acceptedLosses, scrub } = node.damage;
+  return {
+    damage: {
+      damaged: damagedReplicas + (metadataDamage === "" ? 0 : 1),
+      repairs,
+      acceptedLosses,
+      isScrubScheduled: scrub.intervalMs > 0,
+      ...(scrub.completeAgeMs >= 0 && { scrubAgeMs: scrub.completeAgeMs }),
+      ...(scrub.isRunning && { scrubShare: scrub.scrubbedBytes / Math.max(1, scrub.totalBytes) }),
+    },
   };
 }
 

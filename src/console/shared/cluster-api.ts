@@ -99,6 +99,21 @@ export interface NodeRow {
   readonly metadataLag?: number;
   /** Missing if the broker does not answer, or not for this user. */
   readonly logDirs?: readonly LogDirRow[];
+  /** Missing if the node does not report it. */
+  readonly damage?: DamageRow;
+}
+
+export interface DamageRow {
+  /** Damaged replicas, including that of the metadata log. */
+  readonly damaged: number;
+  /** Counted since the start of the node. */
+  readonly repairs: number;
+  readonly acceptedLosses: number;
+  readonly isScrubScheduled: boolean;
+  /** Missing before the first complete scrub. */
+  readonly scrubAgeMs?: number;
+  /** Progress from 0 to 1, while a scrub runs. */
+  readonly scrubShare?: number;
 }
 
 export interface LogDirRow {

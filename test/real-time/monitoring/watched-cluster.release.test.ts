@@ -136,6 +136,7 @@ test("every metric and every query of the dashboard has data", async () => {
   await produce();
   assert.notEqual((await cluster.run("topic create orders")).code, 0);
   await succeed("consume orders --group billing --from earliest -n 10");
+  await succeed("cluster scrub");
   for (const { name, labels } of nodeFamilies) await expectData(name, labels);
   const file = join(root, "deploy", "grafana", "dashboard.json");
   const { panels, templating } = JSON.parse(readFileSync(file, "utf8")) as Dashboard;

@@ -14,12 +14,10 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { topicRestore } from "../../specs/topic.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
+import { drawProgress, progressBar } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
-
-const BAR_WIDTH = 24;
-const CLEAR_LINE = "\r\u001b[K";
 
 /** `moldau topic restore`. */
 export function run(
@@ -93,10 +91,7 @@ async function showProgress(
   topic: string,
   plan: TopicRestorePlan,
 ): Promise<void> {
-  const { stderr } = terminal;
-  const draw = (text: string): void => {
-    if (stderr.isTTY === true) stderr.write(`${CLEAR_LINE}${escapeMessage(text)}`);
-  };
+  const draw = (text: string): void => drawProgress(terminal, text);
   const shownFailures = new Set([""]);
   draw("The brokers finish the restore even if you stop this command.\n");
   try {
@@ -106,21 +101,20 @@ async function showProgress(
         draw("");
         warn(terminal, `the restore is delayed: ${progress.failure}`);
       }
-      draw(progressBar(progress));
+      draw(formatProgress(progress));
     });
   } finally {
     draw("");
   }
 }
 
-function progressBar({ restoredBytes, sizeBytes }: RunningRestore): string {
+function formatProgress({ restoredBytes, sizeBytes }: RunningRestore): string {
   const share = sizeBytes === 0 ? 1 : restoredBytes / sizeBytes;
-  const bar = "█".repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, "░");
   const state =
     share < 1
       ? `${bytesText(restoredBytes)} of ${bytesText(sizeBytes)}`
       : "waiting for the replicas";
-  return `${bar} ${Math.floor(share * 100)} %  ${state}`;
+  return `${progressBar(share)}  ${state}`;
 }
 
 function warn(terminal: Terminal, text: string): void {

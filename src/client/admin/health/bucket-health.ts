@@ -1,5 +1,5 @@
 import { largest, smallest } from "../../../core/lists.ts";
-import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { bytesText, countText, durationText } from "../../../core/quantity-text.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import type { BucketReport } from "../../../protocol/bucket-report.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
@@ -86,14 +86,14 @@ function backupHealth(reports: readonly Report[]): HealthCheck {
   const state =
     ageMs === undefined
       ? "no complete recovery point is known yet"
-      : `the last complete recovery point is ${ageText(ageMs)} old`;
+      : `the last complete recovery point is ${durationText(ageMs)} old`;
   const problems = [
     ...damagedBackup(reports),
     ...failing(reports, "backup"),
     ...restoreProblems(reports),
     ...warnIf(ageMs === undefined ? stale > 0 : ageMs > POINT_AGE_INTERVALS_MAX * intervalMs, {
       title: "The backup is out of date",
-      why: `Records should be in the backup within ${ageText(intervalMs)}, but ${state}.`,
+      why: `Records should be in the backup within ${durationText(intervalMs)}, but ${state}.`,
       remedy:
         stale > 0 && failing(reports, "claim").length === 0
           ? `The newest point is behind in ${countText(stale, "partition")}. Give each partition a leader that runs Moldau.`
@@ -111,7 +111,7 @@ function backupHealth(reports: readonly Report[]): HealthCheck {
 /** Each broker verifies its own replicas, so the oldest verification counts. */
 function verificationText(reports: readonly Report[]): string {
   const ages = reports.map(({ verification }) => verification.ageMs);
-  return smallest(ages) < 0 ? "not verified yet" : `verified ${ageText(largest(ages))} ago`;
+  return smallest(ages) < 0 ? "not verified yet" : `verified ${durationText(largest(ages))} ago`;
 }
 
 function damagedBackup(reports: readonly Report[]): HealthProblem[] {
@@ -154,7 +154,9 @@ function failing(reports: readonly Report[], task: keyof typeof FAILURE_TITLES):
 function stalledUploads(reports: readonly Report[]): HealthProblem[] {
   const waits = reports
     .filter(({ copyWaitMs }) => copyWaitMs > COPY_WAIT_MS_MAX)
-    .map(({ waitingPartition, copyWaitMs }) => `${waitingPartition} for ${ageText(copyWaitMs)}`);
+    .map(
+      ({ waitingPartition, copyWaitMs }) => `${waitingPartition} for ${durationText(copyWaitMs)}`,
+    );
   return warnIf(waits.length > 0, {
     title: "Uploads are stalled",
     why: `Segments have waited in ${named(waits)}, so the disks grow beyond the local retention.`,
@@ -187,11 +189,4 @@ function offsetsText(ranges: BucketReport["lost"]): string {
         `offsets ${startOffset} to ${endOffset} of ${topicPartitionName(topic, partition)}`,
     ),
   );
-}
-
-function ageText(ms: number): string {
-  const seconds = Math.round(ms / 1000);
-  if (seconds < 120) return countText(seconds, "second");
-  const minutes = Math.round(seconds / 60);
-  return minutes < 120 ? countText(minutes, "minute") : countText(Math.round(minutes / 60), "hour");
 }

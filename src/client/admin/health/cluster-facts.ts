@@ -1,5 +1,6 @@
 /** Asks every node for its state, so that neither a node that hangs nor a missing controller hides the rest. */
 import type { BucketReport } from "../../../protocol/bucket-report.ts";
+import type { DamageReport } from "../../../protocol/damage-report.ts";
 import type { RecoveryReport } from "../../../protocol/recovery-report.ts";
 import type { BrokerConnection } from "../../../wire/connection.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
@@ -7,6 +8,7 @@ import { AuthorizationError, KafkaError, UnsupportedError } from "../../errors.t
 import { describeBrokersAt, type BrokerDescription } from "../brokers.ts";
 import { ConfigResourceType } from "../config-values.ts";
 import { describeConfigs } from "../configs.ts";
+import { describeDamageAt } from "../damage.ts";
 import { listTopicsAt, type TopicDescription } from "../describe-topics.ts";
 import { describeLogDirsAt, type LogDir } from "../log-dirs.ts";
 import { describeQuorumAt, latestObserver, type QuorumDescription } from "../quorum.ts";
@@ -31,6 +33,8 @@ export interface NodeFacts extends BrokerDescription {
   readonly logDirs: readonly LogDir[] | undefined;
   /** Only a broker of Moldau that has a bucket reports it. */
   readonly bucket?: BucketReport | undefined;
+  /** Apache Kafka and earlier versions of Moldau do not report it. */
+  readonly damage?: DamageReport | undefined;
 }
 
 /** The input of the rules of health. */
@@ -63,7 +67,7 @@ export interface ClusterFactsOptions {
 }
 
 type ControllerFacts = Pick<ClusterFacts, "quorum" | "recovery">;
-type Probe = Partial<Pick<NodeFacts, "failure" | "lastSeenMs" | "logDirs" | "bucket">>;
+type Probe = Partial<Pick<NodeFacts, "failure" | "lastSeenMs" | "logDirs" | "bucket" | "damage">>;
 
 /** Collects the facts. It throws only if no node describes the cluster. */
 export async function clusterFacts(
@@ -92,10 +96,10 @@ export async function clusterFacts(
       : undefined,
   ]);
   const nodes = brokers.map((broker): NodeFacts => {
-    const { failure, logDirs, bucket, lastSeenMs } = probes.get(broker.id) ?? {};
+    const { failure, logDirs, bucket, damage, lastSeenMs } = probes.get(broker.id) ?? {};
     const earlierMs = before?.nodes.find(({ id }) => id === broker.id)?.lastSeenMs;
     const seenMs = lastSeenMs ?? lastFetchMs(quorum, broker.id) ?? earlierMs;
-    return { ...broker, failure, logDirs, bucket, lastSeenMs: seenMs };
+    return { ...broker, failure, logDirs, bucket, damage, lastSeenMs: seenMs };
   });
   const isLimited = wasLimited || authorizedOperations?.includes("describe") === false;
   return {
@@ -168,8 +172,16 @@ async function probe(
   }
   if (reached instanceof KafkaError) return { failure: reached };
   const lastSeenMs = cluster.platform.clock.nowMs();
-  if (cluster.isOfControllers || wasLimited) return { lastSeenMs };
-  const question = { partitions: withReplicas ? undefined : [], includeBucket: true };
+  if (wasLimited) return { lastSeenMs };
+  if (cluster.isOfControllers) {
+    const damage = await orError(describeDamageAt(reached, { isController: true }, soon(cluster)));
+    return damage instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, damage };
+  }
+  const question = {
+    partitions: withReplicas ? undefined : [],
+    includeBucket: true,
+    includeDamage: true,
+  };
   const storage = await orError(describeLogDirsAt(reached, question, soon(cluster)));
   return storage instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, ...storage };
 }

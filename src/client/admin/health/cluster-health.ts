@@ -1,6 +1,7 @@
 import { brokersHealth, directoriesHealth } from "./broker-health.ts";
 import { bucketHealth } from "./bucket-health.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
+import { damageHealth } from "./damage-health.ts";
 import type { HealthCheck } from "./health-check.ts";
 import { partitionsHealth } from "./partition-health.ts";
 import { quorumHealth } from "./quorum-health.ts";
@@ -13,7 +14,7 @@ import { withoutRestores } from "./restore-health.ts";
  */
 export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): HealthCheck[] {
   const quorum = quorumHealth(facts, needsAllVoters);
-  if (facts.isOfControllers) return [quorum, ...recoveryHealth(facts)];
+  if (facts.isOfControllers) return [quorum, ...recoveryHealth(facts), ...damageHealth(facts)];
   return [
     brokersHealth(facts),
     ...partitionsHealth(withoutRestores(facts)),
@@ -21,5 +22,6 @@ export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): 
     ...bucketHealth(facts),
     quorum,
     ...recoveryHealth(facts),
+    ...damageHealth(facts),
   ];
 }

@@ -213,6 +213,7 @@ function Node({
               <Pair name="Lag">
                 <Lag node={node} />
               </Pair>
+              <Damage node={node} />
             </>
           ) : null}
         </dl>
@@ -279,6 +280,36 @@ function Lag({ node }: { node: NodeRow }): JSX.Element {
     <span class="badge warn">
       {format.plural(outOfSync, "replica")} behind{by}
     </span>
+  );
+}
+
+function Damage({ node: { damage } }: { node: NodeRow }): JSX.Element {
+  if (damage === undefined)
+    return (
+      <Pair name="Damage">
+        <Unknown />
+      </Pair>
+    );
+  const { damaged, repairs, acceptedLosses, scrubAgeMs, scrubShare } = damage;
+  return (
+    <>
+      <Pair name="Damage">
+        {damaged === 0 ? (
+          "none known"
+        ) : (
+          <span class="badge bad">{format.plural(damaged, "damaged replica")}</span>
+        )}
+        {repairs === 0 ? "" : `, ${format.plural(repairs, "repair")} since the start`}
+        {acceptedLosses === 0
+          ? ""
+          : `, ${format.plural(acceptedLosses, "loss", "losses")} accepted`}
+      </Pair>
+      <Pair name="Last scrub">
+        {scrubAgeMs === undefined ? "none yet" : `${format.roughly(scrubAgeMs)} ago`}
+        {scrubShare === undefined ? "" : `; one is running (${Math.floor(scrubShare * 100)} %)`}
+        {damage.isScrubScheduled ? "" : "; the schedule is off"}
+      </Pair>
+    </>
   );
 }
 

@@ -4,6 +4,7 @@ import type { HostPlatform } from "../../../platform/host-platform.ts";
 import type { RunningNode } from "../../../server/node.ts";
 import { addBackup, backupFamilies } from "./backup-metrics.ts";
 import { addController, controllerFamilies } from "./controller-metrics.ts";
+import { addDamage, damageFamilies } from "./damage-metrics.ts";
 import { Exposition } from "./exposition.ts";
 import { addGroups, groupFamilies } from "./group-metrics.ts";
 import { addProcess, processFamilies } from "./process-metrics.ts";
@@ -22,6 +23,7 @@ export const nodeFamilies: readonly MetricFamily[] = [
   quorumFamilies,
   controllerFamilies,
   replicaFamilies,
+  damageFamilies,
   trafficFamilies,
   tieringFamilies,
   backupFamilies,
@@ -58,6 +60,7 @@ export class NodeMetrics {
 function* addNode(out: Exposition, node: WatchedNode): Steps<void> {
   addStatus(out, node);
   addQuorum(out, node);
+  addDamage(out, node);
   yield* addRequests(out, node);
   if (node.config.get("process.roles").includes("controller")) yield* addController(out, node);
   if (node.roles.lifecycle === undefined || node.phase() !== "serving") return;

@@ -1,0 +1,168 @@
+import { describeBrokersAt, type BrokerDescription } from "../../../client/admin/brokers.ts";
+import { damagedLogs, damageProblems } from "../../../client/admin/health/damage-health.ts";
+import { named } from "../../../client/admin/health/health-check.ts";
+import { askScrubber, scrubNode, type NodeScrub } from "../../../client/admin/scrub.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { bytesText, durationText } from "../../../core/quantity-text.ts";
+import type { DamageReport } from "../../../protocol/damage-report.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { printItems } from "../../output/listing.ts";
+import type { Column } from "../../output/table.ts";
+import type { ScrubRow } from "../../shapes/cluster.ts";
+import type { clusterScrub } from "../../specs/cluster.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import { reportDryRun } from "../../terminal/dry-run.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { printProblem, Problem } from "../../terminal/problem.ts";
+import { drawProgress, progressBar } from "../../terminal/progress.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+
+/** `moldau cluster scrub`. */
+export function run(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof clusterScrub>,
+): Promise<ExitCode> {
+  return withCluster(terminal, options, async (cluster) => {
+    const nodes = await chosenNodes(cluster, options.broker);
+    const startsScrub = !options.status && !options["dry-run"];
+    const results = await (startsScrub && !options["no-wait"]
+      ? scrubWithProgress(terminal, cluster, nodes)
+      : Promise.all(nodes.map((node) => askScrubber(cluster, node, { startsScrub }))));
+    if (options["dry-run"] && !options.status) {
+      const steps = results.map(({ nodeId, error }) =>
+        error === undefined ? `scrub node ${nodeId}` : `skip node ${nodeId}: ${error}`,
+      );
+      return reportDryRun(terminal, steps);
+    }
+    const items = results.map(scrubRow);
+    await printItems(terminal, options, {
+      items,
+      id: ({ nodeId }) => String(nodeId),
+      empty: "",
+      columns,
+    });
+    const asJson = options.output === "json" || options.output === "ndjson";
+    for (const problem of results.flatMap(problemsOf)) printProblem(terminal, problem, asJson);
+    const known = items.filter(({ damaged }) => damaged !== null);
+    if (known.length === 0 || known.some(({ damaged }) => damaged?.length !== 0))
+      return ExitCode.failed;
+    return known.length < items.length ? ExitCode.partial : ExitCode.ok;
+  });
+}
+
+async function chosenNodes(
+  cluster: Cluster,
+  only: number | undefined,
+): Promise<readonly BrokerDescription[]> {
+  const deadline = cluster.deadline();
+  const { brokers } = await deadline.retry(async () =>
+    describeBrokersAt(cluster, await cluster.anyConnection(deadline), deadline, {
+      includeFencedBrokers: true,
+    }),
+  );
+  const chosen = brokers.filter(({ id }) => only === undefined || id === only);
+  if (only === undefined || chosen.length > 0) return chosen;
+  throw new Problem(
+    "MLD3012",
+    `${only} is none of the nodes ${brokers.map(({ id }) => id).join(", ")}`,
+    {
+      exitCode: ExitCode.notFound,
+      remedy:
+        "reach brokers with -b, and nodes that are only controllers with --bootstrap-controller",
+    },
+  );
+}
+
+async function scrubWithProgress(
+  terminal: Terminal,
+  cluster: Cluster,
+  nodes: readonly BrokerDescription[],
+): Promise<NodeScrub[]> {
+  const latest = new Map<number, DamageReport["scrub"]>();
+  const show = (id: number, { scrub }: DamageReport): void => {
+    if (latest.size === 0)
+      drawProgress(terminal, "The nodes finish the scrub even if you stop this command.\n");
+    const all = [...latest.set(id, scrub).values()];
+    const done = all.reduce((sum, { scrubbedBytes }) => sum + scrubbedBytes, 0);
+    const total = all.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
+    const state = all.some(({ isRunning }) => isRunning)
+      ? `${bytesText(done)} of ${bytesText(total)}`
+      : "waiting for repairs";
+    drawProgress(terminal, `${progressBar(total === 0 ? 1 : done / total)}  ${state}`);
+  };
+  try {
+    return await Promise.all(
+      nodes.map((node) => scrubNode(cluster, node, (report) => show(node.id, report))),
+    );
+  } finally {
+    drawProgress(terminal, "");
+  }
+}
+
+function problemsOf({ nodeId, report, error }: NodeScrub): Problem[] {
+  if (report === undefined)
+    return [new Problem("MLD1045", `the state of node ${nodeId} is unknown: ${error}`)];
+  return damageProblems(nodeId, report).map(
+    ({ title, why, remedy }) => new Problem("MLD1044", `${title}. ${why}`, { remedy }),
+  );
+}
+
+function scrubRow({ nodeId, report, error }: NodeScrub): ScrubRow {
+  const scrub = report?.scrub;
+  const completeAgeMs = scrub === undefined || scrub.completeAgeMs < 0 ? null : scrub.completeAgeMs;
+  const pass = scrub?.isRunning === true || completeAgeMs !== null ? scrub : undefined;
+  const idle = completeAgeMs === null ? "never run" : "complete";
+  return {
+    nodeId,
+    state: scrub === undefined ? "unknown" : scrub.isRunning ? "running" : idle,
+    scrubbedBytes: pass?.scrubbedBytes ?? null,
+    totalBytes: pass?.totalBytes ?? null,
+    found: pass?.damagedFiles ?? null,
+    damaged: report === undefined ? null : damagedLogs(report),
+    repairs: report?.repairs ?? null,
+    completeAgeMs,
+    intervalMs: scrub?.intervalMs ?? null,
+    error: error ?? null,
+  };
+}
+
+const columns: readonly Column<ScrubRow>[] = [
+  { title: "node", field: "nodeId", of: ({ nodeId }) => nodeId, right: true },
+  { title: "state", of: ({ state }) => state },
+  {
+    title: "verified",
+    field: "scrubbedBytes",
+    of: ({ scrubbedBytes }) => scrubbedBytes,
+    text: ({ state, scrubbedBytes, totalBytes }) =>
+      scrubbedBytes === null
+        ? null
+        : bytesText(scrubbedBytes) +
+          (state === "running" ? ` of ${bytesText(totalBytes ?? 0)}` : ""),
+    right: true,
+  },
+  { title: "totalBytes", of: ({ totalBytes }) => totalBytes, programsOnly: true },
+  { title: "found", of: ({ found }) => found, right: true },
+  {
+    title: "still damaged",
+    field: "damaged",
+    of: ({ damaged }) => damaged?.join(" "),
+    text: ({ damaged }) => (damaged === null ? "unknown" : named(damaged) || "none"),
+    color: ({ damaged }) => (damaged !== null && damaged.length > 0 ? "red" : undefined),
+  },
+  { title: "repairs", of: ({ repairs }) => repairs, right: true, wide: true },
+  {
+    title: "last complete",
+    field: "completeAgeMs",
+    of: ({ completeAgeMs }) => completeAgeMs,
+    text: ({ completeAgeMs }) =>
+      completeAgeMs === null ? null : `${durationText(completeAgeMs)} ago`,
+  },
+  {
+    title: "interval",
+    field: "intervalMs",
+    of: ({ intervalMs }) => intervalMs,
+    text: ({ intervalMs }) => (intervalMs === 0 ? "off" : intervalMs && durationText(intervalMs)),
+  },
+  { title: "error", of: ({ error }) => error, programsOnly: true },
+];
