@@ -49,6 +49,8 @@ export const damageReport = struct("DamageReport", {
   /** False from Apache Kafka, an earlier Moldau, and a node that has not loaded its logs. */
   isKnown: bool("0+"),
   scrub: nested("0+", scrubReport),
+  /** The scrubber skips these directories. */
+  offlineDirectories: array("0+", "string"),
   damagedReplicas: int32("0+"),
   /** A bounded part of the damaged replicas, beginning with those that need the operator. */
   replicas: array("0+", damagedReplica),

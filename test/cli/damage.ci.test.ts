@@ -4,8 +4,10 @@ import { test } from "node:test";
 import { acceptLoss } from "../../src/client/admin/damage.ts";
 import { connect } from "../../src/client/connect.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
-import { followRecipe } from "../docs/recipes.fixture.ts";
-import { Machines, STATIC } from "./machines.fixture.ts";
+import { crc32c } from "../../src/core/crc32c.ts";
+import { batchOf } from "../../src/storage/storage.fixture.ts";
+import { ACCEPT, fill, flip, follow, health, SEGMENT, values } from "./damage.fixture.ts";
+import { Machines } from "./machines.fixture.ts";
 import { jsonLines } from "./moldau.fixture.ts";
 
 const ALONE = [
@@ -13,34 +15,6 @@ const ALONE = [
   "default.replication.factor=1",
   "min.insync.replicas=1",
 ];
-const SEGMENT = "/data/orders-0/00000000000000000000.log";
-const ACCEPT = "topic accept-loss orders --partition 0";
-
-async function fill(machines: Machines): Promise<void> {
-  await machines.ok("topic create orders -p 1 -c flush.messages=1");
-  for (const value of ["first", "second", "third", "fourth"])
-    await machines.ok(`produce orders ${value}`);
-}
-
-function flip(machines: Machines, id: number, text: string, path = SEGMENT): void {
-  const disk = machines.diskOf(id);
-  disk.flipBits(path, disk.readWritten(path).indexOf(text), 1);
-}
-
-async function values(machines: Machines): Promise<string> {
-  const records = await machines.lines("consume orders --from earliest -e -o ndjson");
-  return records.map(({ offset, value }) => `${String(offset)}:${String(value)}`).join(" ");
-}
-
-async function health(machines: Machines, ...flags: string[]): Promise<string> {
-  const checks = jsonLines((await machines.run(["cluster", "health", ...flags])).stdout);
-  const { status, detail, problems } = checks.find(({ check }) => check === "damage")!;
-  return [status, detail, problems].flat().join(": ");
-}
-
-function follow(machines: Machines, recipe: string): Promise<string> {
-  return followRecipe(recipe, 0, (command) => machines.ok(command.split(" ").slice(1)));
-}
 
 async function damagedNode(machines: Machines): Promise<void> {
   await machines.start(1, ...ALONE);
@@ -95,53 +69,6 @@ test("a broker gives up only confirmed offsets, and putting the file back loses 
   assert.equal(await values(machines), "0:first 1:second 2:third 3:fourth");
 });
 
-test("a scrub sets off a repair, and a loss is accepted only if all replicas are damaged", async () => {
-  using machines = new Machines();
-  await machines.startAll([1, 2, 3], STATIC);
-  await fill(machines);
-  flip(machines, 3, "second");
-  assert.partialDeepStrictEqual(await machines.lines("cluster scrub --broker 3"), [
-    { nodeId: 3, state: "complete", found: 1, damaged: [], repairs: 1 },
-  ]);
-  assert.equal(
-    await health(machines),
-    "ok: none known; no complete scrub yet; repairs: 1 on node 3",
-  );
-  await machines.ok("cluster health --wait 1m");
-
-  await machines.nodes.get(3)!.close();
-  const partial = await machines.run("cluster scrub");
-  assert.equal(partial.code, 5);
-  assert.match(partial.stderr, /MLD1045.*node 3/);
-  for (const id of [1, 2, 3]) flip(machines, id, "third");
-  assert.equal((await machines.run("cluster scrub")).code, 1);
-  assert.match((await machines.run(`${ACCEPT} --yes`)).stderr, /MLD1046.*another replica may still have/);
-  await machines.start(3, STATIC);
-  assert.equal((await machines.run("cluster scrub")).code, 1);
-  await follow(machines, "accept-loss");
-  assert.equal(await values(machines), "0:first 1:second 3:fourth");
-  await machines.ok("cluster scrub");
-});
-
-test("a dedicated controller scrubs and repairs its metadata log", async () => {
-  using machines = new Machines();
-  await Promise.all([
-    machines.startAll([1, 2], STATIC),
-    machines.start(3, STATIC, "process.roles=controller"),
-  ]);
-  await machines.ok("topic create orders -r 1");
-  await machines.pause(1000);
-  flip(machines, 3, "orders", SEGMENT.replace("orders", "__cluster_metadata"));
-  const flag = "--bootstrap-controller=one:9093";
-  assert.partialDeepStrictEqual((await machines.lines(`cluster scrub ${flag}`)).at(-1), {
-    nodeId: 3,
-    found: 1,
-    damaged: [],
-  });
-  assert.match(await health(machines, flag), /^ok: .*scrub \d+ seconds? ago; repairs: 1 on node 3/);
-  assert.equal((await machines.run("cluster scrub --broker 3")).code, 3);
-});
-
 test("a broker that ignores the tagged fields is unknown, and never sound", async () => {
   using machines = new Machines();
   machines.replaceRoute = (route) =>
@@ -180,4 +107,38 @@ test("the interval changes at once, and the remedy for an overdue scrub works", 
     /^warning: .*3 days ago.*Run: moldau (.*)/.exec(await health(machines)) ?? [];
   await machines.ok(remedy);
   assert.match(await health(machines), /^ok/);
+});
+
+test("a partition whose compaction has stopped without damage is named until it is deleted", async () => {
+  using machines = new Machines();
+  const { logManager } = (await machines.start(1, ...ALONE)).state;
+  await machines.ok("topic create prices -p 1 -c cleanup.policy=compact");
+  const log = logManager.logOf({ topic: "prices", partition: 0 })!;
+  // The batch has a valid checksum, but wrongly claims to be compressed.
+  const batch = batchOf(1, { timestamp: machines.time.nowMs() }).fill(1, 22, 23);
+  batch.writeUInt32BE(crc32c(batch, 21), 17);
+  log.appendAsFollower(batch.fill(0, 12, 16), machines.time.nowMs());
+  log.roll();
+  await machines.ok("produce prices a:1 -K :");
+  await machines.pause(60_000);
+  assert.match(await machines.ok("cluster health"), /broker 1 has stopped compacting prices-0/);
+  await machines.ok("topic delete prices --yes");
+  assert.doesNotMatch(await machines.ok("cluster health"), /compact/);
+});
+
+test("deleting a damaged topic makes the node healthy", async () => {
+  using machines = new Machines();
+  await damagedNode(machines);
+  await machines.ok("topic delete orders --yes");
+  await machines.ok("cluster health --wait 1m");
+});
+
+test("a scrub fails if a device fails during it", async () => {
+  using machines = new Machines();
+  await machines.start(1, ...ALONE, "log.dirs=/data,/other", "metadata.log.dir=/metadata");
+  await fill(machines);
+  machines.diskOf(1).faults.plan({ operation: "read", path: "/data/", times: Infinity });
+  const { code, stderr } = await machines.run("cluster scrub");
+  assert.equal(code, 1);
+  assert.match(stderr, /MLD1008 node 1 cannot verify \/data/);
 });

@@ -28,6 +28,9 @@ export function reportDamage(
   const damage: DamageReport = {
     isKnown: true,
     scrub: { ...status, completeAgeMs: status.completeAgeMs ?? -1 },
+    offlineDirectories: logManager
+      .directories()
+      .flatMap(({ isOffline, path }) => (isOffline ? path : [])),
     damagedReplicas: damaged.length,
     replicas: damaged.slice(0, LISTED_MAX).map((replica) => ({
       ...replica,

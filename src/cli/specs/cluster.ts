@@ -58,7 +58,6 @@ export const clusterScrub = command({
     ["moldau cluster scrub", "all brokers; exit code 1 if damage remains"],
     ["moldau cluster scrub --status", "progress, and the age of the last complete scrub"],
   ],
-  changes: true,
   shape: async () => (await shapes()).scrubShape,
 });
 

@@ -228,7 +228,7 @@ export class Scrubber {
     this.#state = { complete: { beganMs, endedMs, bytes, damagedFiles } };
     const result =
       damagedFiles === 0
-        ? "all files are sound"
+        ? "the verified files are sound"
         : `it found ${countText(damagedFiles, "damaged file")}`;
     logger.info(
       `the scrub has verified ${bytesText(bytes)} in ${durationText(endedMs - beganMs)}: ${result}`,

@@ -44,9 +44,8 @@ export function run(
     });
     const asJson = options.output === "json" || options.output === "ndjson";
     for (const problem of results.flatMap(problemsOf)) printProblem(terminal, problem, asJson);
-    const known = items.filter(({ damaged }) => damaged !== null);
-    if (known.length === 0 || known.some(({ damaged }) => damaged?.length !== 0))
-      return ExitCode.failed;
+    const known = results.filter(({ report }) => report !== undefined);
+    if (known.length === 0 || known.flatMap(problemsOf).length > 0) return ExitCode.failed;
     return known.length < items.length ? ExitCode.partial : ExitCode.ok;
   });
 }
@@ -88,7 +87,7 @@ async function scrubWithProgress(
     const total = all.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
     const state = all.some(({ isRunning }) => isRunning)
       ? `${bytesText(done)} of ${bytesText(total)}`
-      : "waiting for repairs";
+      : "verified; waiting for any repairs";
     drawProgress(terminal, `${progressBar(total === 0 ? 1 : done / total)}  ${state}`);
   };
   try {
@@ -103,9 +102,16 @@ async function scrubWithProgress(
 function problemsOf({ nodeId, report, error }: NodeScrub): Problem[] {
   if (report === undefined)
     return [new Problem("MLD1045", `the state of node ${nodeId} is unknown: ${error}`)];
-  return damageProblems(nodeId, report).map(
+  const damaged = damageProblems(nodeId, report).map(
     ({ title, why, remedy }) => new Problem("MLD1044", `${title}. ${why}`, { remedy }),
   );
+  const offline = report.offlineDirectories.map(
+    (path) =>
+      new Problem("MLD1008", `node ${nodeId} cannot verify ${path}, which is offline`, {
+        remedy: "check the disk and the node's log, then restart the node",
+      }),
+  );
+  return [...damaged, ...offline];
 }
 
 function scrubRow({ nodeId, report, error }: NodeScrub): ScrubRow {

@@ -21,12 +21,16 @@ interface NodeReport extends DamageReport {
 }
 
 /** The check `damage`, and the check `compaction` if it has stopped somewhere. */
-export function damageHealth({ nodes }: Pick<ClusterFacts, "nodes">): HealthCheck[] {
+export function damageHealth({ nodes, quorum }: ClusterFacts): HealthCheck[] {
   const reports = nodes.flatMap(({ id, damage }) =>
     damage === undefined ? [] : { ...damage, id },
   );
   const unknown = nodes.filter(({ damage }) => damage === undefined).map(({ id }) => String(id));
-  return [damageCheck(reports, unknown), ...compactionHealth(reports)];
+  const check = damageCheck(reports, unknown);
+  const voters = typeof quorum === "string" ? [] : quorum.voters;
+  const areAllAsked = voters.every(({ replicaId }) => nodes.some(({ id }) => id === replicaId));
+  const detail = check.detail + (areAllAsked ? "" : "; dedicated controllers were not asked");
+  return [{ ...check, detail }, ...compactionHealth(reports)];
 }
 
 function damageCheck(reports: readonly NodeReport[], unknown: readonly string[]): HealthCheck {
