@@ -129,6 +129,8 @@ export class LogMender {
 
   /** Ends the damage of the segments that were replaced, also by an earlier attempt. */
   async finish(): Promise<void> {
+    // A deleted segment without records is no damage, but it cannot be synced until it is re-created.
+    this.log.checks.checkFiles();
     if (!(await this.log.damage.mended())) throw this.interrupted("its files cannot be synced");
   }
 

@@ -39,13 +39,21 @@ test("a follower keeps the last copy, and uploads it once it leads", () =>
     await backup.next(2);
     const { file, sizeBytes } = tiered.leader().log.segments[0]!;
     tiered.cluster.world.host("node-1").disk.flipBits(file.path, sizeBytes - 2, 1);
+    // The damaged leader hands the partition over by itself.
+    const heal = tiered.bucket.plan({
+      host: "node-2",
+      operation: "put",
+      key: ".log",
+      times: Infinity,
+    });
     for (const key of tiered.objects()) await backup.store.delete(key);
     await untilVerified(tiered, { retainedPartitions: ["orders-0"] }, 2);
     await tiered.alter({ "local.retention.bytes": 0 });
     await tiered.logged("warnings", /a damaged local copy cannot repair the backup/);
     await backup.next();
     assert.deepEqual([tiered.replica(2).log.localStartOffset, tiered.objects()], [0, []]);
-    await tiered.stop(1);
+    assert.match(tiered.cluster.errors.shift()!, /orders-0 is damaged/);
+    heal();
     await tiered.offloaded();
     assert.deepEqual((await readEverything(tiered, backup)).damaged, []);
   }));
