@@ -81,8 +81,11 @@ const parts: ReadonlyMap<string, Part> = new Map(
       debian: CLIENT_PROGRAMS,
     },
     chaos: {
-      about: "kills of three nodes, with every connection on a network thread",
-      commands: () => [["chaos", "--nodes", "3", "--cycles", "10", "--transactions"]],
+      about: "kills and damaged files of three nodes, with every connection on a network thread",
+      commands: (seed) => [
+        ["chaos", "--nodes", "3", "--cycles", "10", "--transactions"],
+        ["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`],
+      ],
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },

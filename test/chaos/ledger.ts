@@ -27,6 +27,10 @@ export class Ledger {
     return this.#failures;
   }
 
+  get failureCount(): number {
+    return [...this.#failures.values()].reduce((sum, { length }) => sum + length, 0);
+  }
+
   fail(invariant: string, message: string): void {
     this.#failures.get(invariant)?.push(message);
   }
@@ -125,15 +129,22 @@ export class Ledger {
     return count;
   }
 
-  /** A copy of the log that transactions made: the values of each partition must be the same, in the same order. */
-  auditCopies(records: readonly LoggedRecord[], copies: readonly LoggedRecord[]): void {
+  /**
+   * A copy of the log that transactions made: the values of each partition must be the same, in the same order. A copy that
+   * is not complete may lack its end.
+   */
+  auditCopies(
+    records: readonly LoggedRecord[],
+    copies: readonly LoggedRecord[],
+    { isComplete = true } = {},
+  ): void {
     const valuesOf = (partition: number, of: readonly LoggedRecord[]): string[] =>
       of.filter((record) => record.partition === partition).map(({ value }) => value);
     for (const partition of new Set(records.map((record) => record.partition))) {
       const [wanted, found] = [valuesOf(partition, records), valuesOf(partition, copies)];
       const index = wanted.findIndex((value, i) => value !== found[i]);
       const place = index < 0 && found.length > wanted.length ? wanted.length : index;
-      if (place < 0) continue;
+      if (place < 0 || (!isComplete && place === found.length)) continue;
       const message = `partition ${partition}, record ${place}: ${found[place]} instead of ${wanted[place]}`;
       this.fail(
         "transactions copy each record once, in order, and nothing that was aborted",

@@ -32,7 +32,11 @@ export class Nodes {
     this.replicationFactor = Math.min(REPLICAS_MAX, dataDirs.size);
   }
 
-  static async prepare(scratch: string, counts: NodeCounts): Promise<Nodes> {
+  static async prepare(
+    scratch: string,
+    counts: NodeCounts,
+    settings: Readonly<Record<string, string>>,
+  ): Promise<Nodes> {
     if (counts.kafka > 0) await javaClassPath();
     const replicas = Math.min(REPLICAS_MAX, counts.nodes);
     const nodes = new MixedNodes(scratch, {
@@ -47,6 +51,7 @@ export class Nodes {
       "transaction.state.log.replication.factor": String(replicas),
       "transaction.state.log.min.isr": String(Math.max(1, replicas - 1)),
       "group.initial.rebalance.delay.ms": "100",
+      ...settings,
     });
     const dataDirs = new Map<number, string>();
     for (let id = 1; id <= counts.nodes; id++) {
@@ -78,9 +83,23 @@ export class Nodes {
     if (this.#running.delete(id)) await this.#nodes.stop(id, "SIGKILL");
   }
 
+  /** Stops a node cleanly. */
+  async stop(id: number): Promise<void> {
+    if (this.#running.delete(id)) await this.#nodes.stop(id);
+  }
+
+  dataDirOf(id: number): string {
+    return this.#dataDirs.get(id)!;
+  }
+
+  /** The lines that a node has printed since the last call. */
+  newOutput(id: number): string {
+    return this.#nodes.newOutput(id);
+  }
+
   /** Deletes all data of a node that does not run. */
   loseDisk(id: number): void {
-    rmSync(this.#dataDirs.get(id)!, { recursive: true });
+    rmSync(this.dataDirOf(id), { recursive: true });
   }
 
   /** Stops a node's process for a time: it keeps its connections and answers nothing. */

@@ -15,9 +15,11 @@ import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { clientKinds, prepareClients, startClient, type Client } from "./clients.ts";
+import { damageInvariants, DamageRounds } from "./damage-rounds.ts";
 import { Ledger, type LoggedRecord } from "./ledger.ts";
 import { Nodes, SEGMENT_BYTES } from "./nodes.ts";
 import { readTopic, whatLags } from "./reading.ts";
+import { SMALL_FILES } from "./round-data.ts";
 
 const TOPIC = "chaos";
 const GROUP = "chaos-readers";
@@ -61,11 +63,12 @@ const invariants = [
 const { values } = parseArgs({
   options: {
     nodes: { type: "string", default: "1" },
-    cycles: { type: "string", default: "20" },
+    cycles: { type: "string" },
+    damage: { type: "string", default: "0" },
     crashes: { type: "string", default: "0" },
     minutes: { type: "string", default: "0" },
     seed: { type: "string", default: "1" },
-    rate: { type: "string", default: "150" },
+    rate: { type: "string" },
     kafka: { type: "string", default: "0" },
     pauses: { type: "boolean", default: false },
     transactions: { type: "boolean", default: false },
@@ -82,11 +85,13 @@ interface ChaosOptions {
   readonly crashShare: number;
   /** Whether transactions copy the topic. */
   readonly transactions: boolean;
+  /** The number of rounds that damage a file. */
+  readonly damage: number;
 }
 
 /** A run of so many kills. */
 class Chaos {
-  readonly ledger = new Ledger(invariants);
+  readonly ledger: Ledger;
   readonly #scratch: string;
   readonly #random: SimRandom;
   readonly #nodes: Nodes;
@@ -102,6 +107,8 @@ class Chaos {
   readonly #recoveriesMs: number[] = [];
 
   constructor(scratch: string, nodes: Nodes, options: ChaosOptions) {
+    const more = options.damage > 0 ? Object.values(damageInvariants) : [];
+    this.ledger = new Ledger([...invariants, ...more]);
     this.#options = options;
     this.#scratch = scratch;
     this.#random = new SimRandom(options.seed, "chaos");
@@ -128,6 +135,35 @@ class Chaos {
       this.#clients.push(startClient({ ...common, ...copier, args: places }));
     }
     await this.#untilClientsWork();
+    if (this.#options.damage > 0) await this.#damageFiles();
+    if (cycles > 0 || durationMs > 0) await this.#killNodes(cycles, durationMs);
+    await this.#end();
+  }
+
+  async #damageFiles(): Promise<void> {
+    const { ledger } = this;
+    const { seed, damage } = this.#options;
+    const auditLoad = async (): Promise<void> => {
+      this.#checkAlive();
+      const copies = await readTopic(this.#nodes.bootstrap, COPY, PARTITIONS);
+      ledger.auditCopies(await this.#audit(), copies, { isComplete: false });
+      if (ledger.failureCount > 0) throw new Error("an invariant of the load is broken");
+    };
+    const topics = [TOPIC, COPY];
+    const rounds = new DamageRounds({ nodes: this.#nodes, ledger, seed, topics, auditLoad });
+    await rounds.prepare();
+    for (let round = 1; round <= damage; round++) {
+      await rounds.round(round);
+      if (round % ROW_EVERY !== 0) continue;
+      await this.#untilGroupsCatchUp();
+      const copied = await this.#look();
+      console.log(`${ledger.acknowledgedCount} records acknowledged, ${copied} copied`);
+    }
+    await rounds.finish();
+    console.log(`${damage} rounds of damage`);
+  }
+
+  async #killNodes(cycles: number, durationMs: number): Promise<void> {
     const counts = ["kills", "acknowledged", "consumed", "copied"];
     console.log(rowOf(...counts, "start p50 ms", "start max ms", "broken"));
     const endMs = performance.now() + durationMs;
@@ -140,7 +176,6 @@ class Chaos {
         `${this.#recoveriesMs.length} of them of all nodes, with a lost disk; in sync after ${longestMs} ms at most`,
       );
     }
-    await this.#end();
   }
 
   /** Kills all clients and nodes. */
@@ -275,9 +310,11 @@ class Chaos {
   }
 
   /** Reads everything: what was acknowledged before the reading began must be there. */
-  async #audit(): Promise<void> {
+  async #audit(): Promise<LoggedRecord[]> {
     this.#gather();
-    this.ledger.audit(await readTopic(this.#nodes.bootstrap, TOPIC, PARTITIONS));
+    const records = await readTopic(this.#nodes.bootstrap, TOPIC, PARTITIONS);
+    this.ledger.audit(records);
+    return records;
   }
 
   /** Counts the active controller. Resolves with the number of records that committed transactions have copied. */
@@ -292,7 +329,7 @@ class Chaos {
     this.#gather();
     const sorted = [...this.#startsMs].sort((a, b) => a - b);
     const median = sorted[Math.floor(sorted.length / 2)] ?? 0;
-    const broken = [...this.ledger.failures.values()].reduce((sum, { length }) => sum + length, 0);
+    const broken = this.ledger.failureCount;
     const { acknowledgedCount, consumedCount } = this.ledger;
     const counts = [cycle, acknowledgedCount, consumedCount, copied];
     console.log(rowOf(...counts, median, sorted.at(-1) ?? 0, broken));
@@ -353,7 +390,12 @@ function rowOf(...cells: readonly (string | number)[]): string {
     .join("");
 }
 
-const crashShare = Number(values.crashes) / Math.max(1, Number(values.cycles));
+const damage = Number(values.damage);
+if (!Number.isInteger(damage) || damage < 0 || (damage > 0 && values.nodes !== "3")) {
+  refuseUsage("--damage needs a number of rounds, and --nodes 3", "See test/chaos/README.md.");
+}
+const cycles = Number(values.cycles ?? (damage > 0 ? 0 : 20));
+const crashShare = Number(values.crashes) / Math.max(1, cycles);
 if (crashShare > 0 && (crashShare > 1 || Number(values.nodes) < 3)) {
   refuseUsage(
     "--crashes needs at least three nodes, and at least as many --cycles",
@@ -361,14 +403,20 @@ if (crashShare > 0 && (crashShare > 1 || Number(values.nodes) < 3)) {
   );
 }
 const scratch = mkdtempSync(join(tmpdir(), "moldau-chaos-"));
-const nodes = await Nodes.prepare(scratch, {
-  nodes: Number(values.nodes),
-  kafka: Number(values.kafka),
+const counts = { nodes: Number(values.nodes), kafka: Number(values.kafka) };
+const nodes = await Nodes.prepare(scratch, counts, damage > 0 ? SMALL_FILES : {});
+const chaos = new Chaos(scratch, nodes, {
+  seed: Number(values.seed),
+  // Each round of damage reads all records.
+  rate: values.rate ?? (damage > 0 ? "20" : "150"),
+  pauses: values.pauses,
+  transactions: values.transactions || damage > 0,
+  crashShare,
+  damage,
 });
-const chaos = new Chaos(scratch, nodes, { ...values, seed: Number(values.seed), crashShare });
 let problem: unknown;
 try {
-  await chaos.run(Number(values.cycles), Number(values.minutes) * 60_000);
+  await chaos.run(cycles, Number(values.minutes) * 60_000);
 } catch (thrown) {
   problem = thrown;
 } finally {
@@ -386,5 +434,5 @@ if (problem !== undefined) {
 }
 if (values.keep || failed > 0) console.log(`kept: ${scratch}`);
 else rmSync(scratch, { recursive: true });
-printResult(invariants.length + (problem === undefined ? 0 : 1) - failed, failed);
+printResult(chaos.ledger.failures.size + (problem === undefined ? 0 : 1) - failed, failed);
 process.exit();

@@ -49,6 +49,8 @@ export class MixedNodes {
   readonly #options: MixedNodesOptions;
   readonly #nodes = new Map<number, MixedNode>();
   readonly #running = new Map<number, Running>();
+  /** Every process that was started, and how much of its output `newOutput` has returned. */
+  readonly #outputs: { readonly id: number; readonly running: Running; seen: number }[] = [];
   #starts = 0;
 
   /** `settings` are those of every node. */
@@ -78,6 +80,18 @@ export class MixedNodes {
     return running;
   }
 
+  /** The lines that the processes of a node have printed since the last call. */
+  newOutput(id: number): string {
+    let lines = "";
+    for (const entry of this.#outputs.filter((one) => one.id === id)) {
+      const output = entry.running.output();
+      const end = output.lastIndexOf("\n") + 1;
+      lines += output.slice(entry.seen, end);
+      entry.seen = end;
+    }
+    return lines;
+  }
+
   /** Starts a node as one of the products. Resolves when it answers. */
   async start(id: number, product: Product): Promise<void> {
     const process = await this.launch(id, product);
@@ -101,10 +115,11 @@ export class MixedNodes {
     const command =
       product === "kafka"
         ? await prepareKafka({ ...common, ...(await this.#java()) })
-        : await prepareMoldau(common);
+        : await prepareMoldau({ ...common, args: ["--console", "0"] });
     const env = { CLUSTER_ID: KAFKA_CLUSTER_ID, ...this.#options.envOf?.(id) };
     const running = start(command.program, command.args, logPath, { env });
     this.#running.set(id, running);
+    this.#outputs.push({ id, running, seen: 0 });
     return running;
   }
 

@@ -19,7 +19,7 @@ export interface MoldauCommand {
 }
 
 /** The sources, or what `MOLDAU_BIN` names: a built or packed Moldau. */
-function moldauBin(): string {
+export function moldauBin(): string {
   return process.env.MOLDAU_BIN ?? join(root, "src", "cli", "bin.ts");
 }
 
