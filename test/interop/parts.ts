@@ -14,6 +14,7 @@ import { clientSecurityPart } from "./parts/client-security.ts";
 import { clientSharePart } from "./parts/client-share.ts";
 import { clientTelemetryPart } from "./parts/client-telemetry.ts";
 import { ownClientPart } from "./parts/client.ts";
+import { damagePart } from "./parts/damage.ts";
 import { debeziumPart } from "./parts/debezium.ts";
 import { loginsPart } from "./parts/logins.ts";
 import { compactionPart } from "./parts/compaction.ts";
@@ -133,6 +134,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   mixedClusterPart,
   mixedCrashPart,
   mixedVotersPart,
+  damagePart,
   olderKafkaPart,
   tieringPart,
   migrationPart,
