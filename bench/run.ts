@@ -61,6 +61,10 @@ if (process.argv[2] === "client") {
   buildMoldau();
   const { measureVerification } = await import("./verify.ts");
   await measureVerification(process.argv.slice(3));
+} else if (process.argv[2] === "scrub") {
+  await bundleBroker();
+  const { measureScrubbing } = await import("./scrub.ts");
+  await measureScrubbing(process.argv.slice(3));
 } else if (process.argv[2] === "starts") {
   const { measureStarts } = await import("./starts.ts");
   await measureStarts(process.argv.slice(3));

@@ -22,7 +22,8 @@ const SMALL_REQUESTS_MS = 1000;
 
 type Arguments = Readonly<Record<string, string | number>>;
 
-async function load(
+/** Runs a mode of `wire-load.ts`, and returns what it has measured. */
+export async function load(
   broker: Broker,
   mode: string,
   args: Arguments,
