@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { objectStoreOf } from "../../src/testing/test-broker.ts";
+import { assertNoAlarm } from "../streams/state/sample-files.fixture.ts";
 import {
   logOf,
   openSample,
@@ -31,6 +32,7 @@ for (const name of readdirSync(SAMPLES)) {
       [...VALUES, "new"],
     );
     assert.equal(countObjects(), 9);
+    await assertNoAlarm(broker);
     await (await broker.connect()).admin.deleteTopics([orders.name]);
     await broker.clock.advance(3000);
     assert.equal(countObjects(), 0);

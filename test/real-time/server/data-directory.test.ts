@@ -105,17 +105,22 @@ async function open(t: TestContext, name: "clean" | "killed"): Promise<Opened> {
       ],
     },
   });
+  const warnings: string[] = [];
+  const warn = (message: string): void => void warnings.push(message);
+  const logger = { ...silentLogger, warn, error: warn, child: () => logger };
   const node = await startNode({
     platform: { ...nodeHostPlatform, clock: clockFrom(facts.trees[name].lastWriteMs) },
     config,
-    logger: silentLogger,
+    logger,
   });
   const address = { host: "127.0.0.1", port: node.port };
   const client = await RawClient.connect(nodeHostPlatform.network, address);
   t.after(async () => {
     client.close();
+    await node.broker.logManager.scrubber.scrubNow();
     await node.close();
     rmSync(folder, { recursive: true });
+    assert.doesNotMatch(warnings.join("\n"), /damaged/);
   });
   return { node, client };
 }

@@ -10,7 +10,7 @@ import { avro, json, topic, type Codec, type Kafka } from "../../../src/client/i
 import { session, sliding, streams, tumbling } from "../../../src/streams/index.ts";
 import type { App, Stream } from "../../../src/streams/index.ts";
 import type { TestBroker } from "../../../src/testing/index.ts";
-import { openBroker, pack, START_MS } from "./sample-files.fixture.ts";
+import { assertNoAlarm, openBroker, pack, START_MS } from "./sample-files.fixture.ts";
 
 export const KEY_SAMPLES = join(import.meta.dirname, "..", "..", "fixtures", "stream-keys");
 
@@ -187,7 +187,9 @@ export async function continueKeySample(
   const warnings: string[] = [];
   const warn = (message: string): void => void warnings.push(message);
   const kafka = await broker.connect({ logger: { debug() {}, info() {}, warn, error: warn } });
-  return { results: await run(broker, kafka, sample, SECOND_HALF), warnings };
+  const results = await run(broker, kafka, sample, SECOND_HALF);
+  await assertNoAlarm(broker, { hasIndexes: false });
+  return { results, warnings };
 }
 
 async function runFirstHalf(sample: Sample): Promise<void> {

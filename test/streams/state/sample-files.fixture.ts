@@ -1,12 +1,14 @@
 /** Packs, unpacks and opens the files of a broker and a stream program. */
+import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
+import { runningNodeOf } from "../../../src/testing/test-broker.ts";
 import { testBroker, type TestBroker, type TestBrokerOptions } from "../../../src/testing/index.ts";
 
 export const START_MS = 1_800_000_000_000;
 /** Files that the broker or the instance makes again. */
-const MADE_AGAIN = /^instance\.|^\.space-reserve$|index$/;
+const MADE_AGAIN = /^instance\.|^\.space-reserve$/;
 
 export function openBroker(
   folder: string,
@@ -23,6 +25,17 @@ export function openBroker(
     path: join(folder, "broker"),
     ...options,
   });
+}
+
+/** Scrubs the files of a broker, which must not have reported any damage since its start. Some samples were packed without indexes. */
+export async function assertNoAlarm(broker: TestBroker, { hasIndexes = true } = {}): Promise<void> {
+  const { logManager } = runningNodeOf(broker)!.broker;
+  await logManager.scrubber.scrubNow();
+  const lines = broker.log.filter(
+    (line) => hasIndexes || !/index was damaged or missing/.test(line),
+  );
+  assert.doesNotMatch(lines.join("\n"), /damaged/);
+  assert.equal(logManager.damageEvents.found, 0);
 }
 
 /** Writes those files of a sample into a folder whose paths match. */

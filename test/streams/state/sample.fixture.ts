@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { json, topic } from "../../../src/client/index.ts";
 import { hopping, session, sliding, streams, type Stream } from "../../../src/streams/index.ts";
 import type { TestBroker } from "../../../src/testing/index.ts";
-import { openBroker, pack, START_MS } from "./sample-files.fixture.ts";
+import { assertNoAlarm, openBroker, pack, START_MS } from "./sample-files.fixture.ts";
 
 export const SAMPLES = join(import.meta.dirname, "..", "..", "fixtures", "stream-state");
 const HOUR_MS = 3_600_000;
@@ -152,6 +152,7 @@ export async function continueSample(
   const kafka = await broker.connect({ logger: { debug() {}, info() {}, warn, error: warn } });
   await using _running = await program().start(kafka, { folder: join(folder, "state") });
   await send(broker, SECOND_HALF);
+  await assertNoAlarm(broker, { hasIndexes: false });
   return {
     results: (await broker.topic(results).records()).map(({ value }) => String(value)).sort(),
     warnings,

@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { batchesIn } from "../../src/records/record-batch.ts";
+import { temporaryFolder } from "../../src/streams/state/state.fixture.ts";
+import { runningNodeOf, type TestBroker } from "../../src/testing/test-broker.ts";
+import { openBroker, START_MS, unpack } from "../streams/state/sample-files.fixture.ts";
+import { logOf, MARKED, SAMPLES, segmentPath, SOUND, VALUES } from "./sample.fixture.ts";
+
+const HOUR_MS = 3_600_000;
+
+const open = (folder: string): Promise<TestBroker> =>
+  openBroker(folder, START_MS + HOUR_MS, { seed: 3 });
+
+function lostOffsets(broker: TestBroker, topic: string): number[][] {
+  return logOf(broker, topic).damage.ranges.map(({ fromOffset, toOffset }) => [
+    fromOffset,
+    toOffset,
+  ]);
+}
+
+for (const sample of readdirSync(SAMPLES)) {
+  const unpacked = (t: TestContext): string => {
+    const folder = temporaryFolder(t);
+    unpack(join(SAMPLES, sample), folder, /./);
+    return folder;
+  };
+
+  test(`the damage marker and the last scrub of ${sample} are read, without any other alarm`, async (t) => {
+    await using broker = await open(unpacked(t));
+    assert.deepEqual(lostOffsets(broker, MARKED), [[1, 2]]);
+    assert.ok(logOf(broker, MARKED).damage.sinceMs! < START_MS + HOUR_MS);
+    const { scrubber } = runningNodeOf(broker)!.broker.logManager;
+    assert.equal(Math.round(scrubber.status().completeAgeMs! / HOUR_MS), 1);
+    await scrubber.scrubNow();
+    const records = await broker.topic(SOUND).records();
+    assert.deepEqual(
+      records.map(({ value }) => String(value)),
+      VALUES,
+    );
+    const others = broker.log.filter((line) => !line.includes(`${MARKED}-0`));
+    assert.doesNotMatch(others.join("\n"), /(warn|error).*damaged/i);
+  });
+
+  test(`the inventory of ${sample} shows that a segment was deleted with its indexes`, async (t) => {
+    const folder = unpacked(t);
+    for (const suffix of [".log", ".index", ".timeindex", ".snapshot"]) {
+      rmSync(segmentPath(folder, SOUND, 2).replace(/\.log$/, suffix), { force: true });
+    }
+    await using broker = await open(folder);
+    assert.deepEqual(lostOffsets(broker, SOUND), [[2, 3]]);
+  });
+
+  test(`the record of the metadata log of ${sample} shows that the last batch is missing`, async (t) => {
+    const folder = unpacked(t);
+    const path = segmentPath(folder, "__cluster_metadata", 0);
+    const bytes = readFileSync(path);
+    truncateSync(path, bytes.length - [...batchesIn(bytes)].at(-1)!.sizeBytes);
+    await assert.rejects(async () => (await open(folder)).close(), {
+      code: "STORAGE_FILE_DAMAGED",
+    });
+  });
+}
