@@ -23,6 +23,8 @@ const damageMarker = message("DamageMarker", FORMAT_TRAITS, {
   refetchTo: int64("0+"),
   /** The names of the folders with those segments. */
   keptFolders: array("0+", "string"),
+  /** If the log has lost its end in a crash, no offset from here on was used. Otherwise it is 0. */
+  unusedFrom: int64("0+", { tag: 9, taggedVersions: "0+" }),
 });
 export type DamageMarker = ValueOf<typeof damageMarker>;
 
@@ -33,6 +35,7 @@ export function newMarker(sinceMs: number): DamageMarker {
     rebuilt: [],
     refetchTo: -1,
     keptFolders: [],
+    unusedFrom: 0,
   };
 }
 

@@ -34,6 +34,9 @@ import {
 import { replayFrom } from "./transaction-replay.ts";
 import { HeaderDigest } from "../segments/header-digest.ts";
 
+/** More records than a partition takes between two checkpoints. */
+const UNRECORDED_OFFSETS_MAX = 10_000_000;
+
 /** What the inventory and the checkpoints say about a log. */
 interface AuditedLog {
   readonly folder: string;
@@ -355,14 +358,21 @@ export class LoadAudit {
       !marker.segments.some((one) => one.baseOffset === baseOffset);
     const found = segments.all.filter((segment) => hasLost(segment) && isNew(segment));
     if (found.length === 0) return;
-    this.marker = { ...marker, segments: [...marker.segments, ...lossesOf(found)] };
+    const last = segments.all.at(-1)!;
+    const fileBytes = environment.disk.status(last.file.path)?.sizeBytes ?? -1;
+    // After a crash only the file knew where the log ended.
+    const isEndUnknown = !this.#log.wasClosed && found.includes(last) && fileBytes < last.sizeBytes;
+    const unusedFrom = isEndUnknown
+      ? last.digest.endOffset + UNRECORDED_OFFSETS_MAX
+      : marker.unusedFrom;
+    this.marker = { ...marker, unusedFrom, segments: [...marker.segments, ...lossesOf(found)] };
     try {
       writeDamageMarker(environment.disk, this.#log.folder, this.marker);
     } catch (error) {
       if (!isTemporaryDiskError(error)) throw error;
       directory.survives(error);
       // The log writes the marker as soon as it can, because its segments differ from these.
-      this.marker = marker;
+      this.marker = { ...marker, unusedFrom };
     }
   }
 }

@@ -5,6 +5,9 @@ import { losePowerAfter } from "../power-loss.fixture.ts";
 import { batchOf, TOPIC_ID } from "../storage.fixture.ts";
 import { damageLogs, DamageScene, FOLDER, PLACE } from "./damaged-log.fixture.ts";
 import { noValidBatch } from "../storage-error.ts";
+import { acceptLoss } from "../mending/accept-loss.ts";
+import { LogMender } from "../mending/log-mender.ts";
+import { silentLogger } from "../../logging/logger.ts";
 
 const INVENTORY = "/data/moldau-inventory";
 
@@ -298,3 +301,23 @@ test("a scrub restores the small files of a log and the inventory", async () => 
     before,
   );
 });
+
+for (const pattern of [/\.log$/, /orders-0/]) {
+  test(`no offset is used again if ${pattern} is deleted after a crash, before the inventory has the end`, async () => {
+    const scene = await filled(1, { segmentBytes: 100_000 });
+    for (let i = 0; i < 5; i++) append(scene);
+    const usedTo = scene.log.logEndOffset;
+    scene.host.kill();
+    remove(scene, pattern);
+    await scene.start();
+    await scene.start();
+    const { log, world, manager } = scene;
+    const { signal } = new AbortController();
+    const mender = new LogMender(log, { clock: world.clock, signal, supply: (range) => [range] });
+    const options = { disk: manager.disk, random: manager.random, logger: silentLogger };
+    const planned = await scene.wait(acceptLoss(mender, { ...options, dryRun: true }));
+    assert.deepEqual(await scene.wait(acceptLoss(mender, { ...options, dryRun: false })), planned);
+    assert.deepEqual(planned.lost, [{ fromOffset: 0, toOffset: log.logEndOffset }]);
+    assert.deepEqual([log.logEndOffset >= usedTo, append(scene)], [true, ErrorCode.NONE]);
+  });
+}

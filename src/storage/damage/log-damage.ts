@@ -66,6 +66,11 @@ export class LogDamage {
     return this.#ranges.length > 0 && this.#ranges.at(-1)!.toOffset >= this.#log.logEndOffset;
   }
 
+  /** The first offset that no record has ever had. It is above the log end if a crash has left the lost end unknown. */
+  get unusedFrom(): number {
+    return Math.max(this.#log.logEndOffset, this.isEndLost ? this.#marker!.unusedFrom : 0);
+  }
+
   /** Whether aborts may be unknown, so that aborted records would look committed. */
   get hidesTransactions(): boolean {
     return this.#hidesTransactions;

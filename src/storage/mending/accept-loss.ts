@@ -40,6 +40,9 @@ export async function acceptLoss(mender: LogMender, options: LossOptions): Promi
   const { abortedTransactions } = plan;
   const lost: OffsetSpan[] = [];
   for (const gap of plan.gaps) addSpan(lost, gap);
+  const { unusedFrom } = log.damage;
+  const isEndUnknown = lost.length > 0 && unusedFrom > log.logEndOffset;
+  if (isEndUnknown) addSpan(lost, { fromOffset: log.logEndOffset, toOffset: unusedFrom });
   if (options.dryRun) return { lost, abortedTransactions };
   if (lost.length > 0) {
     const folder = await keepFiles(mender, options);
@@ -47,6 +50,10 @@ export async function acceptLoss(mender: LogMender, options: LossOptions): Promi
       `${log.name} is damaged, and gives up the offsets ${formatSpans(lost)} as the operator has asked`,
       { abortedTransactions, ...(folder === undefined ? {} : { keptIn: folder }) },
     );
+    if (isEndUnknown) {
+      log.extendLostEnd(unusedFrom);
+      plan = await planLoss(mender);
+    }
     if (plan.unplaced.some(({ next }) => next === undefined)) {
       // The markers get new offsets. The log takes no appends until they are written.
       log.extendLostEnd(
