@@ -4,7 +4,7 @@ import { TestClock } from "../../coordinator/runtime/test-clock.fixture.ts";
 import type { WrittenState } from "../../coordinator/share/share-coordinator.ts";
 import { batchesOf, textOfBatches } from "../../coordinator/share/state-batches.fixture.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { buildBatch, buildControlBatch } from "../../records/build.ts";
+import { BatchBuilder, buildBatch, buildControlBatch } from "../../records/build.ts";
 import { promisesSettled } from "../../platform/simulated/clock.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { logConfig, openManager, TOPIC_ID } from "../../storage/storage.fixture.ts";
@@ -58,11 +58,16 @@ export function textOfAcquired(acquired: AcquiredRecords | Promise<AcquiredRecor
     .join(", ");
 }
 
-/** `0-4` is a batch, `0-4 of 7` one in a transaction of producer 7, and `5 abort 7` or `5 commit 7` a marker. */
+/** `0-4` is a batch, `0-4 empty` one without records, `0-4 of 7` one in a transaction of producer 7, and `5 abort 7` or `5 commit 7` a marker. */
 function batchOf(text: string): Buffer {
   const [range = "", kind, producer] = text.split(" ");
   const [baseOffset = 0, lastOffset = baseOffset] = range.split("-").map(Number);
   const place = { baseOffset, partitionLeaderEpoch: 0 };
+  if (kind === "empty")
+    return new BatchBuilder(place).finish({
+      lastOffsetDelta: lastOffset - baseOffset,
+      maxTimestamp: -1,
+    });
   const records = Array.from({ length: lastOffset - baseOffset + 1 }, () => {
     return { timestamp: 0, key: null, value: Buffer.from("job") };
   });

@@ -142,6 +142,13 @@ test("records behind a long gap come when those before it are done", async (t) =
   assert.equal(scene.acquire("a"), "90000-90001");
 });
 
+test("the offsets of a batch without records are skipped like a gap", async (t) => {
+  const scene = new Scene(t, { log: "0-1, 2-89999 empty, 90000-90001, 90002-90003 empty, 90004" });
+  assert.equal(scene.acquire("a"), "0-1");
+  await scene.acknowledge("a", "0-1 accept");
+  assert.equal(scene.acquire("a"), "90000-90001, 90004-90004");
+});
+
 test("a log that cannot be read gives its error, and locks nothing", (t) => {
   const scene = new Scene(t);
   scene.partition.log.abandon();

@@ -234,8 +234,10 @@ export class SharePartition {
         continue;
       }
       if (count >= maxRecords || (count > 0 && this.#exceedsLocks(baseOffset, locksMax))) break;
-      const isAfterGap = baseOffset > this.#records.nextOffset();
-      if (isAfterGap && !this.#records.skipGap(baseOffset, windowMax)) break;
+      // After an accepted loss, a batch without records can have millions of offsets.
+      const gapEnd = batch.count === 0 ? lastOffset + 1 : baseOffset;
+      if (gapEnd > this.#records.nextOffset() && !this.#records.skipGap(gapEnd, windowMax)) break;
+      if (batch.count === 0) continue;
       end = batch.at + batch.sizeBytes;
       if (batch.isControl || isAborted(batch.producerId, baseOffset)) {
         this.#records.archive(baseOffset, lastOffset);

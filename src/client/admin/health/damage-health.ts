@@ -42,7 +42,11 @@ function damageCheck(reports: readonly NodeReport[], unknown: readonly string[])
     const items = reports.flatMap((report) =>
       damagedLogs(report).map((name) => `${report.id}:${name}`),
     );
-    return checkWith("damage", problems, items);
+    const check = checkWith("damage", problems, items);
+    // The usual detail counts problems, and one problem stands for all further replicas of a broker.
+    const isCut = reports.some(({ damagedReplicas }) => damagedReplicas > EXPLAINED_MAX);
+    const count = reports.reduce((sum, { damagedReplicas }) => sum + damagedReplicas, 0);
+    return isCut ? { ...check, detail: `${count} replicas are damaged` } : check;
   }
   if (unknown.length === 0) return plainCheck("damage", "ok", summary(reports));
   const others = reports.length === 0 ? "" : `; elsewhere ${summary(reports)}`;
