@@ -91,7 +91,8 @@ class StartRepair {
     const isAlone = this.#isAlone;
     const lostRecords = found.lostRecords ?? this.#lostFolder() ?? this.#lostMarker();
     const unrepaired = lostRecords ?? directory.readLoss();
-    if (unrepaired !== undefined && isAlone && !acceptsLoss) throw onlyCopyDamaged(unrepaired);
+    if (unrepaired !== undefined && isAlone && !acceptsLoss)
+      throw onlyCopyDamaged(unrepaired, found);
     // An only voter has no rival, and begins an epoch above that of its log.
     const lost = lostRecords ?? (isAlone ? undefined : found.lostVote);
     const findings = new Set([...found.findings, ...(lost === undefined ? [] : [lost])]);
@@ -202,11 +203,15 @@ function restoreTopicId(disk: Disk, folder: string): void {
   }
 }
 
-function onlyCopyDamaged(finding: Finding): MoldauError {
+function onlyCopyDamaged(finding: Finding, { hasMetadata }: FolderInspection): MoldauError {
+  const withoutCopy = hasMetadata
+    ? 'To continue with the metadata before the damage and lose all later changes, run "moldau quorum recover".'
+    : "No usable metadata is left on this node. To begin a new cluster without the old topics, rename or empty " +
+      "all its data directories, and start it again.";
   return new MoldauError(`${describeDamage(finding)}, and no other controller has the metadata`, {
     code: "STORAGE_FILE_DAMAGED",
     remedy:
       'Put the file back from a copy, or restore the node: from its bucket with "moldau restore", or from a backup of its ' +
-      'directories. To continue with the metadata before the damage and lose all later changes, run "moldau quorum recover".',
+      `directories. ${withoutCopy}`,
   });
 }

@@ -7,6 +7,7 @@ const STATE = `${FOLDER}/quorum-state`;
 const CHECKPOINT = "/data/moldau-quorum-checkpoint";
 const FIRST = `${FOLDER}/00000000000000000000.log`;
 const REFUSED = { code: "STORAGE_FILE_DAMAGED", remedy: /moldau restore.*moldau quorum recover/ };
+const NOTHING_LEFT = { ...REFUSED, remedy: /^(?!.*quorum recover).*rename or empty all its data/ };
 
 async function stoppedOnlyVoter(snapshots = 0) {
   const quorum = await FilledQuorum.start(1, 1, snapshots);
@@ -53,8 +54,12 @@ test("an only voter refuses each kind of damage to its last segment", async () =
 test("an only voter refuses to begin a new cluster after its folder was deleted", async () => {
   const { node, disk } = await stoppedOnlyVoter();
   disk.removeTree(FOLDER);
-  await assert.rejects(node.start(), REFUSED);
-  await assert.rejects(node.start(), REFUSED);
+  await assert.rejects(node.start(), NOTHING_LEFT);
+  await assert.rejects(node.start(), NOTHING_LEFT);
+  node.kill();
+  disk.rename("/data", "/data.old");
+  await node.start();
+  assert.ok(node.driver.isLeader);
 });
 
 test("a wrong epoch is found even if it fits between its neighbours", async () => {
@@ -83,7 +88,7 @@ test("without a checkpoint, an invalid batch is damage only if a valid one follo
   const { quorum, node, disk } = await stoppedOnlyVoter();
   disk.remove(CHECKPOINT);
   disk.flipBits(FIRST, 200, 1);
-  await assert.rejects(node.start(), REFUSED);
+  await assert.rejects(node.start(), NOTHING_LEFT);
   disk.flipBits(FIRST, 200, 1);
   harms["a lost end"](disk, quorum.lastOf(node, ".log"), (bound) => bound - 1);
   await node.start();

@@ -32,6 +32,8 @@ export class FolderInspection {
   /** The last voter set in the sound files. */
   readonly voters: VoterSet | undefined;
   readonly isEmpty: boolean;
+  /** Whether the sound files have any records of the state machine. */
+  readonly hasMetadata: boolean;
   /** The offset below which records are known to be committed. */
   committed: number;
   lostRecords: Finding | undefined;
@@ -62,7 +64,8 @@ export class FolderInspection {
     // A node writes this file before its first record.
     if (election === undefined && synced === undefined && segments.endOffset > base.offset)
       this.lostVote ??= this.#found(directory.electionPath, "it is missing");
-    const bootstrap = this.#checkBootstrap(snapshot !== undefined || segments.hasData);
+    this.hasMetadata = snapshot !== undefined || (segments.hasData && segments.endOffset > 0);
+    const bootstrap = this.#checkBootstrap(this.hasMetadata);
     this.voters = segments.voters ?? snapshot?.voters ?? bootstrap?.voters;
   }
 
