@@ -55,6 +55,8 @@ export interface LogToLoad {
   readonly isSameBoot?: boolean;
   /** The log ends before its first damaged batch. This is for the metadata log, whose owner looks for damage first. */
   readonly cutsAtDamage?: boolean;
+  /** A clean stop has synced the folder itself and its metadata file, although the log is recovered. */
+  readonly isFolderSynced?: boolean;
 }
 
 /** Creates the folder and the files of an empty log. A failure leaves no folder: the next attempt may be in another directory. */

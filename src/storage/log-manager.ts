@@ -158,6 +158,7 @@ export class LogManager {
       logs: this.#logs,
       directory: this.#directories.metadata,
       intervalMs: settings.scrubIntervalMs ?? Infinity,
+      checkpoint: () => this.checkpoint(),
       isDiskBusy: () =>
         this.areWritesThrottled || !this.#environment.coldReads.hasRoomFor(COLD_READ_BYTES_MAX),
     });
@@ -321,6 +322,9 @@ export class LogManager {
           logStartOffset: options.logStartOffset ?? 0,
           highWatermark: 0,
           cutsAtDamage: true,
+          isFolderSynced:
+            this.#inventories.isContinued &&
+            this.#cleanShutdowns.get(log.directory)?.wasClean === true,
         })
       : createLog(this.#environment, log);
     this.#inventories.writeId();
@@ -665,7 +669,6 @@ export class LogManager {
       for (const directory of this.#directories.logDirs) {
         if (!directory.isLoaded || directory.isOffline) continue;
         try {
-          if (this.#metadataLog?.directory.isOffline === false) this.#inventories.writeId();
           this.#inventories.of(directory).rewrite();
           this.#inventories.of(directory).saveNow();
           const isDamaged = (log: Log): boolean =>

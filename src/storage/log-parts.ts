@@ -28,6 +28,8 @@ export interface LogParts {
   readonly recoveryPoint: number;
   /** Its folder, the names in it and its metadata file may not be on the disk. */
   readonly namesUnsynced: boolean;
+  /** A clean stop has synced the folder itself and its metadata file, although the log is recovered. */
+  readonly isFolderSynced?: boolean;
   /** Bytes that recovery found and that may not be on the disk. */
   readonly unflushedBytes: number;
   /** The segments with these bytes. */

@@ -99,6 +99,8 @@ export class QuorumCheckpoint {
     } finally {
       file?.close();
     }
+    // The name of a new file can wait for the next write, because no outdated file can return in its place.
+    if (file !== undefined && this.#nameChanges === 1) return;
     if (this.#nameChanges > this.#syncedChanges) this.#disk.syncDirectory(parentOf(this.#path));
     this.#syncedChanges = this.#nameChanges;
   }

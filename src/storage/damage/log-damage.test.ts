@@ -321,3 +321,19 @@ for (const pattern of [/\.log$/, /orders-0/]) {
     assert.deepEqual([log.logEndOffset >= usedTo, append(scene)], [true, ErrorCode.NONE]);
   });
 }
+
+for (const pattern of [/\.cleaned$/, /meta\.properties$/]) {
+  test(`after ${pattern} is deleted on a running node, lost segments are still noticed`, async () => {
+    const scene = await filled(1);
+    scene.manager.openMetadataLog({ config: scene.config });
+    remove(scene, pattern);
+    scene.host.disk.remove(scene.log.segments[1]!.file.path);
+    scene.log.checks.checkFiles();
+    assert.equal(scene.log.isOffline, false);
+    await scene.world.clock.advance(6000);
+    scene.host.losePower();
+    remove(scene, /orders-0\/0{20}\./);
+    await scene.start();
+    assert.equal(lostOffsets(scene).length, 2);
+  });
+}

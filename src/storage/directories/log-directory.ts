@@ -1,10 +1,18 @@
 import { messageOf } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
-import { parentOf, writeFileAtomically, type Disk, type DiskLock } from "../../platform/disk.ts";
+import {
+  DiskError,
+  parentOf,
+  writeFileAtomically,
+  type Disk,
+  type DiskLock,
+} from "../../platform/disk.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { OffsetCheckpoint } from "../checkpoint-file.ts";
 import { indicatesDamage, LogDirectoryError } from "../storage-error.ts";
+import { META_PROPERTIES_FILE } from "./meta-properties.ts";
+import { readWithSpare } from "./spare-copy.ts";
 
 export const LOCK_FILE = ".lock";
 export const CLEAN_SHUTDOWN_FILE = ".kafka_cleanshutdown";
@@ -139,7 +147,9 @@ export class LogDirectory {
 
   /** Throws if not only one file, but the whole directory is gone or unreadable. */
   checkDevice(): void {
-    this.#disk.readFile(`${this.path}/meta.properties`);
+    const path = `${this.path}/${META_PROPERTIES_FILE}`;
+    if (readWithSpare(this.#disk, path) === undefined)
+      throw new DiskError("not-found", "read", path);
   }
 
   /** The free bytes and the size of the volume. */

@@ -46,7 +46,9 @@ export function restoreFromSpare(
 export function keepSpare(disk: Disk, path: string): void {
   const bytes = readWithSpare(disk, path);
   if (bytes === undefined || readCopy(disk, path)?.equals(bytes) === true) return;
-  writeIfPossible(disk, copyPathOf(path), seal({ content: bytes.toString("latin1") }));
+  const copy = seal({ content: bytes.toString("latin1") });
+  const isFirst = disk.status(copyPathOf(path)) === undefined;
+  writeIfPossible(disk, copyPathOf(path), copy, isFirst ? createFile : writeFileAtomically);
 }
 
 /** Such as `moldau-meta-checkpoint` for `meta.properties`. */
@@ -76,10 +78,26 @@ function damageOf(bytes: Buffer | undefined, copy: Buffer): string | undefined {
 }
 
 /** A node with a full disk must start. */
-function writeIfPossible(disk: Disk, path: string, bytes: Buffer): void {
+function writeIfPossible(
+  disk: Disk,
+  path: string,
+  bytes: Buffer,
+  write = writeFileAtomically,
+): void {
   try {
-    writeFileAtomically(disk, path, bytes);
+    write(disk, path, bytes);
   } catch (error) {
     if (!isTemporaryDiskError(error)) throw error;
+  }
+}
+
+/** A torn copy counts as none, and the next checkpoint syncs its name. */
+function createFile(disk: Disk, path: string, bytes: Uint8Array): void {
+  const file = disk.open(path, "create");
+  try {
+    file.write(bytes, 0, bytes.length, 0);
+    file.datasyncNow();
+  } finally {
+    file.close();
   }
 }

@@ -74,6 +74,7 @@ export class LogFlusher {
     options: {
       readonly recoveryPoint: number;
       readonly namesUnsynced: boolean;
+      readonly isFolderSynced?: boolean;
       readonly unsynced: readonly LogSegment[];
       readonly logEndOffset: () => number;
     },
@@ -92,7 +93,8 @@ export class LogFlusher {
     // A clean stop does not sync a log without records.
     const namesUnsynced = options.namesUnsynced || options.logEndOffset() === 0;
     this.#folderChanged = namesUnsynced;
-    this.#namesUnsynced = namesUnsynced;
+    const isFolderSynced = options.isFolderSynced === true && options.logEndOffset() > 0;
+    this.#namesUnsynced = namesUnsynced && !isFolderSynced;
   }
 
   /** The first offset that may not be on the disk. */

@@ -1,4 +1,4 @@
-import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
+import { DiskError } from "../../platform/disk.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
 import type { LogEnvironment } from "../log-environment.ts";
@@ -21,6 +21,7 @@ export class Inventories {
   readonly #metadataFolder: string;
   readonly #inventories = new Map<LogDirectory, Inventory>();
   #rewrittenAtMs = -Infinity;
+  #keepsId = false;
 
   constructor(environment: LogEnvironment, logs: ReadonlyMap<string, Log>, metadataFolder: string) {
     this.#environment = environment;
@@ -31,13 +32,20 @@ export class Inventories {
     this.id = found ?? newInventoryId(environment.disk, metadataFolder, environment.clock.nowMs());
   }
 
-  /** Makes the next start trust the inventories. */
+  /**
+   * Makes the next start trust the inventories. The first flush of the metadata log syncs the name of the file. Each save
+   * repeats this, because without the file the next start would not notice lost segments.
+   */
   writeId(): void {
+    const { disk } = this.#environment;
+    const isRepeated = this.#keepsId;
+    this.#keepsId = true;
     try {
-      writeInventoryId(this.#environment.disk, this.#metadataFolder, this.id);
+      if (writeInventoryId(disk, this.#metadataFolder, this.id) && isRepeated)
+        disk.syncDirectory(this.#metadataFolder);
     } catch (error) {
-      // A node must start on a full disk. Its next start rebuilds the inventories.
-      if (!isTemporaryDiskError(error)) throw error;
+      // The metadata log meets the same error, and decides what it means.
+      if (!(error instanceof DiskError)) throw error;
     }
   }
 
@@ -78,6 +86,7 @@ export class Inventories {
 
   /** Enters what the logs have synced, and writes the files that have changed. */
   async save(): Promise<void> {
+    if (this.#keepsId) this.writeId();
     let count = 0;
     for (const log of this.#logs.values()) {
       log.listing.refresh();

@@ -33,8 +33,10 @@ export function newInventoryId(disk: Disk, metadataFolder: string, nowMs: number
   return parts.map((part) => part.toString(16).padStart(16, "0")).join("");
 }
 
-/** Creates the file, if the folder exists. The first flush of the metadata log syncs its name. */
-export function writeInventoryId(disk: Disk, metadataFolder: string, id: string): void {
-  if (disk.status(metadataFolder) === undefined) return;
-  disk.open(`${metadataFolder}/${PREFIX}${id}${CLEANED_SUFFIX}`, "write").close();
+/** Creates the file if the folder lacks it, and returns whether it has. */
+export function writeInventoryId(disk: Disk, metadataFolder: string, id: string): boolean {
+  const path = `${metadataFolder}/${PREFIX}${id}${CLEANED_SUFFIX}`;
+  if (disk.status(path) !== undefined || disk.status(metadataFolder) === undefined) return false;
+  disk.open(path, "write").close();
+  return true;
 }

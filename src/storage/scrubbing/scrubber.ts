@@ -58,6 +58,8 @@ export interface ScrubberOptions {
   readonly directory: LogDirectory;
   /** Infinity if passes run only on request. */
   readonly intervalMs: number;
+  /** Writes the inventories again, which may be damaged too. */
+  readonly checkpoint?: () => Promise<void>;
   /** Whether clients wait for the disk. */
   readonly isDiskBusy: () => boolean;
 }
@@ -222,6 +224,7 @@ export class Scrubber {
       await this.metadataLog.scrub();
       pass.damagedFiles += this.metadataLog.damageFound - before;
     }
+    if (!signal.aborted) await this.#options.checkpoint?.();
     if (signal.aborted) return;
     const { beganMs, bytes, damagedFiles } = pass;
     const endedMs = clock.monotonicMs();

@@ -409,8 +409,8 @@ test("a start needs only a few fsyncs, however many partitions there are", async
   await stop(second);
   // Formatting: three files and their names. The quorum: its checkpoint, quorum-state, their names, the log, its producer
   // snapshot, its epochs, and the names in its folder. The next start: the mark of the clean shutdown.
-  assert.ok(firstSyncs.length <= 16, firstSyncs.join("\n"));
-  assert.ok(nextSyncs.length <= 12, nextSyncs.join("\n"));
+  assert.ok(firstSyncs.length <= 14, firstSyncs.join("\n"));
+  assert.ok(nextSyncs.length <= 10, nextSyncs.join("\n"));
 });
 
 test("a controller without the role broker leads the quorum and registers no broker", async (t) => {
