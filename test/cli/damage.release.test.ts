@@ -30,6 +30,10 @@ test("a scrub sets off a repair, and a loss is accepted only if all replicas are
   );
   await machines.start(3, STATIC);
   assert.equal((await machines.run("cluster scrub")).code, 1);
+  assert.match(
+    (await machines.run(`${ACCEPT} --dry-run`)).stderr,
+    /on brokers .* may still have these records/,
+  );
   await follow(machines, "accept-loss");
   assert.equal(await values(machines), "0:first 1:second 3:fourth");
   await machines.ok("cluster scrub");

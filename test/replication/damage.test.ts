@@ -58,7 +58,10 @@ test("if all replicas are damaged, none gives up a record until the loss is acce
     // The leader notices only when a follower asks it.
     for (const id of BROKERS) scene.deleteSegment(id, 1);
     for (const id of [2, 3]) scene.logOn(id).checks.checkFiles();
-    await scene.reports(1, /^unrepairable: .*moldau topic accept-loss orders --partition 0/);
+    await scene.reports(
+      1,
+      /^unrepairable: .*broker 3 may still have.*moldau topic accept-loss orders --partition 0/,
+    );
     await scene.reports(3, /^waiting: Its leader, broker 1, cannot supply/);
     for (const id of BROKERS)
       assert.deepEqual([scene.logOn(id).logEndOffset, scene.strayFolders(id)], [30, []]);

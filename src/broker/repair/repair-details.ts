@@ -33,8 +33,17 @@ export function detailOf(partition: Partition, step: RepairStep, facts: RepairFa
     case "await-followers":
       return "It is the only in-sync replica, and leads until a follower has copied the end of its log.";
     case "lead-alone":
-      return describeSuppliers(partition, facts) ?? "No other replica can supply the records.";
+      return describeSuppliers(partition, facts) ?? describeOthers(facts);
   }
+}
+
+function describeOthers({ peers }: RepairFacts): string {
+  const damaged = peers.filter(({ isOnline }) => !isOnline).map(({ id }) => `broker ${id}`);
+  if (damaged.length === 0) return "No other replica can supply the records.";
+  return (
+    `No other replica is sound, but the files of ${damaged.join(" and ")} may still have the lost records. ` +
+    "To save them, run `moldau log dump` on those files."
+  );
 }
 
 /** Why the loss cannot be accepted yet; `undefined` if no other replica can have the records. */

@@ -17,6 +17,8 @@ import { carryOut, difference } from "../change-plan.ts";
 
 interface PlannedLoss extends LossResponse {
   readonly brokerId: number;
+  /** The brokers whose replicas are damaged too. */
+  readonly others?: readonly number[];
 }
 
 /** `moldau topic accept-loss`. */
@@ -46,9 +48,20 @@ export function run(
       const empty = `No replica of ${name} is known to be damaged. To verify the files, run: moldau cluster scrub`;
       return carryOut(terminal, options, { changes: [], empty, apply: () => Promise.resolve([]) });
     }
-    const { brokerId, lost: confirmed } = plan;
+    const { brokerId, lost: confirmed, others = [] } = plan;
+    const loss =
+      `the damaged files of ${name} on ${brokersText(others)} may still have these records. ` +
+      "They will be kept in -stray folders there, and moldau log dump reads them";
     return carryOut(terminal, options, {
-      changes: [{ kind: "partition", name, action: "alter", differences: differencesOf(plan) }],
+      changes: [
+        {
+          kind: "partition",
+          name,
+          action: "alter",
+          differences: differencesOf(plan),
+          ...(others.length > 0 && { loss }),
+        },
+      ],
       question: `Give up ${countText(lostOffsets(plan), "offset")} of ${name} permanently?`,
       countsOffsets: true,
       apply: async () => {
@@ -75,17 +88,19 @@ async function planLoss(cluster: Cluster, request: LossRequest): Promise<Planned
   const state = metadata?.partitions.find(({ partitionIndex }) => partitionIndex === partition);
   const replicas = state?.replicaNodes ?? [];
   const plans: PlannedLoss[] = [];
+  const others: number[] = [];
   let refusal: MoldauError | undefined;
   for (const brokerId of replicas.filter((id) => cluster.brokers.has(id))) {
     try {
       plans.push({ ...(await acceptLoss(cluster, brokerId, request)), brokerId });
     } catch (error) {
       if (!(error instanceof MoldauError) || error.code !== "LOSS_REFUSED") throw error;
+      others.push(brokerId);
       if (refusal === undefined || brokerId === state?.leaderId) refusal = error;
     }
   }
   const agreed = plans.find(({ isDamaged }) => isDamaged);
-  if (agreed !== undefined) return agreed;
+  if (agreed !== undefined) return { ...agreed, others };
   if (refusal !== undefined) throw refusal;
   const unknown = replicas.filter(
     (id) => !plans.some(({ brokerId, isKnown }) => brokerId === id && isKnown),
