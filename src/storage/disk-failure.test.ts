@@ -574,3 +574,17 @@ test("a write into a preallocated segment that a kill has cut at any byte is not
     assert.equal(node.append(), ErrorCode.NONE);
   }
 });
+
+test("a start after a kill does not read all the zeros of a preallocated segment", async () => {
+  const node = new Node();
+  const config = { preallocate: true, segmentBytes: 2 ** 30 };
+  await node.open(config);
+  node.append();
+  const { path } = node.log.segments[0]!.file;
+  node.host.kill();
+  const { faults } = node.host.disk;
+  faults.plan({ operation: "read", path, skip: 20, times: Infinity });
+  await node.open(config);
+  assert.equal(faults.take("read", path), undefined, "the start must need fewer than 20 reads");
+  assert.equal(node.log.logEndOffset, 1);
+});

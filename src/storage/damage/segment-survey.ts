@@ -190,7 +190,7 @@ class Walk {
   *#findBatchAfter(
     badPosition: number,
   ): FileReads<{ position: number; offset: number } | undefined> {
-    const { source: file, sizeBytes } = this.#segment;
+    const { source: file, sizeBytes, offsetLimit } = this.#segment;
     const target = Buffer.allocUnsafe(Math.min(WHOLE_WINDOW_BYTES, sizeBytes - badPosition));
     let attempts = 0;
     for (let position = badPosition; attempts < FALSE_HEADERS_MAX;) {
@@ -198,6 +198,9 @@ class Walk {
       const count = yield { file, target, length, position };
       const lastAt = count - BATCH_HEADER_BYTES;
       if (lastAt < 0) return undefined;
+      // After a crash a preallocated file ends with up to a gigabyte of zeros, which would delay the start by seconds.
+      if (offsetLimit === Infinity && Buffer.alloc(count).equals(target.subarray(0, count)))
+        return undefined;
       if (position === badPosition && batchSizeAt(target, 0) > MAGIC_AT) {
         const end = position + batchSizeAt(target, 0);
         const next = yield* this.#soundBatchAt(end);
