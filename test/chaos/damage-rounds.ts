@@ -143,14 +143,22 @@ export class DamageRounds {
     await this.#check("stored", () => assertWholeDisks(kafka, expected));
   }
 
-  /** A client may get errors until the repair ends, but never a wrong answer. */
   async #auditAnswers(): Promise<void> {
+    const verifyData = (): Promise<void> =>
+      this.#withClient((kafka) => this.#data.verify(kafka, this.#nodes.ids));
+    await Promise.all([
+      this.#untilAnswered(this.#options.auditLoad),
+      this.#untilAnswered(verifyData),
+    ]);
+  }
+
+  /** A client may get errors until the repair ends, but never a wrong answer. */
+  async #untilAnswered(audit: () => Promise<void>): Promise<void> {
     const endMs = performance.now() + REPAIR_MS_MAX;
     const codes = new Set<string>();
     for (;;) {
       try {
-        await this.#options.auditLoad();
-        return await this.#withClient((kafka) => this.#data.verify(kafka, this.#nodes.ids));
+        return await audit();
       } catch (thrown) {
         if (!(thrown instanceof KafkaError) || performance.now() > endMs) throw thrown;
         if (!codes.has(thrown.code)) console.log(`  a client got ${thrown.code}`);

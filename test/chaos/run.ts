@@ -408,7 +408,7 @@ const nodes = await Nodes.prepare(scratch, counts, damage > 0 ? SMALL_FILES : {}
 const chaos = new Chaos(scratch, nodes, {
   seed: Number(values.seed),
   // Each round of damage reads all records.
-  rate: values.rate ?? (damage > 0 ? "20" : "150"),
+  rate: values.rate ?? (damage > 0 ? "8" : "150"),
   pauses: values.pauses,
   transactions: values.transactions || damage > 0,
   crashShare,
