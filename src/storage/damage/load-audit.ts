@@ -12,7 +12,7 @@ import { readNow } from "../reading/file-reads.ts";
 import { BatchScan } from "../segments/batch-scan.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import { bareSummary, UNKNOWN } from "../segments/segment-summary.ts";
-import { indicatesDamage } from "../storage-error.ts";
+import { indicatesDamage, isFailedRead } from "../storage-error.ts";
 import { orphansAmong } from "../temporary-files.ts";
 import { reportRebuilt } from "./damage-events.ts";
 import {
@@ -30,6 +30,7 @@ import {
   repairIndexes,
   segmentOfError,
   type CheckedLog,
+  type Findings,
 } from "./segment-check.ts";
 import { replayFrom } from "./transaction-replay.ts";
 import { HeaderDigest } from "../segments/header-digest.ts";
@@ -123,14 +124,12 @@ export class LoadAudit {
         return step();
       } catch (error) {
         const segment = segmentOfError(error, this.#log.folder, this.#parts.segments.all);
-        if (
-          segment === undefined ||
-          this.#checked.includes(segment) ||
-          this.#log.cutsAtDamage === true
-        )
-          throw error;
+        if (segment === undefined || this.#log.cutsAtDamage === true) throw error;
         this.#parts.producers.state.clear(0);
-        this.#check([segment]);
+        if (!this.#checked.includes(segment)) this.#check([segment]);
+        else if (isFailedRead(error) && segment.digest.sizeBytes < segment.sizeBytes)
+          this.#checkUnlisted(segment);
+        else throw error;
       }
     }
   }
@@ -187,7 +186,7 @@ export class LoadAudit {
    * if the machine has kept running, any other invalid bytes are damage, although they were not synced, and become holes.
    */
   findsLostRecords(segment: LogSegment, scan: BatchScan, nextOffset: number): boolean {
-    const { sizeBytes, digest, synced, baseOffset } = segment;
+    const { sizeBytes, baseOffset } = segment;
     if (this.#log.isSameBoot !== true || this.#extended.includes(segment)) return false;
     const next = this.#parts.segments.all.find((one) => one.baseOffset > baseOffset);
     if (
@@ -198,9 +197,7 @@ export class LoadAudit {
     this.#extended.push(segment);
     let end = { position: sizeBytes, offset: next?.baseOffset ?? nextOffset };
     if (next === undefined) {
-      segment.digest = new HeaderDigest(bareSummary(baseOffset, sizeBytes));
-      const found = readNow(inspectRecords(this.#parts, segment));
-      segment.digest = digest;
+      const found = this.#inspectWholeFile(segment);
       const torn = found.holes.find(({ endPosition }) => endPosition === sizeBytes);
       if (torn !== undefined) end = { position: torn.position, offset: torn.fromOffset };
       else if (found.holes.some(({ position }) => position >= scan.position))
@@ -212,6 +209,37 @@ export class LoadAudit {
         end = { position: sizeBytes, offset: nextOffset + count };
     }
     if (end.offset <= nextOffset) return false;
+    this.#checkUpTo(segment, end);
+    return true;
+  }
+
+  /** No crash makes bytes unreadable, so a bad sector is damage even beyond the bytes that the inventory lists. */
+  #checkUnlisted(segment: LogSegment): void {
+    const { sizeBytes, baseOffset } = segment;
+    const { holes, digest } = this.#inspectWholeFile(segment);
+    const lostEnd = holes.find(({ endPosition }) => endPosition === sizeBytes);
+    const next = this.#parts.segments.all.find((one) => one.baseOffset > baseOffset);
+    const offset =
+      lostEnd === undefined
+        ? digest.endOffset
+        : (next?.baseOffset ?? Math.max(lostEnd.fromOffset + 1, this.#reachedOffset));
+    this.#checkUpTo(segment, { position: sizeBytes, offset });
+  }
+
+  #inspectWholeFile(segment: LogSegment): Findings {
+    const { sizeBytes, digest, baseOffset } = segment;
+    segment.digest = new HeaderDigest(bareSummary(baseOffset, sizeBytes));
+    const found = readNow(inspectRecords(this.#parts, segment));
+    segment.digest = digest;
+    return found;
+  }
+
+  /** Takes the bytes up to `end` for records, so that the invalid ones become holes. */
+  #checkUpTo(
+    segment: LogSegment,
+    end: { readonly position: number; readonly offset: number },
+  ): void {
+    const { sizeBytes, digest, synced } = segment;
     const isRegular = digest.regularBytes === Infinity && !this.#log.config.compact;
     const records = {
       sizeBytes: end.position,
@@ -225,7 +253,6 @@ export class LoadAudit {
     segment.file.datasyncNow();
     this.#parts.producers.state.clear(0);
     this.#check([segment]);
-    return true;
   }
 
   /** The end of a log that was closed; `undefined` if its last segment has invalid bytes that are not known to be records. */

@@ -337,3 +337,33 @@ for (const pattern of [/\.cleaned$/, /meta\.properties$/]) {
     assert.equal(lostOffsets(scene).length, 2);
   });
 }
+
+test("after a crash, a bad sector in records that the inventory does not list yet is damage of that log only", async () => {
+  for (const share of [0, 0.5, 1]) {
+    for (const crash of ["kill", "losePower"] as const) {
+      const scene = await filled(1, { segmentBytes: 1_000_000 });
+      await scene.wait(scene.manager.checkpoint());
+      const segment = scene.log.segments.at(-1)!;
+      const listedBytes = segment.sizeBytes;
+      const addedBytes = 20_000;
+      while (segment.sizeBytes < listedBytes + addedBytes) append(scene);
+      const { logEndOffset } = scene.log;
+      segment.file.datasyncNow();
+      scene.host.disk.syncDirectory(scene.log.folder);
+      scene.host.disk
+        .damage(segment.file.path)
+        .failReads(listedBytes + share * (addedBytes - 1), Infinity);
+      for (let starts = 0; starts < 2; starts++) {
+        scene.host[crash]();
+        await scene.start();
+        const { damage } = scene.log;
+        assert.deepEqual(
+          [damage.isDamaged, damage.isEndLost],
+          [true, share === 1],
+          `${crash}, ${share}`,
+        );
+        if (share < 1) assert.equal(scene.log.logEndOffset, logEndOffset);
+      }
+    }
+  }
+});
