@@ -14,6 +14,7 @@ export interface FolderEvidence {
   readonly logStartOffset: number;
   /** The log is known to have reached this offset, although it may not have synced it. */
   readonly reachedOffset: number;
+  readonly wasClosed: boolean;
 }
 
 export interface ExpectedSegment {
@@ -57,9 +58,11 @@ export function auditSegments(evidence: FolderEvidence): ExpectedSegment[] {
         summary.endOffset > baseOffset &&
         baseOffset < (listed.at(-1)?.baseOffset ?? 0) &&
         summary.indexedBytes === summary.sizeBytes;
+      // After a crash nothing shows that a lost last segment was empty.
+      const leastEnd = evidence.wasClosed ? baseOffset : baseOffset + 1;
       const endOffset = isFinal
         ? summary.endOffset
-        : (bases[i + 1] ?? Math.max(summary.endOffset, reachedOffset));
+        : (bases[i + 1] ?? Math.max(summary.endOffset, reachedOffset, leastEnd));
       const isExpired = i === bases.length - 1 && (entry?.endOffset ?? Infinity) < logStartOffset;
       if (sizeBytes === undefined && (isExpired || endOffset <= logStartOffset)) continue;
       if (!isKnown && endOffset === baseOffset) continue;

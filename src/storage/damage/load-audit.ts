@@ -11,8 +11,8 @@ import { LEADER_EPOCH_FILE } from "../leader-epoch-cache.ts";
 import { readNow } from "../reading/file-reads.ts";
 import { BatchScan } from "../segments/batch-scan.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
-import { bareSummary, UNKNOWN } from "../segments/segment-summary.ts";
 import { indicatesDamage, isFailedRead } from "../storage-error.ts";
+import { bareSummary, UNKNOWN, type SegmentSummary } from "../segments/segment-summary.ts";
 import { orphansAmong } from "../temporary-files.ts";
 import { reportRebuilt } from "./damage-events.ts";
 import {
@@ -100,7 +100,9 @@ export class LoadAudit {
       const sizeBytes = sizes.get(baseOffset) ?? 0;
       const mayHaveGrown = i >= this.recoveryIndex;
       if (mayHaveGrown) segment.loadFile(sizeBytes, summary ?? bareSummary(baseOffset));
-      else segment.loadFile(sizeBytes, sizeBytes > (summary?.sizeBytes ?? 0) ? undefined : summary);
+      else if (sizeBytes <= (summary?.sizeBytes ?? 0)) segment.loadFile(sizeBytes, summary);
+      else if (this.#beginsWith(segment, summary)) segment.loadFile(sizeBytes);
+      else expected[i] = { baseOffset, summary, isSuspect: true };
       if (!segment.loadIndexes({ mayHaveGrown })) this.#badIndexes.push(segment);
       else if (!mayHaveGrown && segment.synced?.indexedBytes !== segment.sizeBytes)
         segment.synced = segment.summary();
@@ -279,6 +281,13 @@ export class LoadAudit {
     return last.digest.endOffset;
   }
 
+  /** Loads the listed part of a file that is longer than the inventory says, and checks that it is not another file. */
+  #beginsWith(segment: LogSegment, summary: SegmentSummary | undefined): boolean {
+    if (summary === undefined || summary.headerSum === UNKNOWN) return true;
+    segment.loadFile(summary.sizeBytes, summary);
+    return readNow(inspectRecords(this.#parts, segment)).holes.length === 0;
+  }
+
   #hasUnknownEnd(segment: LogSegment): boolean {
     return segment === this.#parts.segments.all.at(-1) && segment.digest.endOffset === UNKNOWN;
   }
@@ -304,6 +313,7 @@ export class LoadAudit {
     this.#reachedOffset = reachedOffset;
     const expected = auditSegments({
       sizes,
+      wasClosed,
       orphans,
       entry,
       marker,

@@ -8,6 +8,7 @@ import { noValidBatch } from "../storage-error.ts";
 import { acceptLoss } from "../mending/accept-loss.ts";
 import { LogMender } from "../mending/log-mender.ts";
 import { silentLogger } from "../../logging/logger.ts";
+import { writePartitionMetadata } from "../partition-metadata.ts";
 
 const INVENTORY = "/data/moldau-inventory";
 
@@ -366,4 +367,53 @@ test("after a crash, a bad sector in records that the inventory does not list ye
       }
     }
   }
+});
+
+test("after a crash a deleted segment counts as lost, even if no checkpoint knows its records", async () => {
+  const scene = new DamageScene(1);
+  await scene.start();
+  await scene.start();
+  append(scene);
+  scene.host.kill();
+  remove(scene, /\.log$/);
+  await scene.start();
+  assert.ok(scene.log.damage.isEndLost && scene.log.damage.unusedFrom >= 2);
+});
+
+test("the folder of another topic does not pass for the log that it has replaced", async () => {
+  const scene = await filled(1);
+  const { logEndOffset } = scene.log;
+  await scene.stop();
+  writePartitionMetadata(scene.host.disk, FOLDER, "kqRcYTpmTYqc3Vb-Q2Zt0A");
+  await scene.start();
+  assert.deepEqual([scene.stored(), lostOffsets(scene).at(-1)?.[1]], [[], logEndOffset]);
+});
+
+for (const batches of [3, 4]) {
+  test(`another log's file with ${batches} batches does not pass for a segment with 3`, async () => {
+    const scene = new DamageScene(1);
+    await scene.start();
+    for (let i = 0; i < 3; i++) append(scene);
+    await scene.stop();
+    const other = Buffer.concat(
+      Array.from({ length: batches }, (_, i) =>
+        batchOf(2, { baseOffset: 2 * i, partitionLeaderEpoch: 50, timestamp: 5 }),
+      ),
+    );
+    scene.host.disk.open(scene.stored()[0]!.path, "write").write(other, 0, other.length, 0);
+    await scene.start();
+    await scene.scrub();
+    assert.deepEqual(lostOffsets(scene), [[0, 6]]);
+  });
+}
+
+test("the deleted folder of an earlier topic with the same name does not explain a lost folder", async () => {
+  const scene = await filled(1);
+  const { disk } = scene.host;
+  const deleted = `${FOLDER}.${"0".repeat(32)}-delete`;
+  scene.host.kill();
+  disk.rename(FOLDER, deleted);
+  writePartitionMetadata(disk, deleted, "kqRcYTpmTYqc3Vb-Q2Zt0A");
+  await scene.start();
+  assert.equal(scene.log.damage.isEndLost, true);
 });

@@ -97,7 +97,7 @@ export class LogFolders {
       const folder = `${directory.path}/${name}`;
       if (disk.status(folder)?.kind !== "directory") continue;
       if (!options.wasClean && isAsideFolder(name, DELETE_FOLDER_SUFFIX))
-        this.#removed.add(logNameOf(name));
+        this.#noteDeleted(folder, logNameOf(name));
       if (isNoPartition(environment, directory, name, options)) continue;
       const topicPartition = parsePartitionFolder(name);
       if (topicPartition === undefined) throw notAPartition(folder);
@@ -108,7 +108,7 @@ export class LogFolders {
         const why =
           topicId === undefined ? "has no readable topic id" : "is not assigned to this node";
         putAside(environment, { directory, folder }, topicPartition, why);
-        if (topicId !== undefined) this.#removed.add(name);
+        if (topicId !== undefined && entry === undefined) this.#removed.add(name);
         continue;
       }
       this.#load(
@@ -133,6 +133,16 @@ export class LogFolders {
       const folder = `${this.#directory.path}/${name}`;
       restorePartitionMetadata(this.#environment.disk, folder, entry.topicId);
       this.#load({ topicPartition, topicId: entry.topicId, folder, config }, entry);
+    }
+  }
+
+  /** A crash may come before the inventory forgets a deleted log. The folder of an earlier topic with that name explains nothing. */
+  #noteDeleted(folder: string, name: string): void {
+    const listed = this.#options.inventory.get(name)?.topicId;
+    try {
+      if (readPartitionMetadata(this.#environment.disk, folder) === listed) this.#removed.add(name);
+    } catch (error) {
+      if (!indicatesDamage(error)) throw error;
     }
   }
 
@@ -180,6 +190,9 @@ export class LogFolders {
       logger.warn(messageOf(error));
     }
     if (entry === undefined || entry.topicId === topicId) return topicId;
+    // Damage that leaves a valid id changes one character. Any other id belongs to another topic's folder.
+    const changed = topicId?.split("").filter((character, i) => character !== entry.topicId[i]);
+    if ((changed?.length ?? 0) > 1) return topicId;
     const isListed = this.#configOf(topicPartition, entry.topicId) !== undefined;
     if (!isListed || this.#configOf(topicPartition, topicId) !== undefined) return topicId;
     restorePartitionMetadata(disk, folder, entry.topicId);

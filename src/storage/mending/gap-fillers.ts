@@ -40,7 +40,9 @@ export class GapFillers {
         { fromOffset: free.fromOffset, toOffset: offset },
         { fromOffset: offset + count, toOffset: free.toOffset },
       ];
-      this.#free.splice(index, 1, ...rest.filter((span) => span.fromOffset < span.toOffset));
+      this.#free.splice(index, 1);
+      for (const span of rest.toReversed())
+        if (span.fromOffset < span.toOffset) this.#free.splice(index, 0, span);
       this.#placed.push(this.#stamp(batch, offset));
       return true;
     }

@@ -81,7 +81,7 @@ export class RegionsScene {
   async send(offset: number, options: Partial<ReadOptions> = {}): Promise<SentPiece> {
     const { region, release } = await this.fetch(offset, options);
     assert.ok(region instanceof SimRegion, "the read must be a region");
-    const piece = region.send(0, region.length);
+    const piece = region.send(0, region.length)!;
     release?.();
     return piece;
   }
@@ -110,6 +110,6 @@ export class RegionsScene {
 
 /** The bytes of a read, whether it is a region or a copy. */
 export function bytesOf({ region, chunks }: ReadResult): Buffer {
-  if (region instanceof SimRegion) return region.send(0, region.length).bytes;
+  if (region instanceof SimRegion) return region.send(0, region.length)!.bytes;
   return Buffer.concat(chunks);
 }

@@ -11,6 +11,7 @@ import { UNKNOWN, type SegmentSummary } from "./segment-summary.ts";
 const MARK_BYTES = 256 * 1024;
 /** Sums have 30 bits, so that the engine keeps them as small integers. */
 const SUM_MASK = 0x3fffffff;
+const CRC_AT = 17;
 
 /** The sum of the headers before a position. */
 export interface SumMark {
@@ -84,10 +85,12 @@ export class HeaderDigest {
   }
 }
 
-/** Adds the base offset and the leader epoch of a batch to a sum. */
+/** Adds the base offset and the leader epoch of a batch to a sum, and its CRC, by which the files of two logs differ. */
 export function addHeader(sum: number, bytes: Buffer, at: number): number {
   const offset = mix(mix(int32At(bytes, at)) ^ int32At(bytes, at + 4));
-  return (sum + mix(offset ^ leaderEpochAt(bytes, at))) & SUM_MASK;
+  return (
+    (sum + mix(mix(offset ^ leaderEpochAt(bytes, at)) ^ int32At(bytes, at + CRC_AT))) & SUM_MASK
+  );
 }
 
 /** Spreads each bit of a number over the others. */

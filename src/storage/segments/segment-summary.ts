@@ -9,7 +9,7 @@ export const segmentSummary = struct("SegmentSummary", {
   sizeBytes: int64("0+"),
   /** The offset after the last batch. */
   endOffset: int64("0+"),
-  /** The checksum of the batches' base offsets and leader epochs, which their own checksums omit. */
+  /** The checksum of the batches' CRCs, and of their base offsets and leader epochs, which the CRCs omit. */
   headerSum: int64("0+"),
   /** The offsets are known to have no gap, and the batches to have the epochs of the epoch file. */
   isRegular: bool("0+"),
