@@ -11,7 +11,7 @@ export function joinNotice(config: BrokerConfig, { driver, image }: QuorumMember
     const note =
       driver.damage === undefined
         ? "; this node has no metadata yet, so it votes for one that has only when all voters run"
-        : "; the metadata log of this node was damaged, so it votes only when all voters run and one has all committed records";
+        : "; the metadata log of this node was damaged, so it votes only when all voters run and one has all committed records. If none has, run moldau quorum recover";
     return withoutLeader(config) + (hasLostVote ? note : "");
   }
   const address = leaderEndpoints.map(addressText).join(", ") || "an unknown address";

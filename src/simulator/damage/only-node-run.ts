@@ -99,7 +99,7 @@ export class OnlyNodeRun {
       if (this.#exits >= EXITS_MAX && isIrreplaceable(damage.path)) return undefined;
       if (scrubbed !== node.incarnation && (await victim.scrub())) scrubbed = node.incarnation;
       const isInBucket = this.#hasBucket && !WITHOUT_COPY.test(damage.partition ?? "");
- if (!isInBucket) await this.#acceptLoss(damage, known);
+      if (!isInBucket) await this.#acceptLoss(damage, known);
       return (
         victim.whyStillDamaged() ?? (scrubbed === node.incarnation ? undefined : "no scrub ends")
       );
