@@ -65,7 +65,7 @@ const bucketReport = struct("BucketReport", {
   waitingPartition: string("0+"),
   /** Records that the bucket has and the replicas have lost. */
   lost: array("0+", offsets),
-  /** Offsets of a log that are neither on the disk nor in the bucket. */
+  /** Offsets of a log that are neither on the disk nor in a listed tiered segment. */
   missing: array("0+", offsets),
   /** 0 if the broker makes no backups, or if there is nothing to back up. */
   backupIntervalMs: int64("0+"),

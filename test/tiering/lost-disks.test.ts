@@ -100,7 +100,7 @@ for (const [fault, manifest] of [
       const putBack = changeObject(tiered, 1, "rsm-manifest", () => manifest);
       await loseEventsFrom(tiered, 0);
       await tiered.logged("warnings", /offsets 10 to 19 are neither on the disk nor in the bucket/);
-      await untilHealth(tiered, "bucket", /^warning: .*missing.*offsets 10 to 19 of orders-0/);
+      await untilHealth(tiered, "bucket", /^failed: .*missing.*offsets 10 to 19 of orders-0/);
       assert.equal(tiered.leader().log.logStartOffset, 0);
       putBack();
       await tiered.cluster.pause(300_000);

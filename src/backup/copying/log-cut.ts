@@ -146,6 +146,7 @@ async function tieredRanges(
   { catalogue, endOffset }: LogCutOptions,
 ): Promise<TieredRange[]> {
   const ranges: TieredRange[] = [];
+  const awaitsSearch = catalogue?.awaitsSearch === true;
   let next = log.logStartOffset;
   for await (const range of inSlices(clock, catalogue?.ranges(log, next) ?? [])) {
     const isPlain = range.startOffset === next && range.endOffset === range.segment.endOffset;
@@ -154,8 +155,11 @@ async function tieredRanges(
       (!isPlain && next >= log.localStartOffset)
     )
       break;
+    if (awaitsSearch && range.startOffset > next) break;
     ranges.push(range);
     next = range.endOffset + 1;
   }
+  if (awaitsSearch && next < log.localStartOffset)
+    throw new BackupInterruptedError("its tiered segments are being listed again from the bucket");
   return ranges;
 }

@@ -94,6 +94,11 @@ export class LocalRepairs {
   stateOf(partition: Partition): { readonly isDownloading: boolean; readonly detail: string } {
     const { verdict, failure } = this.#repairs.get(partition) ?? {};
     const remedy = `To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets.`;
+    if (partition.topic === REMOTE_LOG_METADATA_TOPIC)
+      return {
+        isDownloading: false,
+        detail: `These records only list tiered segments, so giving them up loses no records of your topics: the leaders then list their segments again from the bucket. ${remedy}`,
+      };
     if (!this.#hasBucket(partition))
       return { isDownloading: false, detail: `No bucket has a copy. ${remedy}` };
     if (verdict !== undefined)

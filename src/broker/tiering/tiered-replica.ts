@@ -103,6 +103,8 @@ export class TieredReplica {
   catalogueChanged(): void {
     this.#updateHighestOffset();
     this.#copyTask.wake();
+    if (this.#context.journal.catalogueOf(this.partition)?.awaitsSearch === true)
+      this.#repairTask?.wake();
     if (this.#deletions.size > 0) this.#expiryTask?.wake();
     for (const [resolve, offset] of this.#deletions) if (this.#isDeletedBelow(offset)) resolve();
   }

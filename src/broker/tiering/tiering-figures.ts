@@ -16,7 +16,7 @@ export interface PartitionFigures extends TopicIdPartition {
   readonly copyWaitingMs: number;
   /** The records in the bucket that the log lacks. Only the leader sets it. */
   readonly loss: Loss | undefined;
-  /** The first offsets of the log that are neither on disk nor in the bucket. Only the leader sets it. */
+  /** The first offsets of the log that are neither on disk nor in a listed segment. Only the leader sets it. */
   readonly missing: OffsetRange | undefined;
   /** The error of the last copy or deletion, until one succeeds. */
   readonly failure: MoldauError | undefined;

@@ -17,11 +17,15 @@ export interface TieredRange {
   readonly endOffset: number;
 }
 
-/** The segments of one partition in the bucket, of all its leaders. Only {@link apply} changes it. */
+/** The segments of one partition in the bucket, of all its leaders. Only {@link apply} changes them. */
 export class SegmentCatalogue implements TopicIdPartition {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly partition: number;
+  /** The gaps in its partition of `__remote_log_metadata`, as an accepted loss leaves them. */
+  eventGaps = 0;
+  /** The value of {@link eventGaps} at the start of the last complete search for unlisted segments. */
+  searchedGaps = 0;
   readonly #copying = new Map<Uuid, RemoteSegment>();
   readonly #finished = new Map<Uuid, RemoteSegment>();
   readonly #deleting = new Map<Uuid, RemoteSegment>();
@@ -64,6 +68,11 @@ export class SegmentCatalogue implements TopicIdPartition {
   /** When the latest segment reached `DELETE_FINISHED`, by the clock of the broker that deleted it. */
   get lastDeletionMs(): number | undefined {
     return this.#lastDeletionMs;
+  }
+
+  /** Whether offsets that it lacks may still be in the bucket, so that nothing may treat them as gone. */
+  get awaitsSearch(): boolean {
+    return this.searchedGaps < this.eventGaps;
   }
 
   get isEmpty(): boolean {
@@ -192,6 +201,8 @@ export class SegmentCatalogue implements TopicIdPartition {
   }
 
   #finishDeletion(id: Uuid, atMs: number): void {
+    // The event that started the deletion may be lost.
+    if (this.eventGaps > 0) this.#startDeletion(id);
     if (!this.#deleting.delete(id)) return;
     this.#lastDeletionMs = atMs;
     this.#deleted.add(id);

@@ -41,7 +41,7 @@ export class CatalogueRepair {
     this.#schedule = new SurveySchedule(context.clock);
   }
 
-  /** The first offsets of the log that the last search found neither on the disk nor in the bucket. */
+  /** The first offsets of the log that are neither on the disk nor in the catalogue, also during a search. */
   get missing(): OffsetRange | undefined {
     const isDeleted = (this.#missing?.endOffset ?? -1) < this.#replica.log.logStartOffset;
     return isDeleted ? undefined : this.#missing;
@@ -51,9 +51,12 @@ export class CatalogueRepair {
   async run(signal: AbortSignal): Promise<number> {
     const { journal, clock, intervalMs } = this.#context;
     const catalogue = journal.catalogueOf(this.#replica);
+    if (catalogue?.awaitsSearch === true) await this.#searchAtOnce(catalogue, signal);
     if (catalogue === undefined || !this.#schedule.isDue(catalogue)) return intervalMs;
     let gap = await this.#firstGap(catalogue);
     if (gap !== undefined) {
+      // Otherwise a former leader has deleted these offsets, and the log start is about to follow.
+      if (gap.endOffset > catalogue.expiredOffset) this.#missing = gap;
       await sleepInTask(clock, GRACE_INTERVALS * intervalMs, signal);
       if ((await this.#firstGap(catalogue)) !== undefined) await this.#repair(catalogue, signal);
       gap = await this.#firstGap(catalogue);
@@ -62,6 +65,18 @@ export class CatalogueRepair {
     this.#schedule.done(catalogue, gap && SEARCH_AGAIN_MS);
     if (gap !== undefined) this.#warn(gap);
     return intervalMs;
+  }
+
+  /** Events are known to be lost, so a gap will not close by itself. */
+  async #searchAtOnce(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<void> {
+    const { eventGaps } = catalogue;
+    this.#missing = await this.#firstGap(catalogue);
+    if (this.#missing !== undefined) {
+      await this.#repair(catalogue, signal);
+      this.#missing = await this.#firstGap(catalogue);
+      this.#schedule.done(catalogue, 0);
+    }
+    if (!this.#replica.log.isOffline) catalogue.searchedGaps = eventGaps;
   }
 
   async #repair(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<void> {

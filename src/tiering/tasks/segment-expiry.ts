@@ -9,6 +9,9 @@ import type { Replica, TaskContext } from "./task-context.ts";
 import { retainedStart, type LogStart } from "./total-retention.ts";
 import { epochsWithSegments, unconfirmedStart } from "./unconfirmed-start.ts";
 
+/** The pause while the bucket is searched for segments that the catalogue has lost. */
+const SEARCH_WAIT_MS = 1000;
+
 type LedReplica = Replica & { readonly state: { readonly replicas: readonly number[] } };
 
 /** Deletes the segments of a partition that have expired, for as long as this broker leads it. */
@@ -41,6 +44,7 @@ export class SegmentExpiry {
     const context = this.#context;
     const catalogue = context.journal.catalogueOf(this.#replica);
     if (catalogue === undefined || this.#replica.log.isOffline) return context.intervalMs;
+    if (catalogue.awaitsSearch) return Math.min(context.intervalMs, SEARCH_WAIT_MS);
     // A log without its end cannot tell which segments are its own.
     const { isEndLost, refetchTo } = this.#replica.log.damage;
     if (isEndLost || refetchTo !== undefined) return context.intervalMs;
@@ -107,6 +111,7 @@ export class SegmentExpiry {
   /**
    * Handles segments below an unconfirmed log start. A sole replica lowers its log start to include them
    * again. With more replicas the operator must decide, because followers never lower their log start.
+   * The same holds after a loss of events, which may have recorded the deletion.
    */
   #settleUnconfirmed(catalogue: SegmentCatalogue): void {
     const { clock, logger, intervalMs } = this.#context;
@@ -118,7 +123,7 @@ export class SegmentExpiry {
     if (clock.monotonicMs() - this.#unconfirmedSinceMs < intervalMs) return;
     const { logStartOffset } = log;
     const epochs =
-      state.replicas.length === 1 && log.config.tiered
+      state.replicas.length === 1 && log.config.tiered && catalogue.eventGaps === 0
         ? epochsWithSegments(log, unconfirmed)
         : undefined;
     if (epochs === undefined) throw unconfirmedStart(this.#replica, logStartOffset);

@@ -36,6 +36,7 @@ export class MetadataPartition {
   #isLoaded = false;
   #isClosed = false;
   #hasSkipped = false;
+  #eventGaps = 0;
 
   constructor(options: MetadataPartitionOptions, topicId: Uuid, index: number) {
     this.#options = options;
@@ -70,6 +71,7 @@ export class MetadataPartition {
   catalogueOf(partition: TopicIdPartition): SegmentCatalogue {
     const key = partitionIdKey(partition);
     const catalogue = this.#catalogues.get(key) ?? new SegmentCatalogue(partition);
+    catalogue.eventGaps = this.#eventGaps;
     this.#catalogues.set(key, catalogue);
     return catalogue;
   }
@@ -96,12 +98,14 @@ export class MetadataPartition {
   /** Applies batches that begin at or below {@link position}. */
   apply(bytes: Buffer): void {
     const changed = new Set<SegmentCatalogue>();
+    const gapsBefore = this.#eventGaps;
     const { validEnd } = measureBatches(bytes, 0, bytes.length, true);
     if (validEnd === 0 && measureBatches(bytes, 0, bytes.length, false).validEnd > 0) {
       throw this.error(ErrorCode.CORRUPT_MESSAGE);
     }
     for (const batch of batchesIn(bytes, 0, validEnd)) {
       if (batch.lastOffset < this.#position) continue;
+      if (batch.baseOffset > this.#position || batch.count === 0) this.#eventGaps++;
       for (const { offset, value } of batch.isControl ? [] : batch.records()) {
         const event = this.#decode(offset, value);
         if (event === undefined) continue;
@@ -111,6 +115,12 @@ export class MetadataPartition {
       }
       this.#position = batch.lastOffset + 1;
       this.#lastEpoch = batch.partitionLeaderEpoch;
+    }
+    if (this.#eventGaps > gapsBefore) {
+      for (const catalogue of this.catalogues) {
+        catalogue.eventGaps = this.#eventGaps;
+        changed.add(catalogue);
+      }
     }
     this.#announce(changed);
   }

@@ -32,8 +32,8 @@ const FAILURE_TITLES = {
 type Report = BucketReport & { readonly id: number };
 
 /**
- * The checks `bucket` and `backup`, if a broker reports a bucket. They fail only in a replaced cluster, because other remedies may be a
- * rolling restart with other keys, which waits for a healthy cluster.
+ * The checks `bucket` and `backup`, if a broker reports a bucket. They fail only in a replaced cluster or for missing records, because
+ * other remedies may be a rolling restart with other keys, which waits for a healthy cluster.
  */
 export function bucketHealth(facts: ClusterFacts): HealthCheck[] {
   const reports = facts.nodes.flatMap(({ id, bucket }) => (bucket ? [{ ...bucket, id }] : []));
@@ -56,11 +56,7 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
       remedy:
         "Copy them back before retention deletes them; see docs/operate/tiered-storage.md#lost-disks.",
     }),
-    ...warnIf(missing.length > 0, {
-      title: "Tiered records are missing",
-      why: `Neither the disk nor the bucket has ${offsetsText(missing)}, so consumers stop there.`,
-      remedy: "Put their objects back, or delete the records up to the last of these offsets.",
-    }),
+    ...missingRecords(missing),
     ...unreplicatedMetadata(facts),
   ];
   const items = [...lost, ...missing].map((one) => topicPartitionName(one.topic, one.partition));
@@ -149,6 +145,19 @@ function failing(reports: readonly Report[], task: keyof typeof FAILURE_TITLES):
     why: `Broker ${id} reports: ${message.replace(/\.$/, "")}.`,
     remedy: remedy === "" ? "The broker retries automatically." : remedy,
   }));
+}
+
+function missingRecords(missing: BucketReport["missing"]): HealthProblem[] {
+  if (missing.length === 0) return [];
+  return [
+    {
+      severity: "error",
+      title: "Tiered records are missing",
+      why: `Neither the disk nor the list of tiered segments has ${offsetsText(missing)}, so consumers stop there.`,
+      remedy:
+        "Wait while the leader searches the bucket. If it logs that the offsets are neither on the disk nor in the bucket, put their objects back, or delete the records up to the last of these offsets.",
+    },
+  ];
 }
 
 function stalledUploads(reports: readonly Report[]): HealthProblem[] {
