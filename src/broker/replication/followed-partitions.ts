@@ -114,6 +114,17 @@ export class FollowedPartitions {
     return leftOut;
   }
 
+  /**
+   * Moves the first partition to the end of the next full fetch. A leader without a session reads them in that order until its
+   * response is full, so busy partitions at the front would keep the others from ever catching up.
+   */
+  rotate(): void {
+    const [first] = this.#all.values();
+    if (first === undefined) return;
+    this.#all.delete(first.key);
+    this.#all.set(first.key, first);
+  }
+
   activateAll(): void {
     this.#active.clear();
     this.#directories.clear();

@@ -340,6 +340,12 @@ test("a fetcher closes its session after its last partition", async () => {
   assert.deepEqual([request.sessionId, request.sessionEpoch, wanted], [9, -1, []]);
 });
 
+test("without a session the partitions take turns at the front while a response has no room for one", async () => {
+  const { leader, waiting } = await idleSession();
+  await waiting.answer({ partitionIndex: 1, highWatermark: 5 });
+  assert.deepEqual((await leader.next()).wanted, ["1@0", "0@3"]);
+});
+
 test("a connection that the leader closes during a pause is replaced, with a new session", async () => {
   const { host, leader, follow } = await fetcherWith();
   follow();

@@ -345,7 +345,10 @@ export class LeaderFetcher {
         return;
       }
       this.#session.answered(response.sessionId);
-      if (response.sessionId === NO_SESSION) this.#resetSession();
+      if (response.sessionId === NO_SESSION) {
+        if (this.#leavesOutRecords(response)) this.#followed.rotate();
+        this.#resetSession();
+      }
       await inTurns(this.#options.clock, this.#take(response));
       if (hasOffsetOutside(response)) await this.#resetOffsets(connection, response);
     } catch (thrown) {
@@ -427,6 +430,15 @@ export class LeaderFetcher {
         yield;
       }
     }
+  }
+
+  #leavesOutRecords({ responses }: FetchResponse): boolean {
+    return responses.some(({ topicId, partitions }) =>
+      partitions.some((answer) => {
+        const end = this.#current(topicId, answer)?.partition.log.logEndOffset ?? Infinity;
+        return (answer.records?.length ?? 0) === 0 && answer.highWatermark > end;
+      }),
+    );
   }
 
   #current(topicId: string, { partitionIndex }: FetchedPartition): Followed | undefined {
