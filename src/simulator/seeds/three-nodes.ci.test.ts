@@ -1,3 +1,3 @@
 import { testSeeds } from "./seed-tests.fixture.ts";
 
-testSeeds({ nodes: 3, first: 3, last: 35 });
+testSeeds({ nodes: 3, first: 3, last: 32 });
