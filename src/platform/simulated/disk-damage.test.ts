@@ -46,3 +46,8 @@ test("a power loss brings back neither the end of a shortened file nor a deleted
   disk.losePower();
   assert.deepEqual(disk.files(), []);
 });
+
+test("a file in a deleted folder cannot be created, and the error has its path, as on a real disk", () => {
+  const path = "/deleted/file";
+  assert.throws(() => syncedFile().disk.open(path, "create"), { kind: "not-found", path });
+});

@@ -466,7 +466,10 @@ export class SimDisk implements Disk {
     const parts = partsOf(path);
     const name = parts.pop();
     if (name === undefined) throw this.#fail("other", operation, path, "the root");
-    return { directory: this.#directoryAt(parts.join("/"), operation), name };
+    const directory = this.#find(parts.join("/"));
+    if (directory?.kind !== "directory")
+      throw this.#fail("not-found", operation, path, "no such directory");
+    return { directory, name };
   }
 
   #fail(kind: DiskErrorKind, operation: string, path: string, reason: string): DiskError {

@@ -146,7 +146,7 @@ export class DamagedNode {
     if (lost !== undefined && lost.offset < logStart) this.#damagedBelowStart.add(path);
     const segments = [
       ...logs.flatMap((log) => log.segments.map(({ file }) => file.path)),
-      ...(partition === METADATA_PARTITION ? segmentsIn(disk, dirname(path)) : []),
+      ...(dirname(path).endsWith(METADATA_PARTITION) ? segmentsIn(disk, dirname(path)) : []),
     ];
     for (const segment of segments) {
       const flaw = findFlaw(disk, segment);
