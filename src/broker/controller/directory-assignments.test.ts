@@ -19,7 +19,7 @@ import type { ControllerChannel } from "./controller-channel.ts";
 import { DirectoryAssignments } from "./directory-assignments.ts";
 
 /** The replica of broker 1, and a controller that takes every report. */
-function reporting() {
+function reporting(answered = Promise.resolve()) {
   const host = new ReplicaHost();
   const partition = host.replica(leading, { topicId: ORDERS_ID });
   const { directory } = partition.log;
@@ -30,7 +30,7 @@ function reporting() {
   const reported: Uuid[] = [];
   const send: ControllerChannel["send"] = (api, request) => {
     reported.push(...(request as AssignReplicasToDirsRequest).directories.map(({ id }) => id));
-    return Promise.resolve(api.refuse(request, apiError("NONE", null)));
+    return answered.then(() => api.refuse(request, apiError("NONE", null)));
   };
   const assignments = new DirectoryAssignments({
     nodeId: NODE,
@@ -50,7 +50,7 @@ function reporting() {
     return reported.splice(0);
   };
   const id = directory.id!;
-  return { partition, directory, id, fullId: fullDirectoryId(id), after };
+  return { partition, directory, id, fullId: fullDirectoryId(id), after, reported, clock: host.clock };
 }
 
 for (const isFull of [false, true]) {
@@ -62,6 +62,17 @@ for (const isFull of [false, true]) {
     assert.deepEqual(await after(id), []);
   });
 }
+
+test("a report is repeated if a late request undoes it before its response arrives", async () => {
+  const response = Promise.withResolvers<void>();
+  const { id, after, reported, clock } = reporting(response.promise);
+  assert.deepEqual(await after(DIRECTORY_LOST), [id]);
+  await after(id);
+  await after(DIRECTORY_LOST);
+  response.resolve();
+  await clock.advance(0);
+  assert.deepEqual(reported, [id]);
+});
 
 test("a deleted replica is not reported", async () => {
   const { partition, after } = reporting();

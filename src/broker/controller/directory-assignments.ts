@@ -190,8 +190,10 @@ export class DirectoryAssignments {
       });
       if (errorCode === ErrorCode.NONE) {
         this.#failures = 0;
-        for (const [replica, id] of sent) {
-          if (this.#waiting.get(nameOf(replica))?.[1] === id) this.#waiting.delete(nameOf(replica));
+        for (const assignment of sent) {
+          // A report that was renewed meanwhile is sent again, because a late copy of an older one may have undone it.
+          const name = nameOf(assignment[0]);
+          if (this.#waiting.get(name) === assignment) this.#waiting.delete(name);
         }
         this.#reportRefusals(directories);
         continue;
