@@ -50,7 +50,15 @@ function reporting(answered = Promise.resolve()) {
     return reported.splice(0);
   };
   const id = directory.id!;
-  return { partition, directory, id, fullId: fullDirectoryId(id), after, reported, clock: host.clock };
+  return {
+    partition,
+    directory,
+    id,
+    fullId: fullDirectoryId(id),
+    after,
+    reported,
+    clock: host.clock,
+  };
 }
 
 for (const isFull of [false, true]) {
