@@ -13,6 +13,8 @@ async function rollBackAndForward(tiered: TieredCluster): Promise<void> {
   for (const id of tiered.brokerIds) {
     await tiered.stop(id);
     const { disk } = tiered.cluster.world.host(`node-${id}`);
+    // Every earlier version deletes these files, and so outdates the inventory.
+    for (const path of disk.files()) if (path.endsWith(".cleaned")) disk.remove(path);
     writeFileAtomically(
       disk,
       "/data/log-start-offset-checkpoint",

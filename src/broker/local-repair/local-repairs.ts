@@ -190,10 +190,11 @@ export class LocalRepairs {
     const { name, damage } = mender.log;
     const before = new Set(damage.ranges.map((range) => formatSpans([range])));
     const lacking = await mender.repair();
+    if (damage.lacksOnlyMargin) await this.#skipMargin(mender);
     const isSearched = damage.ranges.every((range) => before.has(formatSpans([range])));
     repair.failure = undefined;
     repair.verdict =
-      isSearched && lacking.length > 0
+      isSearched && lacking.length > 0 && damage.ranges.length > 0
         ? { lacking, damage: formatSpans(damage.ranges) }
         : undefined;
     if (before.size === 0 || damage.ranges.length > 0) return;
@@ -201,6 +202,14 @@ export class LocalRepairs {
     this.#broker.logger.info(
       `${name} is repaired: the offsets ${[...before].join(", ")} were downloaded from the bucket`,
     );
+  }
+
+  /** Nobody can supply the records that may have followed the known ones. Their offsets are skipped, or groups would miss new records. */
+  async #skipMargin(mender: LogMender): Promise<void> {
+    const { clock, logger, logManager } = this.#broker;
+    const { disk, random } = logManager;
+    const beforeLoss = (plan: LossPlan): Promise<void> => skipSchemaIds(clock, mender, plan);
+    await acceptLoss(mender, { disk, random, logger, dryRun: false, beforeLoss, isMargin: true });
   }
 
   async #mend<T>(

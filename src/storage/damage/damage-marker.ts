@@ -13,6 +13,9 @@ import { segmentSummary } from "../segments/segment-summary.ts";
 
 export const DAMAGE_MARKER_FILE = "moldau-damage";
 
+/** More records than a partition takes between two checkpoints. */
+export const UNRECORDED_OFFSETS_MAX = 10_000_000;
+
 const damageMarker = message("DamageMarker", FORMAT_TRAITS, {
   sinceMs: int64("0+"),
   /** What the damaged segments should be. Each start compares them with their files again. */

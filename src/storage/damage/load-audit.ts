@@ -20,6 +20,7 @@ import {
   lossesOf,
   newMarker,
   readDamageMarker,
+  UNRECORDED_OFFSETS_MAX,
   writeDamageMarker,
   type DamageMarker,
 } from "./damage-marker.ts";
@@ -34,9 +35,6 @@ import {
 } from "./segment-check.ts";
 import { replayFrom } from "./transaction-replay.ts";
 import { HeaderDigest } from "../segments/header-digest.ts";
-
-/** More records than a partition takes between two checkpoints. */
-const UNRECORDED_OFFSETS_MAX = 10_000_000;
 
 /** What the inventory and the checkpoints say about a log. */
 interface AuditedLog {
@@ -400,7 +398,7 @@ export class LoadAudit {
     // After a crash only the file knew where the log ended.
     const isEndUnknown = !this.#log.wasClosed && found.includes(last) && fileBytes < last.sizeBytes;
     const unusedFrom = isEndUnknown
-      ? last.digest.endOffset + UNRECORDED_OFFSETS_MAX
+      ? Math.max(this.#reachedOffset, last.baseOffset) + UNRECORDED_OFFSETS_MAX
       : marker.unusedFrom;
     this.marker = { ...marker, unusedFrom, segments: [...marker.segments, ...lossesOf(found)] };
     try {

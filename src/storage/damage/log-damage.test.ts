@@ -417,3 +417,24 @@ test("the deleted folder of an earlier topic with the same name does not explain
   await scene.start();
   assert.equal(scene.log.damage.isEndLost, true);
 });
+
+for (const event of ["its records are deleted", "an older file is put back"] as const) {
+  test(`a log that has lost its end in a crash uses no offset again when ${event}`, async () => {
+    const scene = await filled(1, { segmentBytes: 100_000 });
+    const { disk } = scene.host;
+    const { path } = scene.log.segments[0]!.file;
+    const older = disk.readFile(path);
+    const knownTo = scene.log.logEndOffset;
+    append(scene);
+    scene.host.kill();
+    disk.remove(path);
+    await scene.start();
+    if (event === "its records are deleted") scene.log.advanceLogStartOffset(knownTo);
+    else disk.open(path, "write").write(older, 0, older.length, 0);
+    for (let starts = 0; starts < 2; starts++) {
+      await scene.start();
+      assert.deepEqual(lostOffsets(scene), [[knownTo, knownTo + 10_000_000]]);
+      assert.equal(append(scene), ErrorCode.KAFKA_STORAGE_ERROR);
+    }
+  });
+}

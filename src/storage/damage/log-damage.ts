@@ -6,7 +6,13 @@ import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { readWhile, type FileReads } from "../reading/file-reads.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { TieredLog } from "../tiered/tiered-log.ts";
-import { lossesOf, newMarker, writeDamageMarker, type DamageMarker } from "./damage-marker.ts";
+import {
+  lossesOf,
+  newMarker,
+  UNRECORDED_OFFSETS_MAX,
+  writeDamageMarker,
+  type DamageMarker,
+} from "./damage-marker.ts";
 import type { CheckedLog } from "./segment-check.ts";
 import { replayFrom, usesTransactions } from "./transaction-replay.ts";
 
@@ -71,6 +77,13 @@ export class LogDamage {
     return Math.max(this.#log.logEndOffset, this.isEndLost ? this.#marker!.unusedFrom : 0);
   }
 
+  /** Whether the log has all its known records, and lacks only the offsets that it may have used just before a crash. */
+  get lacksOnlyMargin(): boolean {
+    const knownTo = (this.#marker?.unusedFrom ?? 0) - UNRECORDED_OFFSETS_MAX;
+    const isPending = this.isEndLost && this.#log.logEndOffset <= this.#marker!.unusedFrom;
+    return isPending && this.#ranges[0]!.fromOffset >= knownTo;
+  }
+
   /** Whether aborts may be unknown, so that aborted records would look committed. */
   get hidesTransactions(): boolean {
     return this.#hidesTransactions;
@@ -102,6 +115,10 @@ export class LogDamage {
     this.#ranges = damaged
       .flatMap((segment) => rangesOf(segment, logStartOffset))
       .sort((a, b) => a.fromOffset - b.fromOffset);
+    // Neither retention, the bucket nor an older file shows where the log ended before its crash. Only a leader does.
+    const unusedFrom = this.#marker?.unusedFrom ?? 0;
+    if (!this.isEndLost && this.refetchTo === undefined && this.#log.logEndOffset < unusedFrom)
+      return this.#log.extendLostEnd(unusedFrom);
     const areAbortsUnknown = damaged.some(({ loss }) => loss?.areAbortsUnknown === true);
     // Without its first local segment, a log has no trace of the transactions that began in the bucket.
     const hasLostTieredAborts =

@@ -202,7 +202,8 @@ function foreign(path: string, what: string): LogDirectoryError {
 function unformatted(path: string): LogDirectoryError {
   return new LogDirectoryError(path, `has no ${META_PROPERTIES_FILE}`, {
     code: "LOG_DIRECTORY_UNFORMATTED",
-    remedy: "Format it with `moldau format`.",
+    remedy:
+      "If it has had data, check that its disk is mounted. Otherwise format it with `moldau format`.",
   });
 }
 

@@ -26,6 +26,8 @@ export interface AcceptedLoss {
 
 export interface LossOptions extends Pick<LogEnvironment, "disk" | "random" | "logger"> {
   readonly dryRun: boolean;
+  /** No record is known to be lost. The producers stay, so that one whose batches are lost gets an error. */
+  readonly isMargin?: boolean;
   /** Called with the final plan before anything is given up. It may place further batches, or reject. */
   readonly beforeLoss?: (plan: LossPlan) => Promise<void>;
 }
@@ -46,8 +48,12 @@ export async function acceptLoss(mender: LogMender, options: LossOptions): Promi
   if (options.dryRun) return { lost, abortedTransactions };
   if (lost.length > 0) {
     const folder = await keepFiles(mender, options);
+    const reason =
+      options.isMargin === true
+        ? "because records from just before its crash may be lost"
+        : "as the operator has asked";
     options.logger.warn(
-      `${log.name} is damaged, and gives up the offsets ${formatSpans(lost)} as the operator has asked`,
+      `${log.name} is damaged, and gives up the offsets ${formatSpans(lost)} ${reason}`,
       { abortedTransactions, ...(folder === undefined ? {} : { keptIn: folder }) },
     );
     if (isEndUnknown) {
@@ -64,7 +70,8 @@ export async function acceptLoss(mender: LogMender, options: LossOptions): Promi
     await options.beforeLoss?.(plan);
   }
   await rewrite(mender, plan);
-  if (!plan.knowsProducers) await log.damage.forgetProducersBelow(lost.at(-1)?.fromOffset ?? 0);
+  if (!plan.knowsProducers && options.isMargin !== true)
+    await log.damage.forgetProducersBelow(lost.at(-1)?.fromOffset ?? 0);
   if (log.damage.ranges.length > 0) throw mender.interrupted("further records were lost meanwhile");
   return { lost, abortedTransactions };
 }

@@ -4,6 +4,7 @@ import { SimRandom } from "../../../src/platform/simulated/random.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import { COMPACTED, DamagedNode } from "./damaged-node.fixture.ts";
 
+const MARGIN = 10_000_000;
 const KINDS = [
   UNTIERED,
   {},
@@ -64,9 +65,11 @@ for (let seed = 1; seed <= 40; seed++) {
         await node.until("repaired");
         tiered.bucket.heal();
         assert.deepEqual(
-          [await operator.values(), tiered.replica().log.logEndOffset],
-          [expected, logEndOffset],
+          // An end that is lost together with a crash is followed by a margin.
+          [await operator.values(), tiered.replica().log.logEndOffset % MARGIN],
+          [expected, logEndOffset % MARGIN],
         );
+        assert.ok(tiered.replica().log.logEndOffset >= logEndOffset);
       }
     }));
 }

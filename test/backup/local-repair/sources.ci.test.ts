@@ -48,6 +48,7 @@ test("a deleted folder gets back its unsynced end, and the transaction that bega
     await tiered.start();
     await node.until("repaired");
     assert.deepEqual(await operator.values(), ["unsynced"]);
+    assert.ok(tiered.replica().log.logEndOffset > 10_000_000, "unknown offsets are skipped");
   }));
 
 test("an older point supplies what the newest has lost, and is held until the loss is accepted", () =>

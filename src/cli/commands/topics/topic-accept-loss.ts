@@ -15,6 +15,18 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
 
+/** A group without its offsets starts again by its reset policy, and with `latest` it skips intact records. */
+const GROUP_WARNINGS: ReadonlyMap<string, string> = new Map([
+  [
+    "__consumer_offsets",
+    "groups may lose their offsets, and skip records. Stop their consumers first, and reset their offsets afterwards",
+  ],
+  [
+    "__share_group_state",
+    "share groups may lose their offsets, and skip waiting records. First set share.auto.offset.reset=earliest for them",
+  ],
+]);
+
 interface PlannedLoss extends LossResponse {
   readonly brokerId: number;
   /** The brokers whose replicas are damaged too. */
@@ -49,9 +61,11 @@ export function run(
       return carryOut(terminal, options, { changes: [], empty, apply: () => Promise.resolve([]) });
     }
     const { brokerId, lost: confirmed, others = [] } = plan;
-    const loss =
+    const kept =
       `the damaged files of ${name} on ${brokersText(others)} may still have these records. ` +
       "They will be kept in -stray folders there, and moldau log dump reads them";
+    const warnings = [GROUP_WARNINGS.get(topic), others.length > 0 ? kept : undefined];
+    const loss = warnings.filter((warning) => warning !== undefined).join("; ");
     return carryOut(terminal, options, {
       changes: [
         {
@@ -59,7 +73,7 @@ export function run(
           name,
           action: "alter",
           differences: differencesOf(plan),
-          ...(others.length > 0 && { loss }),
+          ...(loss !== "" && { loss }),
         },
       ],
       question: `Give up ${countText(lostOffsets(plan), "offset")} of ${name} permanently?`,
