@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { silentLogger } from "../../logging/logger.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
@@ -298,6 +299,56 @@ test("a corrupt batch is fetched again, and is an error if it stays corrupt", as
   consumer.seek({ topic: "t", partition: 0 }, 3);
   assert.deepEqual(await wait(take(consumer, 1)), ["d"]);
   await end(consumer);
+});
+
+for (const [field, at, mask] of [
+  ["record", 66, 1],
+  ["size", 9, 1],
+  ["sign of the size", 8, 0x80],
+  ["magic", 16, 0x40],
+] as const) {
+  test(`a consumer waits for the repair of a corrupt ${field}, with one warning`, async (t) => {
+    const warn = t.mock.fn();
+    const { world, model, consume, wait, end } = await start(1, 1, {
+      logger: { ...silentLogger, warn },
+    });
+    for (const value of ["a", "b"]) model.log("t").append([value]);
+    let fetches = 0;
+    model.faults = {
+      damage: (bytes) => {
+        if (bytes.length === 0) return bytes;
+        const damaged = Buffer.from(bytes);
+        damaged[(fetches++ === 0 ? bytes.length / 2 : 0) + at]! ^= mask;
+        return damaged;
+      },
+    };
+    const consumer = consume();
+    assert.deepEqual(await wait(take(consumer, 1)), ["a"]);
+    world.clock.setTimer(20_000, () => (model.faults = {}));
+    assert.deepEqual(await wait(take(consumer, 1)), ["b"]);
+    assert.ok(fetches > 10 && fetches < 60, `${fetches} fetches`);
+    assert.equal(warn.mock.callCount(), 1);
+    await end(consumer);
+  });
+}
+
+test("a corrupt batch that the broker then refuses is an error, and a refusal alone a warning", async (t) => {
+  const warn = t.mock.fn();
+  const { model, consume, wait, end } = await start(1, 1, { logger: { ...silentLogger, warn } });
+  model.log("t").append(["a"]);
+  model.faults = { damage: (bytes) => bytes.subarray(0, 30) };
+  const first = consume();
+  assert.deepEqual(await wait(first.poll(1000)), []);
+  model.faults = { partition: () => ErrorCode.CORRUPT_MESSAGE };
+  await assert.rejects(wait(first.poll(35_000)), {
+    code: "CORRUPT_MESSAGE",
+    retriable: false,
+    context: { topic: "t", partition: 0, offset: 0 },
+    remedy: /cluster scrub.*cluster health.*seek to 1/,
+  });
+  const second = consume();
+  assert.deepEqual([await wait(second.poll(35_000)), warn.mock.callCount()], [[], 2]);
+  await end(first, second);
 });
 
 test("a batch that decompresses beyond the limit is an error with a remedy", async () => {

@@ -75,6 +75,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     this.buffer = new RecordBuffer(
       { onFilled: () => this.wakeLoop(), onDrained: () => this.#onDrained() },
       metrics,
+      cluster,
     );
     this.tracker = new TopicTracker(cluster, this.closing, {
       onTopics: (topics) => this.#onTopics(topics),

@@ -134,18 +134,11 @@ for (const [error, leaderLookups, isLogged] of [
     }));
 }
 
-test("a final error and an incomplete batch reach the program with their place", () =>
+test("a final error reaches the program with its place", () =>
   PositionScene.run({}, async (scene) => {
     receive(scene, {}, { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED });
     assert.throws(() => scene.buffer.take(), {
       code: "TOPIC_AUTHORIZATION_FAILED",
       context: { ...place, api: "Fetch", nodeId: 1 },
-    });
-    receive(scene, {}, { records: records.subarray(0, 30) });
-    assert.throws(() => scene.buffer.take(), {
-      code: "CORRUPT_MESSAGE",
-      message: /no complete batch/,
-      retriable: false,
-      context: place,
     });
   }));

@@ -1,7 +1,8 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { FetchResponse } from "../../../protocol/messages/fetch.ts";
 import type { ElementOf } from "../../../protocol/schema.ts";
-import { brokerError, kafkaError } from "../../errors.ts";
+import { CorruptRecordsError } from "../../../records/errors.ts";
+import { brokerError, type KafkaError } from "../../errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { SessionPartition } from "./fetch-session.ts";
 import { measureChunk } from "../../reading/record-chunk.ts";
@@ -56,11 +57,10 @@ function takeRecords(
   const { fetchOffset } = partition;
   const measure = measureChunk(bytes, fetchOffset);
   if (measure.wholeBytes === 0) {
-    const { topic, partition: index, name } = partition;
-    const message = `partition ${name}: ${bytes.length} bytes at offset ${fetchOffset} contain no complete batch`;
-    const context = { topic, partition: index, offset: fetchOffset };
-    const code = "CORRUPT_MESSAGE";
-    buffer.fail(partition, kafkaError(message, { code, retriable: false, context }));
+    buffer.awaitRepair(
+      partition,
+      new CorruptRecordsError(`${bytes.length} bytes contain no complete batch`),
+    );
     return;
   }
   const aborted = options.readCommitted ? (abortedTransactions ?? []) : undefined;
@@ -123,8 +123,26 @@ function onError(
         offset,
         nodeId,
       });
-      if (error.retriable) pausePartition(context.cluster, partition);
+      if (errorCode === ErrorCode.CORRUPT_MESSAGE) onCorrupt(context, partition, error);
+      else if (error.retriable) pausePartition(context.cluster, partition);
       else context.buffer.fail(partition, error);
     }
   }
+}
+
+/** The broker knows of the damage, and serves the offset again after a repair or an accepted loss. */
+function onCorrupt(
+  { cluster, buffer }: ReadingContext,
+  partition: AssignedPartition,
+  error: KafkaError,
+): void {
+  const { topic, partition: index, fetchOffset: offset } = partition;
+  pausePartition(cluster, partition);
+  if (partition.damage?.offset === offset) buffer.awaitRepair(partition, error);
+  else if (partition.refusedOffset !== offset)
+    cluster.logger.warn(
+      "the consumer waits for records that are damaged on the broker; run `moldau cluster health`",
+      { topic, partition: index, offset },
+    );
+  partition.refusedOffset = offset;
 }

@@ -87,7 +87,7 @@ export class PositionScene implements ReadingContext {
       onFilled: () => undefined,
       onDrained: () => this.positioner.wakeForDrained(),
     };
-    this.buffer = new RecordBuffer(listener, this.metrics);
+    this.buffer = new RecordBuffer(listener, this.metrics, cluster);
     const member: Pick<Membership, "fetchCommitted"> = {
       fetchCommitted: async (partitions) => {
         this.#note(`committed ${partitions.map((one) => `${one.topic}-${one.partition}`).join()}`);

@@ -28,7 +28,11 @@ test("a lookup added while another one ends is done as well", async () => {
     options: resolveOptions({}, undefined),
     metrics,
     partitions: new Map([[partition.name, partition]]),
-    buffer: new RecordBuffer({ onFilled: () => undefined, onDrained: () => undefined }, metrics),
+    buffer: new RecordBuffer(
+      { onFilled: () => undefined, onDrained: () => undefined },
+      metrics,
+      cluster,
+    ),
     closing: new AbortController().signal,
     isFailing: false,
     fail: (thrown) => assert.fail(String(thrown)),

@@ -16,6 +16,14 @@ export type PlaceWanted =
   /** The partition has a new leader, whose log may lack records that were read (KIP-320). */
   | { readonly kind: "validate" };
 
+/** A batch that has arrived damaged, and is fetched again. */
+export interface DamagedBatch {
+  readonly offset: number;
+  /** When it first arrived, on the monotonic clock. */
+  readonly sinceMs: number;
+  fetches: number;
+}
+
 const NO_EPOCH = -1;
 
 /**
@@ -84,9 +92,9 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   retryAtMs = 0;
   /** Failures in a row. */
   failures = 0;
-  /** How often in a row bytes were damaged, and at which position. */
-  damages = 0;
-  damagedAt = -1;
+  damage: DamagedBatch | undefined;
+  /** The last offset that a broker has refused as corrupt, so that each gets one warning. */
+  refusedOffset = -1;
 
   /** The replica that the leader recommends (KIP-392), -1 for the leader. */
   preferredReplica = -1;

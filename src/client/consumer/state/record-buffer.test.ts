@@ -1,18 +1,25 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { silentLogger } from "../../../logging/logger.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import { SimRandom } from "../../../platform/simulated/random.ts";
 import { buildBatch, type BatchOptions } from "../../../records/build.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import { clientError } from "../../errors.ts";
 import { measureChunk } from "../../reading/record-chunk.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { FetchedChunk } from "./fetched-chunk.ts";
-import { DAMAGED_FETCHES_MAX, RecordBuffer } from "./record-buffer.ts";
+import { DAMAGED_FETCHES_MIN, RecordBuffer, REPAIR_WAIT_MS } from "./record-buffer.ts";
 
 class BufferScene {
   readonly metrics = { recordsConsumed: 0, bytesConsumed: 0 } as ConsumerMetrics;
-  readonly buffer = new RecordBuffer(this, this.metrics);
+  readonly buffer = new RecordBuffer(this, this.metrics, {
+    logger: silentLogger,
+    platform: { clock: { monotonicMs: () => this.nowMs } as Clock, random: new SimRandom(1) },
+  });
   readonly first = new AssignedPartition({ topic: "t", partition: 0 }, undefined);
   readonly second = new AssignedPartition({ topic: "t", partition: 1 }, undefined);
+  nowMs = 0;
   filled = 0;
   drained = 0;
 
@@ -109,16 +116,17 @@ test("an error follows the records of its partition, once for each loop", () => 
   }
 });
 
-test("corrupt bytes are an error only if they come three times at one offset", () => {
+test("corrupt bytes are an error only if they come three times at one offset, however slow the reader is", () => {
   const scene = new BufferScene();
   const takeCorrupt = (): string => {
+    scene.nowMs += REPAIR_WAIT_MS;
     scene.add(scene.first, "xy").fill(0xff, 65, 66);
     return scene.take();
   };
   takeCorrupt();
   scene.add(scene.first, "a");
   assert.equal(scene.take(), "a");
-  for (let fetch = 1; fetch < DAMAGED_FETCHES_MAX; fetch++) {
+  for (let fetch = 1; fetch < DAMAGED_FETCHES_MIN; fetch++) {
     assert.deepEqual([takeCorrupt(), scene.first.fetchOffset], ["", 1]);
   }
   assert.throws(takeCorrupt, { code: "CORRUPT_MESSAGE", remedy: /seek to 2 or later/ });

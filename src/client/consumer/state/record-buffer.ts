@@ -1,13 +1,26 @@
+import { messageOf } from "../../../core/errors.ts";
 import { CompressionError } from "../../../records/errors.ts";
+import type { Logger } from "../../../logging/logger.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { backoffMs, RETRY_BACKOFF } from "../../../wire/backoff.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import type { KafkaError } from "../../errors.ts";
-import type { AssignedPartition } from "./assigned-partition.ts";
+import type { AssignedPartition, DamagedBatch } from "./assigned-partition.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { FetchedChunk } from "./fetched-chunk.ts";
 import { isTooLarge, unreadableRecords } from "../../reading/unreadable-records.ts";
 
-/** How often damaged bytes are fetched again before reading of their partition ends with an error. */
-export const DAMAGED_FETCHES_MAX = 3;
+/** Damaged bytes are fetched at least this often, because the network may have damaged them. */
+export const DAMAGED_FETCHES_MIN = 3;
+/** How long they are fetched again. A repeated fetch makes the broker verify its file, and give way to a sound replica. */
+export const REPAIR_WAIT_MS = 30_000;
+const REPAIR_REMEDY =
+  "Run `moldau cluster scrub`, so that the brokers repair their files, and follow the advice of `moldau cluster health`.";
+
+interface BufferEnvironment {
+  readonly platform: Pick<Platform, "clock" | "random">;
+  readonly logger: Pick<Logger, "warn">;
+}
 
 export interface BufferListener {
   /** There may be a record or an error to take. */
@@ -27,12 +40,14 @@ export class RecordBuffer {
   takenFrom: AssignedPartition | undefined;
   readonly #listener: BufferListener;
   readonly #metrics: ConsumerMetrics;
+  readonly #environment: BufferEnvironment;
   readonly #row: AssignedPartition[] = [];
   #current: AssignedPartition | undefined;
 
-  constructor(listener: BufferListener, metrics: ConsumerMetrics) {
+  constructor(listener: BufferListener, metrics: ConsumerMetrics, environment: BufferEnvironment) {
     this.#listener = listener;
     this.#metrics = metrics;
+    this.#environment = environment;
   }
 
   add(partition: AssignedPartition, chunk: FetchedChunk): void {
@@ -46,6 +61,27 @@ export class RecordBuffer {
   fail(partition: AssignedPartition, failure: KafkaError): void {
     partition.failure = failure;
     this.enqueue(partition);
+  }
+
+  /** The batch at the fetch offset is corrupt. It is fetched again for {@link REPAIR_WAIT_MS}, and is then an error. */
+  awaitRepair(partition: AssignedPartition, cause: unknown): void {
+    const { platform, logger } = this.#environment;
+    const { offset, fetches, sinceMs } = this.#countDamage(partition);
+    const nowMs = platform.clock.monotonicMs();
+    if (fetches >= DAMAGED_FETCHES_MIN && nowMs - sinceMs >= REPAIR_WAIT_MS) {
+      const skip = `If the records cannot be repaired, skip them with seek to ${offset + 1} or later.`;
+      this.#giveUp(partition, cause, `${REPAIR_REMEDY} ${skip}`);
+      return;
+    }
+    if (fetches > 1)
+      partition.retryAtMs = nowMs + backoffMs(platform.random, fetches - 1, RETRY_BACKOFF);
+    else
+      logger.warn("a batch is corrupt, and is fetched again", {
+        topic: partition.topic,
+        partition: partition.partition,
+        offset,
+        reason: messageOf(cause),
+      });
   }
 
   /** Adds a partition to the queue if it has records or an error. */
@@ -143,28 +179,42 @@ export class RecordBuffer {
     this.bytes -= chunk.sizeBytes;
     this.#metrics.recordsConsumed += chunk.recordsRead;
     this.#metrics.bytesConsumed += chunk.bytesRead;
+    if (partition.position > (partition.damage?.offset ?? Infinity)) partition.damage = undefined;
     if (partition.isFinished) this.drop(partition);
     this.#listener.onDrained();
   }
 
-  /** Fetches damaged bytes again a few times, in case they were damaged on the network. */
   #damaged(partition: AssignedPartition, chunk: FetchedChunk, thrown: unknown): void {
-    if (partition.damagedAt !== partition.position) partition.damages = 0;
-    partition.damagedAt = partition.position;
-    partition.damages++;
-    const isWhole = isTooLarge(thrown);
-    // The checksum was right, so the header has the offset of the next batch.
-    const behind = thrown instanceof CompressionError ? chunk.passOver() : undefined;
     this.drop(partition);
-    if (partition.damages < DAMAGED_FETCHES_MAX && !isWhole) {
-      partition.moveTo(partition.position, partition.positionEpoch);
-      this.#listener.onDrained();
-      return;
+    partition.moveTo(partition.position, partition.positionEpoch);
+    const isWhole = isTooLarge(thrown);
+    if (!(thrown instanceof CompressionError)) this.awaitRepair(partition, thrown);
+    else if (isWhole || this.#countDamage(partition).fetches >= DAMAGED_FETCHES_MIN) {
+      // The checksum was right, so no repair helps, and the header has the offset of the next batch.
+      const next = Math.max(partition.position + 1, chunk.passOver() ?? 0);
+      this.#giveUp(
+        partition,
+        thrown,
+        `Skip them with seek to ${next}${isWhole ? "" : " or later"}.`,
+      );
     }
-    partition.damages = 0;
-    const { position } = partition;
-    const next = Math.max(position + 1, behind ?? 0);
-    const wayOn = `Skip them with seek to ${next}${isWhole ? "" : " or later"}.`;
-    this.fail(partition, unreadableRecords(partition, position, thrown, wayOn));
+    this.#listener.onDrained();
+  }
+
+  #countDamage(partition: AssignedPartition): DamagedBatch {
+    const offset = partition.fetchOffset;
+    if (partition.damage?.offset !== offset)
+      partition.damage = {
+        offset,
+        sinceMs: this.#environment.platform.clock.monotonicMs(),
+        fetches: 0,
+      };
+    partition.damage.fetches++;
+    return partition.damage;
+  }
+
+  #giveUp(partition: AssignedPartition, cause: unknown, remedy: string): void {
+    partition.damage = undefined;
+    this.fail(partition, unreadableRecords(partition, partition.fetchOffset, cause, remedy));
   }
 }
