@@ -1,7 +1,7 @@
 import { assert } from "../../core/assert.ts";
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
-import type { Clock } from "../../platform/clock.ts";
+import type { Clock, Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { CoordinatorLog } from "./coordinator-log.ts";
@@ -17,6 +17,10 @@ import type { ShardSettings } from "./shard-settings.ts";
 import { NamedTimers } from "./shard-timers.ts";
 import { ShardWriter } from "./shard-writer.ts";
 import { Timeline } from "./timeline.ts";
+
+/** The pause after a failed load doubles from the minimum to the maximum. */
+const RETRY_MS_MIN = 100;
+const RETRY_MS_MAX = 30_000;
 
 /** The parts that all shards of a coordinator share. */
 export interface ShardParts<M, R> {
@@ -53,6 +57,8 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
   #image: MetadataImage;
   #loaded: Loaded<M, R>;
   #loader: ShardLoader<R> | undefined;
+  /** Set from a failed load until a load succeeds. */
+  #retry: { readonly timer: Timer; readonly pauseMs: number; readonly error: string } | undefined;
   /** While active. */
   #writer: ShardWriter<M, R> | undefined;
 
@@ -200,13 +206,13 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
     const { partition, leaderEpoch } = this;
     const { log, logger } = this.#parts;
     if (result.kind === "failed") {
-      const { error } = result;
-      logger.error("a coordinator shard failed to load", { partition, leaderEpoch, error });
-      this.#state = "failed";
+      this.#loadLater(result.error);
       return;
     }
     const { endOffset } = result;
-    logger.debug("a coordinator shard is loaded", { partition, leaderEpoch, endOffset });
+    const level = this.#retry === undefined ? "debug" : "info";
+    this.#retry = undefined;
+    logger[level]("a coordinator shard is loaded", { partition, leaderEpoch, endOffset });
     if (log.highWatermark(partition) >= endOffset) {
       this.#activate(endOffset);
       return;
@@ -220,6 +226,19 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
         if (this.#state === "loading" && this.#loaded === loaded) this.#activate(endOffset);
       });
     });
+  }
+
+  /** A read error may be transient, and no election would follow it. The state that was replayed so far is discarded. */
+  #loadLater(error: string): void {
+    const { partition, leaderEpoch } = this;
+    const { clock, logger } = this.#parts;
+    const last = this.#retry;
+    if (error !== last?.error)
+      logger.error("a coordinator shard failed to load", { partition, leaderEpoch, error });
+    this.#stop("failed");
+    this.#loaded = this.#makeEmpty();
+    const pauseMs = last === undefined ? RETRY_MS_MIN : Math.min(2 * last.pauseMs, RETRY_MS_MAX);
+    this.#retry = { timer: clock.setTimer(pauseMs, () => this.load()), pauseMs, error };
   }
 
   #activate(endOffset: number): void {
@@ -270,6 +289,7 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
     this.#state = state;
     this.#writer = undefined;
     this.#parts.log.onHighWatermark(this.partition, undefined);
+    this.#retry?.timer.cancel();
     this.#loader?.cancel();
     this.#loader = undefined;
     if (writer !== undefined) {
