@@ -64,17 +64,21 @@ async function measureRound(subject: Subject, rows: Rows): Promise<void> {
     const cost = { megabytesPerSecond: bytes / 1e6 / seconds, cpuPerGigabyte: cpu / (bytes / 1e9) };
     rows.set(name, [...(rows.get(name) ?? []), cost]);
   };
+  const read = async (broker: Broker, what: string): Promise<void> => {
+    const { result, cpu } = await costOf(broker.process.pid, () =>
+      load(broker, "consume", { topic, count: bytes }),
+    );
+    if (result.bytes! < bytes) throw new Error(`only ${result.bytes} of ${bytes} bytes were read`);
+    note(what, result.seconds!, cpu);
+  };
+  await withBroker(subject, async (broker) => {
+    dropFromPageCache(segments);
+    await read(broker, "first read, from the disk");
+    await read(broker, "second read, from memory");
+  });
   await withBroker(subject, async (broker) => {
     const { pid } = broker.process;
-    dropFromPageCache(segments);
-    for (const what of ["first read, from the disk", "second read, from memory"]) {
-      const { result, cpu } = await costOf(pid, () =>
-        load(broker, "consume", { topic, count: bytes }),
-      );
-      if (result.bytes! < bytes)
-        throw new Error(`only ${result.bytes} of ${bytes} bytes were read`);
-      note(what, result.seconds!, cpu);
-    }
+    await read(broker, "first read, from memory");
     if (subject.isBaseline) return;
     dropFromPageCache(segments);
     const { seconds, cpu } = await costOf(pid, () => scrub(broker.bootstrap, 1));

@@ -321,7 +321,7 @@ async function run(scene: DamageScene, story: string[]): Promise<void> {
   if (moment === "killed") host.kill();
   story.push(moment, damage(scene, model.batches));
   model.noteLost();
-  if (moment === "running") await world.clock.advance(7 * 60_000);
+  if (moment === "running") await world.clock.advance(random.pick([0, 7 * 60_000]));
   else {
     if (random.below(3) === 0) await losePowerAfter(host, random.below(150), () => scene.start());
     await scene.start();

@@ -268,6 +268,26 @@ for (const cause of [
   });
 }
 
+for (const [size, records, isHidden] of [
+  ["small", 1, true],
+  ["large", 400, false],
+] as const) {
+  test(`a ${size} read of records that were just written stops at a batch that another program has changed`, async () => {
+    const scene = new DamageScene(2, { segmentBytes: 10_000_000 });
+    await scene.start();
+    const { log, host, world } = scene;
+    for (let i = 0; i < 30; i++)
+      log.appendAsLeader(batchOf(records), 0, { origin: "client", nowMs: world.clock.nowMs() });
+    const { path, position, baseOffset } = scene.stored()[20]!;
+    assert.equal(position > 64 * 1024, size === "large");
+    await world.clock.advance(20);
+    host.disk.flipBits(path, position + 65, 1);
+    if (!isHidden) host.disk.setModified(path, world.clock.nowMs());
+    const options = { maxBytes: 10_000_000, upToOffset: Infinity, minOneBatch: true };
+    assert.equal((await scene.wait(log.fetch(0, options))).nextOffset, baseOffset);
+  });
+}
+
 test("a wrong leader epoch below the log start costs no other record", async () => {
   const scene = await filled(1);
   const { path, nextOffset } = scene.stored()[0]!;

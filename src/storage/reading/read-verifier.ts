@@ -21,6 +21,8 @@ import type { ReadBuffers } from "./read-buffers.ts";
 const REPEATED_AFTER_MS = 500;
 /** After this time another offset is watched for repetitions. */
 const WATCHED_MS = 2000;
+/** A smaller read from a file always verifies its checksums, which cost little beside its request. */
+const ALWAYS_VERIFIED_BYTES = 64 * 1024;
 /** The indexes bring a search by time close to its batch. */
 const SEARCH_WINDOW_BYTES = 128 * 1024;
 
@@ -51,22 +53,18 @@ export class ReadVerifier {
     this.#buffers = readBuffers;
   }
 
-  /** Whether a read must verify its checksums. With `looksAtFile` it notices the writes of other programs. */
-  isDue(
-    { segment, position, offset }: ReadStart,
-    endPosition: number,
-    looksAtFile: boolean,
-  ): boolean {
+  /** Whether a read must verify its checksums. */
+  isDue({ segment, position, offset }: ReadStart, endPosition: number): boolean {
     const monotonicMs = this.#clock.monotonicMs();
     const { verified } = segment;
-    if (looksAtFile && verified.isLookDue(monotonicMs))
+    if (verified.isLookDue(monotonicMs))
       verified.look(segment.modifiedMs(), { wallMs: this.#clock.nowMs(), monotonicMs });
     return (
       this.#isRepeated(offset, monotonicMs) || !verified.has(position, endPosition, monotonicMs)
     );
   }
 
-  /** Verifies the headers of batches that are in memory, and with `isDue` their checksums too. */
+  /** Verifies the headers of batches that are in memory, and their checksums too if they are few or with `isDue`. */
   *verifyChunks(start: ReadStart, chunks: readonly Buffer[], isDue: boolean): FileReads<void> {
     const endPosition = this.#walk(start, chunks, isDue);
     if (isDue) yield* this.#finish(start, endPosition);
@@ -110,6 +108,7 @@ export class ReadVerifier {
     let { offset, position } = start;
     let endPosition = position;
     for (const { length } of chunks) endPosition += length;
+    const checksAll = isDue || endPosition - position < ALWAYS_VERIFIED_BYTES;
     for (let i = 0, next = 0; i < chunks.length; next -= chunks[i++]!.length) {
       while (next < chunks[i]!.length) {
         let bytes = chunks[i]!;
@@ -120,8 +119,9 @@ export class ReadVerifier {
         const fits = size >= BATCH_PEEK_BYTES && position + size <= endPosition;
         if (!fits || magicAt(bytes, at) > 2 || !hasUsableOffsets(bytes, at))
           throw noValidBatch(path, position);
-        if (isDue && at + size > bytes.length) [bytes, at] = [join(chunks.slice(i), next, size), 0];
-        if (isDue && !verifyChecksumAt(bytes, at)) throw noValidBatch(path, position);
+        if (checksAll && at + size > bytes.length)
+          [bytes, at] = [join(chunks.slice(i), next, size), 0];
+        if (checksAll && !verifyChecksumAt(bytes, at)) throw noValidBatch(path, position);
         offset = this.#follow(start, bytes, at, position, offset);
         position += size;
         next += size;

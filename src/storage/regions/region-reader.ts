@@ -97,7 +97,7 @@ export class RegionReader {
   *#load(from: number, to: number): FileReads<boolean> {
     const { file, sizeBytes } = this.#segment;
     if (file.regions?.isCached(from, to - from) === true) return true;
-    this.#segment.verified.clear();
+    this.#segment.verified.forgetFrom(from);
     const isEvicted = to <= this.#loadedTo;
     const aheadBytes = isEvicted || this.#isLoadingAhead ? 0 : 2 * this.#loadBytes;
     const length = Math.max(to - from, Math.min(aheadBytes, LOAD_BYTES_MAX, sizeBytes - from));

@@ -414,7 +414,8 @@ export class LogSegment {
   /** Forgets which bytes are verified if these have left the page cache, because the device may return other ones. */
   noticeEviction(position: number, length: number): void {
     const bytes = Math.min(length, this.#sizeBytes - position);
-    if (bytes > 0 && this.file.regions?.isCached(position, bytes) !== true) this.verified.clear();
+    if (bytes > 0 && this.file.regions?.isCached(position, bytes) !== true)
+      this.verified.forgetFrom(position);
   }
 
   /** The offset after the last batch that ends below `offset`. A log that ended in a gap would never fetch the records there. */

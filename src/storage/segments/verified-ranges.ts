@@ -3,6 +3,8 @@ const VERIFIED_MS = 6 * 60_000;
 /** A range grows for so long. It expires as a whole. */
 const GROWING_MS = 60_000;
 const RANGES_MAX = 32;
+/** The largest page size of the supported systems. */
+const PAGE_BYTES_MAX = 64 * 1024;
 /** The pause between two looks at the modification time of a file. */
 const LOOK_PAUSE_MS = 100;
 /** The file system's clock may be this far ahead. */
@@ -49,6 +51,13 @@ export class VerifiedRanges {
 
   clear(): void {
     this.#ranges = [];
+  }
+
+  /** The device will supply the page at `position` again, and any number of later pages because it reads ahead. */
+  forgetFrom(position: number): void {
+    const keptTo = position - (position % PAGE_BYTES_MAX);
+    this.#ranges = this.#ranges.filter((range) => range.position < keptTo);
+    for (const range of this.#ranges) range.endPosition = Math.min(range.endPosition, keptTo);
   }
 
   isLookDue(nowMs: number): boolean {
