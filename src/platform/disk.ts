@@ -87,8 +87,7 @@ export interface DiskLock {
  * also `\`). All errors of the disk are a {@link DiskError}.
  */
 export interface Disk {
-  /** Opens a file. `read` requires it; `write` reads and writes, and creates it if absent; `create` requires that it is absent. */
-  open(path: string, mode: "read" | "write" | "create"): DiskFile;
+  open(path: string, mode: OpenMode): DiskFile;
   /** Reads a whole file. */
   readFile(path: string): Buffer;
   /** Reads past the page cache; resolves with `undefined` if that is not possible. Use {@link readFromDevice}. */
@@ -128,6 +127,19 @@ export interface Disk {
   openFilesMax(): number;
   /** Changes when the machine starts, and so names its page cache; `undefined` if unknown. */
   bootId?(): string | undefined;
+}
+
+/** With `read` and `update` the file must exist, and with `create` it must not. `write` creates a missing file. All modes can read. */
+export type OpenMode = "read" | "update" | "write" | "create";
+
+/** Reads a file that usually exists, without a call that asks first. */
+export function readFileIfExists(disk: Disk, path: string): Buffer | undefined {
+  try {
+    return disk.readFile(path);
+  } catch (error) {
+    if (error instanceof DiskError && error.kind === "not-found") return undefined;
+    throw error;
+  }
 }
 
 /** The part of a disk that is needed to read the files that a user names. */

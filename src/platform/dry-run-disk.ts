@@ -1,5 +1,12 @@
 import { basename, dirname, normalize, sep } from "node:path";
-import { DiskError, type Disk, type DiskFile, type DiskLock, type FileStatus } from "./disk.ts";
+import {
+  DiskError,
+  type Disk,
+  type DiskFile,
+  type DiskLock,
+  type FileStatus,
+  type OpenMode,
+} from "./disk.ts";
 
 /** The content of a file: that of the real file at `origin` until the first change. */
 interface Content {
@@ -19,10 +26,10 @@ export class DryRunDisk implements Disk {
     this.#real = real;
   }
 
-  open(path: string, mode: "read" | "write" | "create"): DiskFile {
+  open(path: string, mode: OpenMode): DiskFile {
     const exists = this.status(path) !== undefined;
     if (exists && mode === "create") throw new DiskError("exists", "open", path);
-    if (!exists && mode !== "read")
+    if (!exists && (mode === "write" || mode === "create"))
       this.#entries.set(normalize(path), { origin: path, bytes: Buffer.alloc(0) });
     return openContent(this.#real, path, this.#content(path));
   }

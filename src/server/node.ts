@@ -11,7 +11,7 @@ import {
   type NodeListeners,
 } from "../config/listeners.ts";
 import { tieringConfigOf } from "../config/tiering/tiering-config.ts";
-import { logConfigOf } from "../config/log-config.ts";
+import { logConfigOf, type LogConfig, type TopicOverrides } from "../config/log-config.ts";
 import { MoldauError } from "../core/errors.ts";
 import { ConfigResourceType, type EndpointImage } from "../metadata/image.ts";
 import type { Platform } from "../platform/platform.ts";
@@ -345,12 +345,15 @@ class Node implements RunningNode {
     const { config } = this.#options;
     if (this.broker.tiering === undefined)
       refuseTieredLogs(this.#options.platform.disk, storageSettingsOf(config), quorum.head);
+    const configs = new Map<TopicOverrides, LogConfig>();
     const configOf: ConfigLookup = ({ topic, partition, topicId }) => {
       this.#checkAborted();
       const known = quorum.head.topicById(topicId);
       const replicas = known?.partitions[partition]?.replicas ?? [];
       if (known?.name !== topic || !replicas.includes(this.nodeId)) return undefined;
-      return logConfigOf(config, quorum.head.configsOf(ConfigResourceType.TOPIC, topic));
+      const overrides = quorum.head.configsOf(ConfigResourceType.TOPIC, topic);
+      if (!configs.has(overrides)) configs.set(overrides, logConfigOf(config, overrides));
+      return configs.get(overrides);
     };
     const directoryOf: DirectoryLookup = ({ topic, partition }) => {
       const state = quorum.head.partition(topic, partition);

@@ -1,4 +1,4 @@
-import type { DiskFile, DiskLock } from "../platform/disk.ts";
+import type { DiskFile, DiskLock, OpenMode } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
 
 /** Wraps a platform and keeps a list of the files, locks, ports and timers that are still open. */
@@ -20,7 +20,7 @@ export class OpenResources {
         },
       }),
       disk: overriding(disk, {
-        open: (path: string, mode: "read" | "write" | "create"): DiskFile =>
+        open: (path: string, mode: OpenMode): DiskFile =>
           this.#tracked(disk.open(path, mode), path, "close"),
         lock: (path: string): DiskLock | undefined => {
           const lock = disk.lock(path);

@@ -1,6 +1,6 @@
 import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
-import { writeFileAtomicallyAsync, type Disk } from "../platform/disk.ts";
+import { readFileIfExists, writeFileAtomicallyAsync, type Disk } from "../platform/disk.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { UNDEFINED_EPOCH } from "../protocol/constants.ts";
 import { baseOffsetAt, batchSizeAt, leaderEpochAt, magicAt } from "../records/record-batch.ts";
@@ -49,9 +49,8 @@ export class LeaderEpochCache {
 
   /** Reads the file. An unreadable one is logged and counts as empty. False if it is missing, damaged or has no bytes. */
   load(logger: Logger): boolean {
-    if (this.#disk.status(this.#path) === undefined) return false;
     try {
-      const text = this.#disk.readFile(this.#path).toString();
+      const text = readFileIfExists(this.#disk, this.#path)?.toString() ?? "";
       this.#entries = parseLeaderEpochs(text, this.#path);
       this.#fileHasEntries = this.#entries.length > 0;
       this.#savedStartOffset = this.#entries[0]?.startOffset ?? Infinity;

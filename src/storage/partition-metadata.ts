@@ -1,5 +1,5 @@
 import { uuidBytes, type Uuid } from "../core/uuid.ts";
-import { parentOf, writeFileAtomically, type Disk } from "../platform/disk.ts";
+import { parentOf, readFileIfExists, writeFileAtomically, type Disk } from "../platform/disk.ts";
 import { DamagedFileError } from "./storage-error.ts";
 
 /** The file in a partition folder with its topic id. */
@@ -11,9 +11,10 @@ export const PARTITION_METADATA_FILE = "partition.metadata";
  */
 export function readPartitionMetadata(disk: Disk, folder: string): Uuid | undefined {
   const path = `${folder}/${PARTITION_METADATA_FILE}`;
-  if (disk.status(path) === undefined) return undefined;
+  const bytes = readFileIfExists(disk, path);
+  if (bytes === undefined) return undefined;
   const values = new Map<string, string>();
-  for (const line of disk.readFile(path).toString("utf8").split("\n")) {
+  for (const line of bytes.toString("utf8").split("\n")) {
     const colon = line.indexOf(":");
     if (colon >= 0) values.set(line.slice(0, colon).trim(), line.slice(colon + 1).trim());
   }

@@ -5,6 +5,7 @@ import {
   type DiskFile,
   type DiskLock,
   type FileStatus,
+  type OpenMode,
 } from "../platform/disk.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
 import { DiskFaults, type DiskOperation } from "../platform/simulated/disk-faults.ts";
@@ -79,7 +80,7 @@ class FailingDisk implements Disk {
     this.#keeper = keeper;
   }
 
-  open(path: string, mode: "read" | "write" | "create"): DiskFile {
+  open(path: string, mode: OpenMode): DiskFile {
     checkFault(this.#faults, "open", path);
     return new FailingFile(nodeDisk.open(path, mode), this.#faults, this.#keeper);
   }

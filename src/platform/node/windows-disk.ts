@@ -1,5 +1,5 @@
 import { resolve, sep } from "node:path";
-import { DiskError, type Disk, type DiskFile } from "../disk.ts";
+import { DiskError, type Disk, type DiskFile, type OpenMode } from "../disk.ts";
 
 /** A virus scanner or an indexer opens new files for a moment, and Windows refuses a rename meanwhile. */
 const RENAME_PAUSES_MS = [1, 4, 15, 30, 50, 100, 300, 500];
@@ -29,12 +29,7 @@ class ReopeningFile implements DiskFile {
   readonly #openFiles: Set<ReopeningFile>;
   #handle: DiskFile | undefined;
 
-  constructor(
-    disk: Disk,
-    path: string,
-    mode: "read" | "write" | "create",
-    openFiles: Set<ReopeningFile>,
-  ) {
+  constructor(disk: Disk, path: string, mode: OpenMode, openFiles: Set<ReopeningFile>) {
     this.path = path;
     this.location = resolve(path);
     this.#disk = disk;
@@ -126,7 +121,7 @@ export function windowsDisk(disk: Disk, pause: (ms: number) => void = blockFor):
     ...disk,
     open(path, mode) {
       // Windows opens a directory for writing, and fails only at the first write.
-      if (mode === "write" && disk.status(path)?.kind === "directory")
+      if ((mode === "write" || mode === "update") && disk.status(path)?.kind === "directory")
         throw new DiskError("other", "open", path);
       return new ReopeningFile(disk, path, mode, openFiles);
     },

@@ -158,11 +158,14 @@ function handleConformance(conforms: Conforms): void {
 function nameConformance(conforms: Conforms): void {
   conforms("opening asks for what the mode says", ({ disk, folder }) => {
     fails("not-found", () => disk.open(`${folder}/a`, "read"));
+    fails("not-found", () => disk.open(`${folder}/a`, "update"));
     fails("not-found", () => disk.open(`${folder}/none/a`, "write"));
     disk.open(`${folder}/a`, "create").close();
     fails("exists", () => disk.open(`${folder}/a`, "create"));
     disk.open(`${folder}/a`, "write").close();
     disk.open(`${folder}/a`, "read").close();
+    disk.open(`${folder}/a`, "update").close();
+    fails("other", () => disk.open(folder, "update"));
     fails("other", () => disk.open(folder, "write"));
     fails("not-found", () => disk.readFile(`${folder}/b`));
     fails("other", () => disk.readFile(folder));

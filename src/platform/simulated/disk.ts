@@ -1,4 +1,4 @@
-import type { DiskError } from "../disk.ts";
+import type { DiskError, OpenMode } from "../disk.ts";
 import {
   type Disk,
   type DiskErrorKind,
@@ -210,7 +210,7 @@ export class SimDisk implements Disk {
     return bytes;
   }
 
-  open(path: string, mode: "read" | "write" | "create"): DiskFile {
+  open(path: string, mode: OpenMode): DiskFile {
     this.#machine.checkFault("open", path);
     this.#checkOpenFiles("open", path);
     const existing = this.#find(path);
@@ -221,7 +221,7 @@ export class SimDisk implements Disk {
     if (existing !== undefined && mode === "create") {
       throw this.#fail("exists", "open", path, "exists");
     }
-    if (existing === undefined && mode === "read") {
+    if (existing === undefined && (mode === "read" || mode === "update")) {
       throw this.#fail("not-found", "open", path, "no such file");
     }
     const node = existing ?? this.#createFile(path);

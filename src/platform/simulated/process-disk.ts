@@ -1,4 +1,11 @@
-import { DiskError, type Disk, type DiskFile, type DiskLock, type FileStatus } from "../disk.ts";
+import {
+  DiskError,
+  type Disk,
+  type DiskFile,
+  type DiskLock,
+  type FileStatus,
+  type OpenMode,
+} from "../disk.ts";
 
 /** The process that uses a disk. */
 export interface DiskUser {
@@ -20,7 +27,7 @@ export class SimProcessDisk implements Disk {
     this.#user = user;
   }
 
-  open(path: string, mode: "read" | "write" | "create"): DiskFile {
+  open(path: string, mode: OpenMode): DiskFile {
     this.#change("open", path);
     return this.#disk.open(path, mode);
   }

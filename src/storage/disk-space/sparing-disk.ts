@@ -1,4 +1,4 @@
-import type { Disk, DiskFile, DiskLock, FileStatus } from "../../platform/disk.ts";
+import type { Disk, DiskFile, DiskLock, FileStatus, OpenMode } from "../../platform/disk.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { OpenFiles } from "../segments/open-files.ts";
 
@@ -18,7 +18,7 @@ export class SparingDisk implements Disk {
     this.#openFiles = openFiles;
   }
 
-  open(path: string, mode: "read" | "write" | "create"): DiskFile {
+  open(path: string, mode: OpenMode): DiskFile {
     return this.#sparing(() => this.#disk.open(path, mode));
   }
 

@@ -175,17 +175,21 @@ export class LogListing {
   }
 }
 
-/** Compares without encoding. Summaries and epochs are replaced when they change. */
+/** Compares without encoding. Summaries are replaced when they change. */
 function isSame(old: InventoryEntry, entry: InventoryEntry): boolean {
-  const areSame = (a: readonly unknown[], b: readonly unknown[]): boolean =>
-    a.length === b.length && a.every((one, i) => one === b[i]);
   return (
+    old.topicId === entry.topicId &&
     old.logStartOffset === entry.logStartOffset &&
     old.endOffset === entry.endOffset &&
     old.recoveryPoint === entry.recoveryPoint &&
     old.cleanedTo === entry.cleanedTo &&
     old.swaps.length === 0 &&
-    areSame(old.segments, entry.segments) &&
-    areSame(old.epochs, entry.epochs)
+    old.segments.length === entry.segments.length &&
+    old.segments.every((summary, i) => summary === entry.segments[i]) &&
+    old.epochs.length === entry.epochs.length &&
+    old.epochs.every(
+      ({ epoch, startOffset }, i) =>
+        epoch === entry.epochs[i]!.epoch && startOffset === entry.epochs[i]!.startOffset,
+    )
   );
 }

@@ -166,7 +166,7 @@ export class LogFile {
 
   /** Creates the file if it does not exist, and keeps it open. */
   createOpen(): void {
-    this.#use(true);
+    this.#use("write");
   }
 
   /** The file has lost its name, and a new one may get it. Regions and operations under way keep the old one. */
@@ -234,11 +234,9 @@ export class LogFile {
     }
   }
 
-  #use(mayCreate = false): Handle {
+  #use(mode: "update" | "write" = "update"): Handle {
     if (this.#handle?.isOpen === true) this.#handle.noteUse();
-    else if (!mayCreate && this.#disk.status(this.#path) === undefined)
-      throw new DiskError("not-found", "open", this.#path);
-    else this.#handle = new Handle(this.#disk.open(this.#path, "write"), this.#openFiles);
+    else this.#handle = new Handle(this.#disk.open(this.#path, mode), this.#openFiles);
     return this.#handle;
   }
 }
