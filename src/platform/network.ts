@@ -87,7 +87,10 @@ export interface Receiver {
   receiveBuffer(): Uint8Array;
   /** The last buffer has `length` received bytes at its start. */
   received(length: number): void;
-  /** The peer has closed its side. With this method the receiver calls `end` itself; without it the connection ends at once. */
+  /**
+   * The peer has closed its side. It is called once, after all bytes, and possibly during a pause. With this method the receiver calls
+   * `end` itself; without it the connection ends at once.
+   */
   peerEnded?(): void;
   /** The connection was closed, by the peer, {@link Connection.destroy} or an error. Called once. */
   closed(error?: Error): void;
@@ -119,10 +122,16 @@ export interface Connection {
   /** Stops receiving until `resume`, which slows the peer down. */
   pause(): void;
   resume(): void;
-  /** Closes after everything was sent. */
+  /** Closes after everything was sent. Later writes send nothing. */
   end(): void;
   /** Closes at once. */
   destroy(): void;
+}
+
+/** Does what {@link Receiver.peerEnded} describes. */
+export function notifyPeerEnd(connection: Connection, receiver: Receiver): void {
+  if (receiver.peerEnded === undefined) connection.end();
+  else receiver.peerEnded();
 }
 
 export interface Listener {

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { copyBytes } from "../../core/bytes.ts";
-import type { Receiver } from "../network.ts";
+import { notifyPeerEnd, type Connection, type Receiver } from "../network.ts";
 
 /**
  * Whether sockets can read into the receiver's buffers. That needs private parts of Node's sockets, which Bun and Deno
@@ -19,12 +19,10 @@ export function handOn(receiver: Receiver, bytes: Uint8Array): void {
   }
 }
 
-/** Keeps a socket open after the peer's end, if the receiver wants to end it itself. Returns whether it does. */
-export function passPeerEnd(socket: Socket, receiver: Receiver): boolean {
-  if (receiver.peerEnded === undefined) return false;
+/** Keeps a socket open after the peer's end. Node would end it at once, before waiting requests and queued writes. */
+export function passPeerEnd(socket: Socket, connection: Connection, receiver: Receiver): void {
   socket.allowHalfOpen = true;
-  socket.on("end", () => receiver.peerEnded?.());
-  return true;
+  socket.on("end", () => notifyPeerEnd(connection, receiver));
 }
 
 /** The private parts of a socket's handle. */

@@ -1,12 +1,11 @@
 import * as net from "node:net";
-import { assert } from "../../core/assert.ts";
-import { hasNoRegion, type Chunk } from "../file-region.ts";
+import type { Chunk } from "../file-region.ts";
 import type { Connection, Receiver } from "../network.ts";
 import { plainAddress } from "./ip-address.ts";
 import { handOn, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
-import { RegionSender } from "./region-sender.ts";
 import { sendfile } from "./sendfile.ts";
 import { setSocketOptions } from "./socket-options.ts";
+import { SocketWriter } from "./socket-writer.ts";
 
 /** Moves the handle of one socket to another; missing in Node's types. */
 interface HandleOwner {
@@ -25,11 +24,11 @@ export class TcpConnection implements Connection {
   #socket: net.Socket;
   #error: Error | undefined;
   #isReleased = false;
-  /** Made for the first region, which must be written after `start`. */
-  #regions: RegionSender | undefined;
+  #writer: SocketWriter;
 
   constructor(socket: net.Socket) {
     this.#socket = socket;
+    this.#writer = new SocketWriter(socket);
     this.remoteAddress = plainAddress(socket.remoteAddress);
     this.remotePort = socket.remotePort ?? 0;
     this.localAddress = plainAddress(socket.localAddress);
@@ -50,7 +49,7 @@ export class TcpConnection implements Connection {
     else this.#socket.on("data", (bytes: Buffer) => handOn(receiver, bytes));
     const socket = this.#socket;
     setSocketOptions(socket);
-    if (!passPeerEnd(socket, receiver)) socket.on("end", () => this.end());
+    passPeerEnd(socket, this, receiver);
     socket.on("close", () => {
       if (!this.#isReleased) receiver.closed(this.#error);
     });
@@ -75,6 +74,7 @@ export class TcpConnection implements Connection {
       },
     };
     this.#socket = new net.Socket(options as net.SocketConstructorOpts);
+    this.#writer = new SocketWriter(this.#socket);
     this.#socket.on("error", this.#keepError);
   }
 
@@ -88,32 +88,11 @@ export class TcpConnection implements Connection {
   }
 
   write(chunks: readonly Chunk[], done?: () => void): void {
-    if (this.#regions?.isIdle !== false && hasNoRegion(chunks)) {
-      this.#writeBytes(chunks, done);
-      return;
-    }
-    const calls = sendfile();
-    assert(typeof calls !== "string", "a connection that cannot send regions must not get one");
-    this.#regions ??= new RegionSender(this.#socket, calls);
-    this.#regions.write(chunks, done);
-  }
-
-  #writeBytes(chunks: readonly Uint8Array[], done?: () => void): void {
-    const socket = this.#socket;
-    if (chunks.length === 1) {
-      socket.write(chunks[0]!, done);
-      return;
-    }
-    socket.cork();
-    const last = chunks.length - 1;
-    for (let i = 0; i <= last; i++) {
-      socket.write(chunks[i]!, i === last ? done : undefined);
-    }
-    socket.uncork();
+    this.#writer.write(chunks, done);
   }
 
   get pendingWriteBytes(): number {
-    return this.#socket.writableLength + (this.#regions?.pendingBytes ?? 0);
+    return this.#writer.pendingBytes;
   }
 
   pause(): void {
@@ -125,7 +104,7 @@ export class TcpConnection implements Connection {
   }
 
   end(): void {
-    (this.#regions ?? this.#socket).end();
+    this.#writer.end();
   }
 
   destroy(): void {

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import * as net from "node:net";
 import * as tls from "node:tls";
+import type { Chunk } from "../file-region.ts";
 import {
   NetworkError,
   type ConnectAddress,
@@ -13,6 +14,7 @@ import { plainAddress } from "./ip-address.ts";
 import { networkError } from "./network-error.ts";
 import { handOn, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
 import { setSocketOptions } from "./socket-options.ts";
+import { SocketWriter } from "./socket-writer.ts";
 import { encryptInPieces } from "./tls-writes.ts";
 import { tlsErrorOf, tlsInterrupted, tlsOptionsError } from "./tls-error.ts";
 
@@ -84,10 +86,12 @@ export class TlsConnection implements Connection {
   readonly localAddress: string;
   readonly localPort: number;
   readonly #socket: tls.TLSSocket;
+  readonly #writer: SocketWriter;
   readonly #inbox: Incoming;
 
   constructor(socket: tls.TLSSocket, inbox: Incoming) {
     this.#socket = socket;
+    this.#writer = new SocketWriter(socket);
     this.#inbox = inbox;
     encryptInPieces(socket);
     this.remoteAddress = plainAddress(socket.remoteAddress);
@@ -103,23 +107,17 @@ export class TlsConnection implements Connection {
       return;
     }
     socket.on("close", () => receiver.closed(this.#inbox.error));
-    passPeerEnd(socket, receiver);
+    passPeerEnd(socket, this, receiver);
     this.#inbox.open(receiver);
     socket.resume();
   }
 
-  write(chunks: readonly Uint8Array[], done?: () => void): void {
-    const socket = this.#socket;
-    socket.cork();
-    const last = chunks.length - 1;
-    for (let i = 0; i <= last; i++) {
-      socket.write(chunks[i]!, i === last && done !== undefined ? () => done() : undefined);
-    }
-    socket.uncork();
+  write(chunks: readonly Chunk[], done?: () => void): void {
+    this.#writer.write(chunks, done);
   }
 
   get pendingWriteBytes(): number {
-    return this.#socket.writableLength;
+    return this.#writer.pendingBytes;
   }
 
   pause(): void {
@@ -131,7 +129,7 @@ export class TlsConnection implements Connection {
   }
 
   end(): void {
-    this.#socket.end();
+    this.#writer.end();
   }
 
   destroy(): void {

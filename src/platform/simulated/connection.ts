@@ -2,6 +2,7 @@ import { assert } from "../../core/assert.ts";
 import type { Timer } from "../clock.ts";
 import { hasNoRegion, isRegion, type Chunk } from "../file-region.ts";
 import { NetworkError, type Connection, type Receiver } from "../network.ts";
+import { WriteQueue } from "../write-queue.ts";
 import type { WorldClock } from "./clock.ts";
 import { SimRegion, type SentPiece } from "./file-regions.ts";
 import type { SimProcessLife } from "./process-life.ts";
@@ -51,14 +52,6 @@ export function resetError(): NetworkError {
   return new NetworkError("connection reset", { code: "ECONNRESET", retriable: true });
 }
 
-/** Written bytes that have not left the process, with the callback for when they have. */
-interface PendingWrite {
-  readonly chunks: readonly Chunk[];
-  readonly done: (() => void) | undefined;
-  chunk: number;
-  at: number;
-}
-
 /** Bytes under way that have not been received. */
 interface Arrival {
   bytes: Buffer;
@@ -81,8 +74,7 @@ export class SimConnection implements Connection {
   readonly #process: ConnectionProcess;
   #peer: SimConnection | undefined;
   #receiver: Receiver | undefined;
-  #writes: PendingWrite[] = [];
-  #pendingWriteBytes = 0;
+  readonly #writes = new WriteQueue();
   /** Bytes under way to this end, in order, and the arrival of the last. */
   #arriving: Arrival[] = [];
   #arrivingBytes = 0;
@@ -153,13 +145,12 @@ export class SimConnection implements Connection {
     if (this.isClient && hasNoRegion(chunks)) {
       for (const watch of this.#network.requestWatchers) watch(this, chunks);
     }
-    for (const chunk of chunks) this.#pendingWriteBytes += chunk.length;
-    this.#writes.push({ chunks, done, chunk: 0, at: 0 });
+    this.#writes.add(chunks, done);
     this.#scheduleSend();
   }
 
   get pendingWriteBytes(): number {
-    return this.#pendingWriteBytes;
+    return this.#writes.pendingBytes;
   }
 
   pause(): void {
@@ -211,9 +202,7 @@ export class SimConnection implements Connection {
     this.#network.forget(this);
     this.#process.connections.delete(this);
     this.#network.trace?.note("network closed", this.id, this.localAddress, error !== undefined);
-    const writes = this.#writes;
-    this.#writes = [];
-    this.#pendingWriteBytes = 0;
+    const writes = this.#writes.clear();
     this.#arriving = [];
     this.#arrivingBytes = 0;
     const receiver = this.#receiver;
@@ -266,20 +255,16 @@ export class SimConnection implements Connection {
     const { peer } = this;
     const { windowBytes } = this.#network.conditions;
     const pieceBytes = this.#network.pieceBytesMax(this.localAddress, this.remoteAddress);
-    while (this.#writes.length > 0) {
+    while (!this.#writes.isEmpty) {
       const free = Math.min(windowBytes - peer.#arrivingBytes, pieceBytes);
       if (free <= 0 && !peer.#isClosed) return;
-      const write = this.#writes[0]!;
-      const chunk = write.chunks[write.chunk];
-      if (chunk !== undefined) {
+      const write = this.#writes.oldest!;
+      if (write.leftBytes > 0) {
+        const { chunk } = write;
         const count = Math.min(chunk.length - write.at, peer.#isClosed ? Infinity : free);
         if (!peer.#isClosed && !this.#sendPart(chunk, write.at, count))
           return this.#network.reset(this);
-        this.#pendingWriteBytes -= count;
-        write.at += count;
-        if (write.at < chunk.length) continue;
-        write.chunk++;
-        write.at = 0;
+        write.advance(count);
         continue;
       }
       this.#writes.shift();
@@ -377,7 +362,7 @@ export class SimConnection implements Connection {
 
   /** The peer has received bytes, so its window has space. */
   #goOnSending(): void {
-    if (this.#writes.length > 0 || this.#isEnding) this.#scheduleSend();
+    if (!this.#writes.isEmpty || this.#isEnding) this.#scheduleSend();
   }
 
   /** Number of arrived bytes, at most `most`. */
@@ -418,7 +403,7 @@ export class SimConnection implements Connection {
   /** The peer has closed: this end sends its written bytes and closes too, as Node does. */
   #finish(): void {
     const { peer } = this;
-    if (this.#writes.length > 0 && !peer.#isClosed) {
+    if (!this.#writes.isEmpty && !peer.#isClosed) {
       this.end();
       return;
     }

@@ -1,5 +1,6 @@
 import { copyBytes } from "../../../core/bytes.ts";
 import { isRegion, type Chunk, type FileRegion } from "../../file-region.ts";
+import { WriteQueue, type QueuedWrite } from "../../write-queue.ts";
 import type { Piece } from "./messages.ts";
 import { bytesOfSpan, type SharedPages } from "./shared-pages.ts";
 
@@ -9,14 +10,6 @@ export const PIECE_BYTES_MAX = 512 * 1024;
 const COPIED_BYTES_MAX = 512 * 1024;
 /** Up to this size the bytes of a piece travel in the message itself. */
 const INLINE_BYTES_MAX = 16 * 1024;
-
-interface Write {
-  readonly chunks: readonly Chunk[];
-  readonly done: (() => void) | undefined;
-  /** The next chunk, and the number of its bytes that earlier pieces have. */
-  index: number;
-  at: number;
-}
 
 interface PostedPiece {
   readonly piece: Piece;
@@ -29,10 +22,10 @@ interface PostedPiece {
 export class OutgoingPieces {
   readonly #pages: SharedPages;
   readonly #post: (piece: Piece) => void;
-  readonly #writes: Write[] = [];
+  readonly #writes = new WriteQueue();
   readonly #posted: PostedPiece[] = [];
   #copiedBytes = 0;
-  #pendingBytes = 0;
+  #postedBytes = 0;
 
   constructor(pages: SharedPages, post: (piece: Piece) => void) {
     this.#pages = pages;
@@ -41,24 +34,23 @@ export class OutgoingPieces {
 
   /** The number of bytes that the thread has not sent yet. */
   get pendingBytes(): number {
-    return this.#pendingBytes;
+    return this.#writes.pendingBytes + this.#postedBytes;
   }
 
   /** Whether the thread has been given all pieces. */
   get isAllPosted(): boolean {
-    return this.#writes.length === 0;
+    return this.#writes.isEmpty;
   }
 
   add(chunks: readonly Chunk[], done: (() => void) | undefined): void {
-    for (const { length } of chunks) this.#pendingBytes += length;
-    this.#writes.push({ chunks, done, index: 0, at: 0 });
+    this.#writes.add(chunks, done);
     this.#postMore();
   }
 
   /** The thread has sent the oldest piece. */
   sent(): void {
     const { piece, length, done } = this.#posted.shift()!;
-    this.#pendingBytes -= length;
+    this.#postedBytes -= length;
     this.#free(piece);
     this.#postMore();
     done?.();
@@ -67,8 +59,8 @@ export class OutgoingPieces {
   /** Ends all writes. The thread must not use any piece from now on. */
   close(): void {
     for (const { piece } of this.#posted) this.#free(piece);
-    const ended = [...this.#posted.splice(0), ...this.#writes.splice(0)];
-    this.#pendingBytes = 0;
+    const ended = [...this.#posted.splice(0), ...this.#writes.clear()];
+    this.#postedBytes = 0;
     for (const { done } of ended) done?.();
   }
 
@@ -78,13 +70,14 @@ export class OutgoingPieces {
   }
 
   #postMore(): void {
-    while (this.#writes.length > 0 && this.#copiedBytes <= COPIED_BYTES_MAX) {
-      const write = this.#writes[0]!;
+    while (!this.#writes.isEmpty && this.#copiedBytes <= COPIED_BYTES_MAX) {
+      const write = this.#writes.oldest!;
       const chunks = nextChunks(write);
-      const isLast = write.index === write.chunks.length;
+      const isLast = write.leftBytes === 0;
       if (isLast) this.#writes.shift();
       const piece = this.#copy(chunks);
       const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+      this.#postedBytes += length;
       this.#copiedBytes += piece.bytes.length;
       this.#posted.push({ piece, length, done: isLast ? write.done : undefined });
       this.#post(piece);
@@ -100,8 +93,7 @@ export class OutgoingPieces {
     let at = 0;
     for (const chunk of chunks) {
       if (isRegion(chunk)) {
-        const { descriptor, position } = chunk;
-        parts.push({ descriptor, position, length: chunk.length });
+        parts.push(chunk);
         continue;
       }
       copyBytes(chunk, bytes, at);
@@ -110,27 +102,19 @@ export class OutgoingPieces {
       if (typeof last === "number") parts[parts.length - 1] = last + chunk.length;
       else parts.push(chunk.length);
     }
-    return { bytes: span ?? bytes, parts: parts.length === 0 ? [0] : parts };
+    return { bytes: span ?? bytes, parts };
   }
 }
 
 /** Takes the chunks of the next piece from a write. */
-function nextChunks(write: Write): Chunk[] {
+function nextChunks(write: QueuedWrite): Chunk[] {
   const chunks: Chunk[] = [];
-  for (let room = PIECE_BYTES_MAX; write.index < write.chunks.length && room > 0;) {
-    const chunk = write.chunks[write.index]!;
-    if (isRegion(chunk)) {
-      chunks.push(chunk);
-      write.index++;
-      continue;
-    }
-    const part = chunk.subarray(write.at, write.at + room);
+  for (let room = PIECE_BYTES_MAX; write.leftBytes > 0 && room > 0;) {
+    const rest = write.rest();
+    const part = isRegion(rest) ? rest : rest.subarray(0, room);
     chunks.push(part);
-    room -= part.length;
-    write.at += part.length;
-    if (write.at < chunk.length) continue;
-    write.index++;
-    write.at = 0;
+    write.advance(part.length);
+    if (!isRegion(part)) room -= part.length;
   }
   return chunks;
 }

@@ -78,7 +78,7 @@ class ThreadProgram implements ServingThread {
       case "adopt": {
         const { id, missingBytes } = message;
         const connection = new TcpConnection(receiveSocket(message.socket));
-        return this.#serve(connection, { id, missingBytes, isTls: false });
+        return this.#serve(connection, { id, missingBytes });
       }
       case "collect":
         return this.#connections.get(message.id)?.collect(message.frameBytesMax);
@@ -103,7 +103,7 @@ class ThreadProgram implements ServingThread {
       const { remoteAddress, remotePort, localAddress, localPort, peerName } = connection;
       const peer = { remoteAddress, remotePort, localAddress, localPort, peerName };
       this.post({ kind: "accepted", listener, id, peer });
-      this.#serve(connection, { id, missingBytes: 0, isTls: true });
+      this.#serve(connection, { id, missingBytes: 0 });
     });
   }
 

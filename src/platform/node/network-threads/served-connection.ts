@@ -3,7 +3,6 @@ import type { FrameInspector } from "../../network-threads.ts";
 import type { Connection, Receiver } from "../../network.ts";
 import { FrameCollector, type CollectorMemory } from "./frame-collector.ts";
 import type { FromThread, Piece } from "./messages.ts";
-import { RegionReader } from "./region-reader.ts";
 import { bytesOfSpan, type Span } from "./shared-pages.ts";
 
 /** Reading pauses while this much weight waits for the main thread. The weight of ordinary bytes is their number. */
@@ -28,14 +27,12 @@ export interface ServedConnectionOptions {
   readonly id: number;
   /** The number of bytes that the main thread still lacks of the frame that is arriving. */
   readonly missingBytes: number;
-  readonly isTls: boolean;
 }
 
 /** A connection on its network thread. `ThreadConnection` stands for it on the main thread. */
 export class ServedConnection implements Receiver {
   readonly #id: number;
   readonly #connection: Connection;
-  readonly #writer: Pick<Connection, "write" | "end">;
   readonly #thread: ServingThread;
   readonly #collector: FrameCollector;
   #waitingWeight = 0;
@@ -48,11 +45,10 @@ export class ServedConnection implements Receiver {
   constructor(
     thread: ServingThread,
     connection: Connection,
-    { id, missingBytes, isTls }: ServedConnectionOptions,
+    { id, missingBytes }: ServedConnectionOptions,
   ) {
     this.#id = id;
     this.#connection = connection;
-    this.#writer = isTls ? new RegionReader(connection) : connection;
     this.#thread = thread;
     this.#collector = new FrameCollector(
       thread,
@@ -99,11 +95,11 @@ export class ServedConnection implements Receiver {
       return all.subarray(at - part, at);
     });
     this.#openWrites++;
-    this.#writer.write(chunks, this.#written);
+    this.#connection.write(chunks, this.#written);
   }
 
   end(): void {
-    this.#writer.end();
+    this.#connection.end();
   }
 
   destroy(): void {

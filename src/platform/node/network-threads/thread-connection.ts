@@ -2,7 +2,7 @@ import process from "node:process";
 import { copyBytes } from "../../../core/bytes.ts";
 import type { Chunk } from "../../file-region.ts";
 import type { FrameReceiver } from "../../network-threads.ts";
-import type { Connection, Receiver } from "../../network.ts";
+import { notifyPeerEnd, type Connection, type Receiver } from "../../network.ts";
 import { sendfile } from "../sendfile.ts";
 import type { Arrival, Peer, ToThread } from "./messages.ts";
 import { OutgoingPieces } from "./outgoing-pieces.ts";
@@ -31,7 +31,8 @@ export class ThreadConnection implements Connection {
   readonly #inbox: Arrival[] = [];
   /** The number of bytes of the oldest arrival that the receiver has already. */
   #deliveredBytes = 0;
-  #hasPeerEnded = false;
+  /** The peer has closed its side, and the receiver does not know that yet. */
+  #isPeerEndDue = false;
   #receiver: Receiver | undefined;
   #frameReceiver: FrameReceiver | undefined;
   #isPaused = false;
@@ -129,7 +130,7 @@ export class ThreadConnection implements Connection {
   }
 
   peerEnded(): void {
-    this.#hasPeerEnded = true;
+    this.#isPeerEndDue = true;
     this.#thread.schedule(this);
   }
 
@@ -152,8 +153,8 @@ export class ThreadConnection implements Connection {
     const receiver = this.#receiver;
     if (receiver === undefined) return false;
     if (this.#inbox.length === 0) {
-      // A paused receiver may still have requests to answer.
-      if (this.#hasPeerEnded && !this.#isPaused) this.end();
+      if (this.#isPeerEndDue) notifyPeerEnd(this, receiver);
+      this.#isPeerEndDue = false;
       if (this.#closure === undefined) return false;
       this.#receiver = undefined;
       receiver.closed(this.#closure.error);
