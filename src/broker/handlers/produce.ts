@@ -199,7 +199,7 @@ class Appends {
 
   /** The steps of a request whose batches other threads decompress; `undefined` if they do not take it. */
   withThreads(): Steps<void> | undefined {
-    // With acks=0 a client may close as soon as it has sent, which would drop the requests that wait behind this one.
+    // With acks=0 a client may close as soon as it has sent, and a reset would drop the requests that wait behind this one.
     if (this.#request.acks === ACKS_NONE) return undefined;
     const { scanThreads } = this.#broker;
     const costMs = this.#records.scanCostMs;

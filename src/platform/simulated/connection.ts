@@ -88,6 +88,7 @@ export class SimConnection implements Connection {
   #isEnding = false;
   /** Whether the peer has sent its last byte. */
   #isPeerDone = false;
+  #isPeerEndDelivered = false;
   #isClosed = false;
   #error: Error | undefined;
 
@@ -330,12 +331,13 @@ export class SimConnection implements Connection {
   #deliver(): void {
     const network = this.#network;
     const receiver = this.#receiver;
-    if (this.#isPaused || this.#holds > 0 || receiver === undefined) return;
+    if (this.#holds > 0 || receiver === undefined) return;
     if (network.isBlocked(this.remoteAddress, this.localAddress)) return;
     if (this.#arrivingBytes === 0) {
-      if (this.#isPeerDone) this.#finish();
+      if (this.#isPeerDone) this.#finish(receiver);
       return;
     }
+    if (this.#isPaused) return;
     const { resetProbability, chunkBytesMax, splitProbability } = network.conditions;
     const target = receiver.receiveBuffer();
     assert(target.length > 0, "a receive buffer must not be empty");
@@ -400,8 +402,16 @@ export class SimConnection implements Connection {
     this.#arrivingBytes -= count;
   }
 
-  /** The peer has closed: this end sends its written bytes and closes too, as Node does. */
-  #finish(): void {
+  /**
+   * The peer has closed: this end sends its written bytes and closes too, unless its receiver wants to do that later. As with TLS, a pause
+   * does not keep the end from such a receiver.
+   */
+  #finish(receiver: Receiver): void {
+    if (receiver.peerEnded !== undefined) {
+      if (!this.#isPeerEndDelivered) receiver.peerEnded();
+      this.#isPeerEndDelivered = true;
+      if (!this.#isEnding) return;
+    } else if (this.#isPaused) return;
     const { peer } = this;
     if (!this.#writes.isEmpty && !peer.#isClosed) {
       this.end();

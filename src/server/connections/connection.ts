@@ -174,6 +174,8 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
   #isHolder = false;
   /** No more requests are read; the connection ends when the received ones are answered. */
   #finishing = false;
+  /** The client has closed its side, and all its bytes have arrived. */
+  #hasPeerEnded = false;
   /** No more requests are handled; the last responses may still be on their way. */
   #closed = false;
   /** What ends with the connection. */
@@ -233,7 +235,7 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
 
   /** Whether nothing has happened since then, and nothing is due. */
   isIdleSince(monotonicMs: number): boolean {
-    const isWaiting = this.#inFlight > 0 || this.#mutedUntilMs > 0;
+    const isWaiting = !this.#closed && (this.#inFlight > 0 || this.#mutedUntilMs > 0);
     return this.lastActiveMs < monotonicMs && !isWaiting;
   }
 
@@ -312,6 +314,11 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
     this.#handling = false;
     this.#flush(clock.monotonicMs());
     return true;
+  }
+
+  peerEnded(): void {
+    this.#hasPeerEnded = true;
+    this.#endAfterLastRequest();
   }
 
   whenClosed(key: string, run: () => void): void {
@@ -396,6 +403,7 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
     this.#handling = false;
     this.#flush(nowMs);
     this.#settle();
+    if (this.#hasPeerEnded) this.#endAfterLastRequest();
     return isThrough;
   }
 
@@ -603,10 +611,25 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
 
   #endWhenFinished(): void {
     if (this.#handling || this.#closed || this.inFlightRequests > 0) return;
+    this.#stopHandling();
+    this.#endSoon();
+  }
+
+  /**
+   * Ends the connection of a client that has closed its side, but only when all its whole requests are handled: a producer with
+   * `acks=0` closes as soon as it has sent. Responses that are not ready are dropped, because a fetch or a join could keep the
+   * connection of a dead client for minutes.
+   */
+  #endAfterLastRequest(): void {
+    if (this.#closed || (this.#frames.hasWholeFrame && !this.#finishing)) return;
+    this.#stopHandling();
+    this.#connection.end();
+  }
+
+  #stopHandling(): void {
     this.#closed = true;
     this.#frames.clear();
     this.#noteHolding();
-    this.#endSoon();
   }
 
   /** Closes after the last response. A client that does not read it or does not close is cut off. */

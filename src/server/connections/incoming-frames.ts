@@ -57,6 +57,11 @@ export class IncomingFrames {
     return size === undefined || size === "bad" ? 0 : LENGTH_BYTES + size;
   }
 
+  /** Whether a whole frame waits. It is valid after {@link settle}. */
+  get hasWholeFrame(): boolean {
+    return this.frameBytes > 0 && this.heldBytes >= this.frameBytes;
+  }
+
   /** The number of bytes until the next frame begins; `undefined` while a length is incomplete or a whole frame waits. */
   get missingBytes(): number | undefined {
     if (this.isEmpty) return 0;

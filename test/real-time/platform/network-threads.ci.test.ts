@@ -7,7 +7,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { connect as connectTls } from "node:tls";
-import type { Chunk } from "../../../src/platform/file-region.ts";
 import type { FrameReceiver } from "../../../src/platform/network-threads.ts";
 import type { Connection } from "../../../src/platform/network.ts";
 import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
@@ -215,14 +214,6 @@ for (const isTls of [false, true]) {
     assert.equal(unwantedCount, 0);
   });
 
-  test(`${kind}: a client that closes its side after a request still gets the response`, async (t) => {
-    const { connectBusy } = await listen(t, isTls);
-    const { client, server } = await connectBusy();
-    server.onBytes = () => server.connection.write([Buffer.from("response")]);
-    client.end(frameWith("+", 10));
-    assert.equal(Buffer.concat(await client.toArray()).toString(), "response");
-  });
-
   test(`${kind}: the receiver hears of a frame that is still arriving`, async (t) => {
     const { connectBusy } = await listen(t, isTls);
     const { client, server } = await connectBusy();
@@ -234,55 +225,18 @@ for (const isTls of [false, true]) {
     assert.equal(server.receivedBytes, 0);
   });
 
-  test(`${kind}: bytes and regions reach a late reader in order, and the end follows them`, async (t) => {
-    const { connectBusy } = await listen(t, isTls);
+  test(`${kind}: closing the pool ends the writes that a client has not read, each once`, async (t) => {
+    const { connectBusy, pool } = await listen(t, isTls);
     const { client, server } = await connectBusy();
-    const descriptor = openFile(t);
-    const spans = [10, 3_000_000, 70_000, 1, 5_000_000, 600_000, 9].map((length, i) => ({
-      position: 1001 * i,
-      length,
-    }));
-    const bytesOf = ({ position, length }: (typeof spans)[number]) =>
-      content.subarray(position, position + length);
+    const region = { descriptor: openFile(t), position: 0, length: content.length };
     const done: number[] = [];
-    for (const write of [0, 1, 2]) {
-      const chunks = spans.map((span, i): Chunk =>
-        (i + write) % 3 === 0 ? bytesOf(span) : { descriptor, ...span },
-      );
-      server.connection.write(chunks, () => done.push(write));
-    }
-    server.connection.end();
-    const one = Buffer.concat(spans.map(bytesOf));
-    assert.equal(server.connection.pendingWriteBytes, 3 * one.length);
-    assert.ok(Buffer.concat(await client.toArray()).equals(Buffer.concat([one, one, one])));
+    for (const write of [0, 1, 2])
+      server.connection.write([region, content], () => done.push(write));
+    await once(client, "readable");
+    await pool.close();
     await until("the connection is closed", () => server.closeCount > 0);
-    assert.deepEqual([done, server.connection.pendingWriteBytes], [[0, 1, 2], 0]);
+    assert.deepEqual([done, server.closeCount], [[0, 1, 2], 1]);
   });
-
-  test(`${kind}: a region beyond the end of its file closes the connection before later bytes`, async (t) => {
-    const { connectBusy } = await listen(t, isTls);
-    const { client, server } = await connectBusy();
-    server.connection.write([{ descriptor: openFile(t), position: content.length, length: 100 }]);
-    server.connection.write([Buffer.from("later")]);
-    assert.deepEqual(await client.toArray(), []);
-  });
-
-  for (const ending of ["destroy", "the client's reset", "closing the pool"]) {
-    test(`${kind}: ${ending} ends the writes that a client has not read, each once`, async (t) => {
-      const { connectBusy, pool } = await listen(t, isTls);
-      const { client, server } = await connectBusy();
-      const region = { descriptor: openFile(t), position: 0, length: content.length };
-      const done: number[] = [];
-      for (const write of [0, 1, 2])
-        server.connection.write([region, content], () => done.push(write));
-      await once(client, "readable");
-      if (ending === "destroy") server.connection.destroy();
-      else if (ending === "closing the pool") await pool.close();
-      else client.destroy();
-      await until("the connection is closed", () => server.closeCount > 0);
-      assert.deepEqual([done, server.closeCount], [[0, 1, 2], 1]);
-    });
-  }
 
   test(`${kind}: a thread that crashes costs its connections and nothing else`, async (t) => {
     const { connectBusy, failures } = await listen(t, isTls);

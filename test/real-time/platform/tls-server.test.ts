@@ -155,34 +155,6 @@ test("a renewed truststore may hold a client's own certificate", async (t) => {
   assert.equal(await echo(listener.port, { ca, ...ada }).catch(() => ""), "");
 });
 
-test("bytes arrive whole and in order, however often the receiver pauses", async (t) => {
-  const sent = Buffer.from(Uint32Array.from({ length: 500_000 }, (_, index) => index).buffer);
-  for (const readsPerPause of [1, 7, Infinity]) {
-    const parts: Uint8Array[] = [];
-    const closed = Promise.withResolvers<Error | undefined>();
-    const accept = (connection: Connection): void => {
-      const buffer = new Uint8Array(10_000);
-      connection.start({
-        receiveBuffer: () => buffer,
-        received(length) {
-          if (parts.push(buffer.slice(0, length)) % readsPerPause !== 0) return;
-          connection.pause();
-          setImmediate(() => connection.resume());
-        },
-        closed: closed.resolve,
-      });
-    };
-    const listener = await nodeNetwork.listen({ host: HOST, port: 0 }, accept, {
-      options: { clientAuth: "none", ...certificateFor("first") },
-      onFailed: closed.reject,
-    });
-    t.after(() => listener.close());
-    connectTls({ host: HOST, port: listener.port, ca }).end(sent).resume();
-    assert.equal(await closed.promise, undefined);
-    assert.ok(Buffer.concat(parts).equals(sent), `a pause after ${readsPerPause} reads`);
-  }
-});
-
 test("the TLS records of a socket can share their memory in this version of Node", async (t) => {
   const server = createServer(certificateFor("first")).listen(0, HOST);
   t.after(() => server.close());

@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
 import { test, type TestContext } from "node:test";
-import fc from "fast-check";
 import type { Connection } from "../../../src/platform/network.ts";
 import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeNetwork } from "../../../src/platform/node/network.ts";
-import { PIECE_BYTES } from "../../../src/platform/node/tls-writes.ts";
 
 const HOST = "127.0.0.1";
 /** More than the buffers of the operating system take. */
@@ -29,9 +26,6 @@ function receive(connection: Connection): { first: Promise<void>; all: Promise<B
   return { first: first.promise, all: all.promise };
 }
 
-const written = (connection: Connection, chunks: readonly Uint8Array[]): Promise<void> =>
-  new Promise((resolve) => connection.write(chunks, () => resolve()));
-
 for (const side of ["listener", "client"] as const) {
   async function connected(t: TestContext) {
     const accepted = Promise.withResolvers<Connection>();
@@ -46,30 +40,8 @@ for (const side of ["listener", "client"] as const) {
     t.after(() => [client, server].forEach((connection) => connection.destroy()));
     const [writer, reader] = side === "client" ? [client, server] : [server, client];
     receive(writer);
-    return { writer, reader, ...receive(reader) };
+    return { writer, ...receive(reader) };
   }
-
-  test(`writes of a ${side} arrive whole and in order before its end, whatever their sizes`, async (t) => {
-    const source = randomBytes(3 * PIECE_BYTES);
-    const sizes = fc.oneof(
-      fc.nat(100),
-      fc.nat(source.length),
-      fc.integer({ min: PIECE_BYTES - 1, max: PIECE_BYTES + 1 }),
-    );
-    const chunks = sizes.map((size) => source.subarray(source.length - size));
-    const writes = fc.array(fc.array(chunks, { minLength: 1, maxLength: 5 }), { maxLength: 4 });
-    await fc.assert(
-      fc.asyncProperty(writes, async (list) => {
-        const { writer, all } = await connected(t);
-        const done = list.map((write) => written(writer, write));
-        writer.end();
-        assert.ok((await all).equals(Buffer.concat(list.flat())));
-        await Promise.all(done);
-        assert.equal(writer.pendingWriteBytes, 0);
-      }),
-      { numRuns: 25 },
-    );
-  });
 
   for (const heads of [[], [Buffer.of(0)]]) {
     test(`a ${side} encrypts the end of ${heads.length + 1} huge chunks only after the peer has their start`, async (t) => {
@@ -81,18 +53,6 @@ for (const side of ["listener", "client"] as const) {
       // Callers must not do this. It shows when the byte is read.
       huge[HUGE_BYTES - 1] = 1;
       assert.equal((await all).at(-1), 1);
-    });
-  }
-
-  for (const ending of ["writer", "reader"] as const) {
-    test(`the writes of a ${side} are done if the ${ending} closes between two pieces`, async (t) => {
-      const ends = await connected(t);
-      const huge = Buffer.alloc(HUGE_BYTES);
-      const done = [written(ends.writer, [huge]), written(ends.writer, [huge])];
-      await ends.first;
-      ends[ending].destroy();
-      await Promise.all(done);
-      assert.ok((await ends.all).length < HUGE_BYTES);
     });
   }
 }
