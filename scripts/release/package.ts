@@ -20,6 +20,7 @@ import {
   runSteps,
   type Step,
 } from "../lib.ts";
+import { fetchNode } from "./nodes.ts";
 import { runOtherRuntimes, runtimePackages } from "./other-runtimes.ts";
 import { copyPackedFiles, packageManagerSteps } from "./package-managers.ts";
 import { withPackagedBroker } from "./packaged-broker.ts";
@@ -37,7 +38,7 @@ const cache = join(root, ".cache", "package");
 const tarball = join(cache, "moldau.tgz");
 const programs = join(cache, "programs");
 /** Exact versions, so that results can be repeated. */
-const nodeVersions = ["22.15.1", "24.21.0", "26.10.0"];
+const nodeVersions = ["22.15.1", "24.21.0", "26.15.1"];
 const oldNodeVersion = "20.20.2";
 
 /** `npm pack` builds first (`prepack`). */
@@ -48,21 +49,6 @@ async function pack(): Promise<string> {
   const made = outcome.output.trim().split("\n").at(-1) ?? "";
   fs.renameSync(join(cache, basename(made)), tarball);
   return "";
-}
-
-/** Installs a version of Node from the registry; resolves with its path. */
-async function fetchNode(version: string): Promise<string> {
-  const platform = process.platform === "win32" ? "win" : process.platform;
-  const prefix = platform === "darwin" && process.arch === "arm64" ? "node-bin" : "node";
-  const name = `${prefix}-${platform}-${process.arch}`;
-  const folder = join(root, ".cache", "nodes", version);
-  const node = join(folder, "node_modules", name, "bin", "node");
-  if (fs.existsSync(node)) return node;
-  fs.mkdirSync(folder, { recursive: true });
-  fs.writeFileSync(join(folder, "package.json"), '{"private":true}\n');
-  const outcome = await runNpm(process.execPath, ["install", `${name}@${version}`], folder);
-  if (outcome.code !== 0) throw new Error(outcome.output);
-  return node;
 }
 
 /** Installs the package into an empty folder. */

@@ -80,6 +80,11 @@ const parts: ReadonlyMap<string, Part> = new Map(
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
+    connections: {
+      about:
+        "the contract of a connection, on the newest release of each supported Node, with and without sendfile",
+      tests: ["test/real-time/connections"],
+    },
     chaos: {
       about: "kills and damaged files of three nodes, with every connection on a network thread",
       commands: (seed) => [
@@ -213,7 +218,8 @@ async function passes(part: Part, seed: number): Promise<boolean> {
   process.stdout.write(installed.output);
   if (installed.code !== 0) return false;
   const commands = [...(part.commands?.(seed) ?? [])];
-  if (part.tests !== undefined) commands.push(["test", "--suite", "release", ...part.tests]);
+  if (part.tests !== undefined)
+    commands.push(["test", "--suite", "release", "--seed", `${seed}`, ...part.tests]);
   return (await Promise.all(commands.map((command) => succeeds(command, part)))).every(Boolean);
 }
 

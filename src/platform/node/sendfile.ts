@@ -1,7 +1,15 @@
-import { closeSync, openSync } from "node:fs";
+import { closeSync, openSync, readSync, writeSync } from "node:fs";
+import { messageOf } from "../../core/errors.ts";
 import { nativeModule } from "../../core/native-module.ts";
 import type { FileRegion } from "../file-region.ts";
-import { KOFFI_PACKAGES, type Koffi, type NativeFunction, type NativeLibrary } from "./libc.ts";
+import { warnOfFallback } from "./fallback.ts";
+import {
+  KOFFI_PACKAGES,
+  SYSTEM_CALLS,
+  type Koffi,
+  type NativeFunction,
+  type NativeLibrary,
+} from "./libc.ts";
 
 // These numbers are the same on x64 and arm64.
 const PROT_READ = 1;
@@ -9,6 +17,9 @@ const MAP_SHARED = 1;
 const MAP_FAILED = -1;
 const MSG_NOSIGNAL = 0x4000;
 const MSG_MORE = 0x8000;
+const AF_UNIX = 1;
+const SOCK_STREAM = 1;
+const SOCK_NONBLOCK = 0x800;
 
 /** The system calls of Linux that send files, which Node does not offer. Each thread has its own instance. */
 export class Sendfile {
@@ -23,11 +34,11 @@ export class Sendfile {
   #pages = new Uint8Array(0);
 
   constructor(libc: NativeLibrary) {
-    this.#sendfile = libc.func("long sendfile(int, int, void *, size_t)");
-    this.#send = libc.func("long send(int, void *, size_t, int)");
-    this.#mmap = libc.func("long mmap(long, size_t, int, int, int, long)");
-    this.#mincore = libc.func("int mincore(long, size_t, void *)");
-    this.#munmap = libc.func("int munmap(long, size_t)");
+    this.#sendfile = libc.func(SYSTEM_CALLS.sendfile);
+    this.#send = libc.func(SYSTEM_CALLS.sendto);
+    this.#mmap = libc.func(SYSTEM_CALLS.mmap);
+    this.#mincore = libc.func(SYSTEM_CALLS.mincore);
+    this.#munmap = libc.func(SYSTEM_CALLS.munmap);
     this.#pageBytes = libc.func("int getpagesize()")();
   }
 
@@ -85,6 +96,32 @@ export class Sendfile {
   }
 }
 
+/** Makes each call once, with a file in memory and a pair of sockets. Throws if one fails, as under a filter of system calls. */
+function prove(calls: Sendfile, libc: NativeLibrary): void {
+  const close = libc.func(SYSTEM_CALLS.close);
+  const sockets = Int32Array.of(-1, -1);
+  const descriptor = libc.func(SYSTEM_CALLS.memfd_create)(Buffer.from("moldau\0"), 0);
+  try {
+    requireCall("memfd_create", descriptor >= 0);
+    const socketpair = libc.func(SYSTEM_CALLS.socketpair);
+    requireCall("socketpair", socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, sockets) === 0);
+    writeSync(descriptor, "0123456");
+    const region = { descriptor, position: 2, length: 3 };
+    requireCall("mmap or mincore", calls.isCached(region));
+    requireCall("sendto", calls.sendBytes(sockets[0]!, Buffer.from("ab"), true) === 2);
+    const sent = calls.sendRegion(sockets[0]!, region);
+    const received = Buffer.alloc(16);
+    const count = readSync(sockets[1]!, received);
+    requireCall("sendfile", sent === 3 && received.toString("latin1", 0, count) === "ab234");
+  } finally {
+    for (const opened of [descriptor, ...sockets]) if (opened >= 0) close(opened);
+  }
+}
+
+function requireCall(name: string, works: boolean): void {
+  if (!works) throw new Error(`the system call ${name} is refused or does not work`);
+}
+
 /** The facts that decide whether `sendfile` can be used. */
 export interface SendfileHost {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -107,12 +144,18 @@ export function loadSendfile(
   if (name === undefined) return "sendfile is used only on Linux for x64 and arm64";
   // Bun and Deno do not show the descriptors of their sockets.
   if ("bun" in versions || "deno" in versions) return "sendfile is used only with Node";
-  const missing = `the optional package ${name} is not installed or does not load`;
+  const koffi = loadPackage(name) as Koffi | undefined;
+  if (koffi === undefined) return `the optional package ${name} is not installed or does not load`;
   try {
-    const koffi = loadPackage(name) as Koffi | undefined;
-    return koffi === undefined ? missing : new Sendfile(koffi.load(null));
-  } catch {
-    return missing;
+    const libc = koffi.load(null);
+    const calls = new Sendfile(libc);
+    prove(calls, libc);
+    return calls;
+  } catch (error) {
+    warnOfFallback(
+      `large fetches copy their records instead of using sendfile: ${messageOf(error)}; check the SystemCallFilter of systemd, or the seccomp profile of the container`,
+    );
+    return messageOf(error);
   }
 }
 

@@ -2,7 +2,7 @@ import * as net from "node:net";
 import type { Chunk } from "../file-region.ts";
 import type { Connection, Receiver } from "../network.ts";
 import { plainAddress } from "./ip-address.ts";
-import { handOn, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
+import { handOn, noteCopiedRead, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
 import { sendfile } from "./sendfile.ts";
 import { setSocketOptions } from "./socket-options.ts";
 import { SocketWriter } from "./socket-writer.ts";
@@ -14,7 +14,8 @@ interface HandleOwner {
 
 /**
  * A TCP connection. Node reads into the caller's buffer (`onread`) only if a socket is created that way, so
- * `start` moves the handle of the accepted or connected socket to a new one.
+ * `start` moves the handle of the accepted or connected socket to a new one. If Node does not take the handle or the buffer, the
+ * bytes come as events.
  */
 export class TcpConnection implements Connection {
   readonly remoteAddress: string;
@@ -46,8 +47,11 @@ export class TcpConnection implements Connection {
       return;
     }
     if (READS_IN_PLACE) this.#moveHandle(receiver);
-    else this.#socket.on("data", (bytes: Buffer) => handOn(receiver, bytes));
     const socket = this.#socket;
+    socket.on("data", (bytes: Buffer) => {
+      noteCopiedRead();
+      handOn(receiver, bytes);
+    });
     setSocketOptions(socket);
     passPeerEnd(socket, this, receiver);
     socket.on("close", () => {
@@ -59,7 +63,7 @@ export class TcpConnection implements Connection {
   #moveHandle(receiver: Receiver): void {
     const owner = this.#socket as unknown as HandleOwner;
     const handle = owner._handle;
-    owner._handle = null;
+    if (!handle) return;
     const options = {
       handle,
       pauseOnCreate: true,
@@ -73,7 +77,10 @@ export class TcpConnection implements Connection {
         },
       },
     };
-    this.#socket = new net.Socket(options as net.SocketConstructorOpts);
+    const socket = socketWith(options);
+    if (socket === undefined) return;
+    owner._handle = null;
+    this.#socket = socket;
     this.#writer = new SocketWriter(this.#socket);
     this.#socket.on("error", this.#keepError);
   }
@@ -118,7 +125,18 @@ export class TcpConnection implements Connection {
   release(move: (socket: net.Socket) => boolean): boolean {
     const socket = this.#socket;
     const isOpen = socket.readable && socket.writable;
-    this.#isReleased = READS_IN_PLACE && isOpen && this.pendingWriteBytes === 0 && move(socket);
+    const isEmpty = socket.readableLength === 0 && this.pendingWriteBytes === 0;
+    this.#isReleased = READS_IN_PLACE && isOpen && isEmpty && move(socket);
     return this.#isReleased;
+  }
+}
+
+/** Returns `undefined` if Node does not take the handle. */
+function socketWith(options: { readonly handle: object }): net.Socket | undefined {
+  try {
+    const socket = new net.Socket(options as net.SocketConstructorOpts);
+    return (socket as unknown as HandleOwner)._handle === options.handle ? socket : undefined;
+  } catch {
+    return undefined;
   }
 }

@@ -12,7 +12,7 @@ import {
 } from "../network.ts";
 import { plainAddress } from "./ip-address.ts";
 import { networkError } from "./network-error.ts";
-import { handOn, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
+import { handOn, noteCopiedRead, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
 import { setSocketOptions } from "./socket-options.ts";
 import { SocketWriter } from "./socket-writer.ts";
 import { encryptInPieces } from "./tls-writes.ts";
@@ -174,6 +174,7 @@ class Inbox implements Incoming {
 
   /** Takes the bytes of a `data` event. */
   readonly take = (bytes: Uint8Array): void => {
+    noteCopiedRead();
     if (this.#receiver === undefined) this.#early.push(bytes);
     else handOn(this.#receiver, bytes);
   };
@@ -240,7 +241,7 @@ export function openTls(address: ConnectAddress, options: TlsOptions): Promise<C
       clearTimeout(deadline);
       stage = "open";
       socket.pause();
-      if (!READS_IN_PLACE) socket.on("data", inbox.take);
+      socket.on("data", inbox.take);
       setSocketOptions(socket);
       resolve(new TlsConnection(socket, inbox));
     });

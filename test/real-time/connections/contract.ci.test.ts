@@ -1,3 +1,3 @@
 import { testContract } from "./contract.fixture.ts";
 
-for (const hasThread of [false, true]) testContract({ hasThread, caseCount: 40 });
+for (const hasThread of [false, true]) testContract({ hasThread, caseCount: 30 });

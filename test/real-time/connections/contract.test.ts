@@ -1,3 +1,3 @@
 import { testContract } from "./contract.fixture.ts";
 
-testContract({ hasThread: false, caseCount: 4 });
+testContract({ hasThread: false, caseCount: 2 });

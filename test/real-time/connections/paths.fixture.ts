@@ -69,7 +69,7 @@ export async function openPath(t: TestContext, kind: PathKind): Promise<Path> {
     logger: silentLogger,
   });
   let accepted = Promise.withResolvers<Connection>();
-  const { port, close } = await placement.listen(
+  const listener = await placement.listen(
     { host: HOST, port: 0 },
     (connection) => accepted.resolve(connection),
     kind.isTls ? { options: { clientAuth: "none", ...certificate }, onFailed: warn } : undefined,
@@ -79,13 +79,13 @@ export async function openPath(t: TestContext, kind: PathKind): Promise<Path> {
   const descriptor = openSync(join(folder, "file"), "r");
   t.after(async () => {
     process.off("warning", warn);
-    await Promise.all([close(), placement.close()]);
+    await Promise.all([listener.close(), placement.close()]);
     closeSync(descriptor);
     rmSync(folder, { recursive: true });
   });
   const connect = async (): Promise<Ends> => {
     accepted = Promise.withResolvers();
-    const socket = net.connect({ host: HOST, port, noDelay: true });
+    const socket = net.connect({ host: HOST, port: listener.port, noDelay: true });
     const peer = kind.isTls ? tls.connect({ socket, host: HOST, secureContext }) : socket;
     // A peer that closes before it has read the session tickets causes a reset.
     await once(peer, kind.isTls ? "session" : "connect");

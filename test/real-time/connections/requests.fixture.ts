@@ -68,7 +68,7 @@ export const requestCases: fc.Arbitrary<RequestCase> = fc.record({
     }),
     { maxLength: 8 },
   ),
-  last: fc.oneof(fc.constantFrom(0, "endless"), sizes),
+  last: fc.oneof(fc.constantFrom<RequestCase["last"]>(0, "endless"), sizes),
   writeSizes: fc.array(sizes),
   readerPauseTurns: fc.nat(3),
   ending: fc.constantFrom("half close", "half close", "close", "close", "reset"),

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { connect as connectTls } from "node:tls";
+import { setEnvironmentData } from "node:worker_threads";
 import type { FrameReceiver } from "../../../src/platform/network-threads.ts";
 import type { Connection } from "../../../src/platform/network.ts";
 import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
@@ -93,7 +94,7 @@ async function listen(t: TestContext, isTls: boolean, entry = PROGRAM) {
     threadsMax: 2,
     onStarted: () => undefined,
     onFailed: (error, connectionCount) => failures.push(`${error.message} (${connectionCount})`),
-    onUnavailable: (reason) => assert.fail(reason),
+    onUnavailable: (reason) => failures.push(reason),
   });
   const options = { clientAuth: "requested", ca: authority.cert, ...certificate } as const;
   const listener = await pool.listen(
@@ -314,3 +315,18 @@ test("the main thread serves TLS if no thread can start", async (t) => {
   }
   assert.deepEqual([failures.length, pool.connectionCounts], [1, []]);
 });
+
+for (const [fault, reason] of [
+  ["crash", "this thread cannot receive"],
+  ["damage", "other bytes came back"],
+] as const) {
+  test(`after a ${fault} in the test connection the main thread serves all clients, with one warning`, async (t) => {
+    setEnvironmentData("fault", fault);
+    t.after(() => setEnvironmentData("fault", "none"));
+    const { connect, failures, pool } = await listen(t, true);
+    await Promise.all([connect(), connect()]);
+    await connect();
+    const warning = `a test connection failed on Node ${process.versions.node}: ${reason}`;
+    assert.deepEqual([failures, pool.connectionCounts], [[warning], []]);
+  });
+}

@@ -7,7 +7,7 @@ import type { Connection, TlsOptions, TlsServerOptions } from "../../../src/plat
 import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeNetwork } from "../../../src/platform/node/network.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { reuseReadMemory } from "../../../src/platform/node/receiving.ts";
+import { readRecords } from "../../../src/platform/node/tls-reads.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 
 const HOST = "127.0.0.1";
@@ -161,10 +161,13 @@ test("the TLS records of a socket can share their memory in this version of Node
   await once(server, "listening");
   const client = connectTls({ host: HOST, port: (server.address() as net.AddressInfo).port, ca });
   const [socket] = (await once(server, "secureConnection")) as [net.Socket];
-  const memories = new Set<ArrayBufferLike>();
-  reuseReadMemory(socket, 1024);
-  socket.on("data", (bytes: Buffer) => memories.add(bytes.buffer));
-  client.end(Buffer.alloc(100_000)).resume();
+  const memories: ArrayBufferLike[] = [];
+  readRecords(socket, (bytes) => memories.push(bytes.buffer));
+  const isShared = (): boolean => {
+    client.write(Buffer.alloc(100_000));
+    return new Set(memories).size < memories.length;
+  };
+  await eventually(nodeClock, "two records share their memory", isShared, { everyMs: 1 });
+  client.end().resume();
   await once(socket, "close");
-  assert.equal(memories.size, 1);
 });

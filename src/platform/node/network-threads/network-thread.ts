@@ -7,6 +7,7 @@ import type { FromThread, ThreadMemory, ToThread } from "./messages.ts";
 import { SharedPages } from "./shared-pages.ts";
 import { closeIfUnclaimed, isUnclaimed, sendSocket, type MovedSocket } from "./socket-transfer.ts";
 import { ThreadConnection, type OwningThread } from "./thread-connection.ts";
+import { proveThread } from "./thread-proof.ts";
 
 /** The shared memory of a thread. Only the part that has been in use at one time becomes resident. */
 const RECEIVED_MEMORY_BYTES = 32 * 1024 * 1024;
@@ -26,6 +27,10 @@ export interface TlsListener {
 }
 
 export interface ThreadEvents {
+  /** Whether the thread must serve a test connection before it is ready. */
+  needsProof(): boolean;
+  /** The test connection has failed, and the thread has exited. */
+  onProofFailed(error: Error): void;
   onReady(): void;
   /** The thread has exited without a call of `stop`. */
   onCrash(error: Error, connectionCount: number): void;
@@ -49,7 +54,7 @@ export class NetworkThread implements OwningThread {
   #isDeliveryScheduled = false;
   #unclaimed: MovedSocket[] = [];
   #outbox: ToThread[] = [];
-  #state: "starting" | "ready" | "stopped" = "starting";
+  #state: "starting" | "proving" | "ready" | "stopped" = "starting";
   #nextId = 1;
 
   /** Throws if the system refuses another thread. */
@@ -66,26 +71,34 @@ export class NetworkThread implements OwningThread {
     this.started = started.promise;
     this.exited = exited.promise;
     let failure: Error | undefined;
+    const fail = (error: Error): void => {
+      failure ??= error;
+      void this.#worker.terminate();
+    };
+    const becomeReady = (): void => {
+      if (this.#state === "stopped") return;
+      this.#state = "ready";
+      started.resolve();
+      events.onReady();
+    };
     this.#worker.on("message", (messages: readonly FromThread[]) => {
       // After a lost message, later ones would leave a gap in the bytes of a connection.
       if (failure !== undefined) return;
       for (const message of messages) this.#handle(message);
       if (this.#state !== "starting") return;
-      this.#state = "ready";
-      started.resolve();
-      events.onReady();
+      this.#state = "proving";
+      if (events.needsProof()) proveThread(this.adopt.bind(this)).then(becomeReady, fail);
+      else becomeReady();
     });
-    this.#worker.on("messageerror", (error) => {
-      failure ??= error;
-      void this.#worker.terminate();
-    });
-    this.#worker.on("error", (error) => void (failure ??= error));
+    this.#worker.on("messageerror", fail);
+    this.#worker.on("error", (error) => void (failure = error));
     // Until the exit the thread may still read the files and the memory of writes.
     this.#worker.on("exit", (code) => {
       const error = failure ?? new Error(`the network thread exited with the code ${code}`);
-      const hasCrashed = this.#state !== "stopped";
+      const state = this.#state;
       this.#state = "stopped";
-      if (hasCrashed) events.onCrash(error, this.#connections.size);
+      if (state === "proving") events.onProofFailed(error);
+      else if (state !== "stopped") events.onCrash(error, this.#connections.size);
       this.#closeConnections(error);
       started.resolve();
       exited.resolve();
@@ -97,10 +110,12 @@ export class NetworkThread implements OwningThread {
   }
 
   get connectionCount(): number {
-    return this.#connections.size;
+    return this.isReady ? this.#connections.size : 0;
   }
 
   get busyConnectionCount(): number {
+    // The test connection is no reason to start another thread.
+    if (!this.isReady) return 0;
     let count = 0;
     for (const connection of this.#connections.values()) if (connection.isCollecting) count++;
     return count;

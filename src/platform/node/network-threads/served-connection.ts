@@ -1,6 +1,7 @@
 import type { Chunk } from "../../file-region.ts";
 import type { FrameInspector } from "../../network-threads.ts";
 import type { Connection, Receiver } from "../../network.ts";
+import { TcpConnection } from "../tcp-connection.ts";
 import { FrameCollector, type CollectorMemory } from "./frame-collector.ts";
 import type { FromThread, Piece } from "./messages.ts";
 import { bytesOfSpan, type Span } from "./shared-pages.ts";
@@ -62,7 +63,9 @@ export class ServedConnection implements Receiver {
   }
 
   receiveBuffer(): Uint8Array {
-    return this.#collector.receiveBuffer();
+    const place = this.#collector.receiveBuffer();
+    const isReadByNode = this.#connection instanceof TcpConnection;
+    return isReadByNode && this.#collector.isWithinFrame ? seemingUnshared(place) : place;
   }
 
   received(length: number): void {
@@ -147,4 +150,14 @@ export class ServedConnection implements Receiver {
     }
     return weight;
   }
+}
+
+const UNSHARED = { value: new ArrayBuffer(0) };
+
+/**
+ * Node 26.15 checks whether the `buffer` of a view is detached before it reads into the view, and that check throws for shared
+ * memory, which cannot be detached. The read itself does not use this property, which `thread-proof.ts` confirms.
+ */
+function seemingUnshared({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
+  return Object.defineProperty(new Uint8Array(buffer, byteOffset, length), "buffer", UNSHARED);
 }

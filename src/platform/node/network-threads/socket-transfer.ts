@@ -3,7 +3,7 @@ import { closeSync } from "node:fs";
 import { Socket } from "node:net";
 import process from "node:process";
 import type { Transferable } from "node:worker_threads";
-import { nativeFunction } from "../libc.ts";
+import { nativeFunction, SYSTEM_CALLS } from "../libc.ts";
 
 const F_DUPFD_CLOEXEC = 1030;
 
@@ -31,7 +31,7 @@ export function whySocketsCannotMove(): string | undefined {
 let fcntl: ((descriptor: number, command: number, argument: number) => number) | undefined;
 
 function loadFcntl(): typeof fcntl {
-  return (fcntl ??= nativeFunction("int fcntl(int, int, int)"));
+  return (fcntl ??= nativeFunction(SYSTEM_CALLS.fcntl));
 }
 
 /**

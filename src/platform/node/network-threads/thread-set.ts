@@ -22,7 +22,8 @@ export class ThreadSet {
   /** All threads that have not exited, including those that take no more connections. */
   readonly #running = new Set<NetworkThread>();
   #threadsMax: number;
-  readonly #isAvailable: boolean;
+  #isAvailable = true;
+  #isProven = false;
   #hasFailed = false;
   #period: NodeJS.Timeout | undefined;
   #handshakes = 0;
@@ -31,8 +32,7 @@ export class ThreadSet {
     this.#options = options;
     this.#threadsMax = options.threadsMax;
     const reason = whySocketsCannotMove();
-    this.#isAvailable = reason === undefined;
-    if (reason !== undefined) options.onUnavailable(reason);
+    if (reason !== undefined) this.#giveUp(reason);
   }
 
   get connectionCounts(): readonly number[] {
@@ -86,7 +86,15 @@ export class ThreadSet {
     this.#period ??= this.#beginPeriod();
     try {
       const thread: NetworkThread = new NetworkThread(this.#options.entry(), {
-        onReady: this.#options.onStarted,
+        needsProof: () => !this.#isProven,
+        onProofFailed: ({ message }) => {
+          this.#threads = this.#threads.filter((other) => other !== thread);
+          this.#giveUp(`a test connection failed on Node ${process.versions.node}: ${message}`);
+        },
+        onReady: () => {
+          this.#isProven = true;
+          this.#options.onStarted();
+        },
         onCrash: (error, connectionCount) => {
           this.#threads = this.#threads.filter((other) => other !== thread);
           this.#failed(error, connectionCount);
@@ -100,6 +108,11 @@ export class ThreadSet {
       this.#failed(error instanceof Error ? error : new Error(String(error)), 0);
       return undefined;
     }
+  }
+
+  #giveUp(reason: string): void {
+    if (this.#isAvailable) this.#options.onUnavailable(reason);
+    this.#isAvailable = false;
   }
 
   #failed(error: Error, connectionCount: number): void {

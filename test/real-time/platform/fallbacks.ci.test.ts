@@ -1,0 +1,95 @@
+/** A path that relies on Node's internals or on native calls falls back with one warning if it does not work. */
+import assert from "node:assert/strict";
+import { syncBuiltinESMExports } from "node:module";
+import net from "node:net";
+import { test, type TestContext } from "node:test";
+import fc from "fast-check";
+import { nativeModule } from "../../../src/core/native-module.ts";
+import { SYSTEM_CALLS, type Koffi, type NativeLibrary } from "../../../src/platform/node/libc.ts";
+import { loadSendfile } from "../../../src/platform/node/sendfile.ts";
+import { proveReuse } from "../../../src/platform/node/tls-reads.ts";
+import { openPath } from "../connections/paths.fixture.ts";
+import { checkRequests, endsDuringPauses } from "../connections/requests.fixture.ts";
+import { checkWrites, writeCases } from "../connections/writes.fixture.ts";
+
+function warningsOf(t: TestContext): readonly string[] {
+  const warnings: string[] = [];
+  t.mock.method(process, "emitWarning", (message: string) => warnings.push(message));
+  return warnings;
+}
+
+test("sendfile is used only if each of its system calls works", (t) => {
+  const warnings = warningsOf(t);
+  const host = { ...process, env: {} };
+  assert.equal(typeof loadSendfile(host), "object");
+  const names = ["memfd_create", "socketpair", "mmap", "mincore", "sendto", "sendfile"] as const;
+  const refused = Object.assign(() => -1, { async() {} });
+  for (const name of names) {
+    const reason = loadSendfile(host, (packageName) => {
+      const libc = (nativeModule(packageName) as Koffi).load(null);
+      const func: NativeLibrary["func"] = (declaration) =>
+        declaration === SYSTEM_CALLS[name] ? refused : libc.func(declaration);
+      return { load: () => ({ func }) };
+    });
+    assert.ok(typeof reason === "string" && reason.includes(name), name);
+    assert.equal(warnings.filter((warning) => warning.includes(reason)).length, 1);
+  }
+});
+
+test("TLS sockets reuse their memory only if the right bytes arrive that way", async (t) => {
+  const warnings = warningsOf(t);
+  const changes: ((socket: net.Socket) => unknown)[] = [
+    () => undefined,
+    () => assert.fail("a method is missing"),
+    (socket) => (socket.push = () => assert.fail("a read throws")),
+    (socket) => socket.prependListener("data", (bytes: Buffer) => bytes.fill(0)),
+  ];
+  assert.deepEqual(await Promise.all(changes.map(proveReuse)), [true, false, false, false]);
+  assert.equal(warnings.length, 3);
+});
+
+test("a connection keeps its promises if Node's sockets ignore or refuse private options", async (t) => {
+  const warnings = warningsOf(t);
+  const path = await openPath(t, { isTls: false, hasThread: false });
+  const { Socket } = net;
+  t.after(() => {
+    net.Socket = Socket;
+    syncBuiltinESMExports();
+  });
+  const changes: ((options?: object) => object)[] = [
+    (options) => ({ ...options, onread: undefined }),
+    (options) => ({ ...options, handle: undefined }),
+    () => assert.fail("an option is unknown"),
+  ];
+  for (const change of changes) {
+    net.Socket = class extends Socket {
+      constructor(options?: object) {
+        super(change(options));
+      }
+    };
+    syncBuiltinESMExports();
+    for (const given of endsDuringPauses) await checkRequests(path, given);
+    for (const given of fc.sample(writeCases, 3)) await checkWrites(path, given);
+  }
+  assert.match(warnings.join("\n"), /^received bytes are copied.*$/);
+});
+
+test("each reason for not using sendfile is named", () => {
+  const host = { env: {}, platform: "linux", arch: "arm64", versions: {} };
+  const reasons = [
+    { ...host, env: { MOLDAU_SENDFILE: "off" } },
+    { ...host, env: { MOLDAU_SENDFILE: "false" } },
+    { ...host, platform: "darwin" },
+    { ...host, arch: "s390x" },
+    { ...host, versions: { bun: "1" } },
+    host,
+  ].map((one) => loadSendfile(one, () => undefined));
+  assert.deepEqual(reasons, [
+    "MOLDAU_SENDFILE is off",
+    'MOLDAU_SENDFILE is "false", which is neither "on" nor "off"',
+    "sendfile is used only on Linux for x64 and arm64",
+    "sendfile is used only on Linux for x64 and arm64",
+    "sendfile is used only with Node",
+    "the optional package @koromix/koffi-linux-arm64 is not installed or does not load",
+  ]);
+});
