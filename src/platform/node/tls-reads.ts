@@ -1,6 +1,6 @@
 /** Lets accepted TLS sockets read without an allocation for each record, through Node's internals. */
 import type { Socket } from "node:net";
-import { duplexPair } from "node:stream";
+import * as stream from "node:stream";
 import * as tls from "node:tls";
 import { messageOf } from "../../core/errors.ts";
 import { warnOfFallback } from "./fallback.ts";
@@ -89,7 +89,7 @@ async function sendInMemory(bytes: Buffer, change: (socket: Socket) => void): Pr
     const deliver = handle.onread;
     handle.onread = (memory) => guarded(() => deliver.call(handle, memory));
   };
-  const [near, far] = duplexPair();
+  const [near, far] = stream.duplexPair();
   const deadline = setTimeout(() => reject(new Error("no bytes arrived")), PROOF_MS_MAX);
   try {
     tls

@@ -11,7 +11,7 @@ const HEAD = { correlationId: 1, clientId: "test" };
 const IDLE_MS = 5000;
 const node: SimulatedNode = SimulatedNode.forFile(
   { set: [`connections.max.idle.ms=${IDLE_MS}`] },
-  () => node.createTopic("t"),
+  () => node.createTopic("t", { configs: { "retention.ms": "-1" } }),
 );
 
 function produce(bytes: number): readonly Uint8Array[] {
@@ -30,7 +30,9 @@ function fetch(minBytes: number): readonly Uint8Array[] {
 async function sendAndEnd(requests: readonly (readonly Uint8Array[])[]): Promise<void> {
   const address = { host: node.host.name, port: node.running.port, timeoutMs: 1000 };
   const connection = await node.host.process!.platform.network.connect(address);
-  connection.write(requests.flat());
+  // One chunk arrives at once, so the end follows while requests wait.
+  Object.assign(node.world.network.conditions, { splitProbability: 0 });
+  connection.write([Buffer.concat(requests.flat())]);
   connection.end();
   await node.pause(100);
   await eventually(node.world.clock, "the node closes", () => node.running.connectionCount === 0);
@@ -47,5 +49,5 @@ node.test("a producer with acks=0 may close while the disk throttle delays it", 
 });
 
 node.test("a client that closes its side and reads nothing is idle, although its fetch waits", () =>
-  sendAndEnd([produce(1_000_000), fetch(1), fetch(1), fetch(1), fetch(10_000_000)]),
+  sendAndEnd([produce(400_000), fetch(1), fetch(10_000_000)]),
 );

@@ -5,9 +5,11 @@ import net from "node:net";
 import { test, type TestContext } from "node:test";
 import fc from "fast-check";
 import { nativeModule } from "../../../src/core/native-module.ts";
+import type { Chunk, FileRegion } from "../../../src/platform/file-region.ts";
 import { SYSTEM_CALLS, type Koffi, type NativeLibrary } from "../../../src/platform/node/libc.ts";
-import { loadSendfile } from "../../../src/platform/node/sendfile.ts";
+import { loadSendfile, sendfile, Sendfile } from "../../../src/platform/node/sendfile.ts";
 import { proveReuse } from "../../../src/platform/node/tls-reads.ts";
+import { WriteQueue } from "../../../src/platform/write-queue.ts";
 import { openPath } from "../connections/paths.fixture.ts";
 import { checkRequests, endsDuringPauses } from "../connections/requests.fixture.ts";
 import { checkWrites, writeCases } from "../connections/writes.fixture.ts";
@@ -72,6 +74,28 @@ test("a connection keeps its promises if Node's sockets ignore or refuse private
     for (const given of fc.sample(writeCases, 3)) await checkWrites(path, given);
   }
   assert.match(warnings.join("\n"), /^received bytes are copied.*$/);
+});
+
+test("writes keep their promises if the pages of their regions are evicted while they wait", async (t) => {
+  const paths = [false, true].map((isTls) => openPath(t, { isTls, hasThread: false }));
+  assert.equal(typeof sendfile(), "object");
+  const isCached = t.mock.method(
+    Sendfile.prototype,
+    "isCached",
+    (region: FileRegion) => region.length % 3 === 0,
+  );
+  const add = Reflect.get(WriteQueue.prototype, "add");
+  t.mock.method(
+    WriteQueue.prototype,
+    "add",
+    function (this: WriteQueue, chunks: readonly Chunk[], done?: () => void) {
+      add.call(this, chunks, done, -Infinity);
+    },
+  );
+  for (const path of await Promise.all(paths)) {
+    for (const given of fc.sample(writeCases, 15)) await checkWrites(path, given);
+  }
+  assert.ok(isCached.mock.calls.some(({ result }) => result === false));
 });
 
 test("each reason for not using sendfile is named", () => {
