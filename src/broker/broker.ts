@@ -177,6 +177,7 @@ export class Broker implements BrokerParts {
       ...options,
       replication: this.#replication,
       directories: this.#replicaDirectories(),
+      hasBackups: () => this.backup !== undefined,
       onLeadership: (changes) => this.#coordinate(changes),
     });
     for (const directory of this.logManager.directories()) {

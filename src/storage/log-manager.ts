@@ -43,6 +43,7 @@ import {
   type DirectoryLookup,
 } from "./directories/log-folders.ts";
 import { directoriesFor } from "./directories/log-placement.ts";
+import { createPlaceholder } from "./directories/lost-log.ts";
 import { onDisk } from "./log-failures.ts";
 import { LogMaintenance } from "./log-maintenance.ts";
 import type { Log } from "./log.ts";
@@ -426,6 +427,8 @@ export class LogManager {
       readonly directoryId?: Uuid;
       /** Whether the partition had no log before. Default true. */
       readonly isNew?: boolean;
+      /** Its former records are lost, so it begins as a damaged log. */
+      readonly isLost?: boolean;
     },
   ): Log {
     const { topic, partition } = topicPartition;
@@ -441,7 +444,8 @@ export class LogManager {
       try {
         this.#checkpoints.forgetNow(directory, name);
         this.#inventories.forgetNow(directory, name);
-        const log = createLog(this.#environment, {
+        const create = options.isLost === true ? createPlaceholder : createLog;
+        const log = create(this.#environment, {
           topicPartition: { topic, partition },
           topicId: options.topicId,
           directory,
@@ -450,6 +454,7 @@ export class LogManager {
         });
         this.#logs.set(name, log);
         this.#inventories.adopt(log);
+        if (log.damage.isDamaged) log.damage.update();
         return log;
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;

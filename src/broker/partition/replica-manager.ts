@@ -10,6 +10,7 @@ import type { MetadataDelta } from "../../metadata/delta.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../../controller/rules/remote-log-metadata.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { LogDirectory } from "../../storage/directories/log-directory.ts";
+import { isDirectoryGone } from "../../storage/directories/log-placement.ts";
 import { LogDirectoryError } from "../../storage/storage-error.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
@@ -44,6 +45,8 @@ export interface ReplicaManagerOptions {
   readonly logManager: LogManager;
   readonly replication: Replication;
   readonly directories: ReplicaDirectories;
+  /** Whether a leader with an empty disk fills its log from the bucket. */
+  readonly hasBackups?: () => boolean;
   /** Called when this broker gains or loses the leadership of partitions. */
   readonly onLeadership: (changes: LeadershipChanges) => void;
 }
@@ -298,6 +301,7 @@ export class ReplicaManager {
           topicId: topic.id,
           config,
           isNew: !this.#mayHaveRecords.has(name),
+          isLost: this.#hasLostOnlyCopy(topic, index, config),
           ...(directory === undefined ? {} : { directoryId: directory }),
         });
       // The settings may have changed since the log was loaded.
@@ -336,6 +340,30 @@ export class ReplicaManager {
       this.#openLater({ ...topicPartition, topicId: topic.id }, error);
       return undefined;
     }
+  }
+
+  /**
+   * Whether a replica without a log had the only copy of its partition in a directory that is gone. An empty log would use the
+   * offsets again, and nobody would be told. Backups and tiered storage handle and report such a loss themselves.
+   */
+  #hasLostOnlyCopy(
+    { name, partitions }: TopicImage,
+    index: number,
+    { tiered }: LogConfig,
+  ): boolean {
+    const { logManager, hasBackups } = this.#options;
+    const { replicas, directories } = partitions[index]!;
+    if (
+      replicas.length > 1 ||
+      hasBackups?.() === true ||
+      tiered ||
+      name === REMOTE_LOG_METADATA_TOPIC
+    )
+      return false;
+    return (
+      this.#mayHaveRecords.has(topicPartitionName(name, index)) &&
+      isDirectoryGone(logManager.directories(), directories[0])
+    );
   }
 
   #openLater(replica: UnopenedReplica, error: MoldauError): void {

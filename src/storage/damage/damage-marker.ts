@@ -9,12 +9,20 @@ import {
   readCheckedFile,
 } from "../inventory/checked-file.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
-import { segmentSummary } from "../segments/segment-summary.ts";
+import { segmentSummary, type SegmentSummary } from "../segments/segment-summary.ts";
 
 export const DAMAGE_MARKER_FILE = "moldau-damage";
 
 /** More records than a partition takes between two checkpoints. */
 export const UNRECORDED_OFFSETS_MAX = 10_000_000;
+
+/** The assumed end of a log of which nothing is left. One segment cannot span many more offsets. */
+export const UNKNOWN_LOG_END = 2_000_000_000;
+
+/** Whether a segment stands for such a log. */
+export function isUnknownLog({ baseOffset, endOffset, sizeBytes }: SegmentSummary): boolean {
+  return baseOffset === 0 && endOffset === UNKNOWN_LOG_END && sizeBytes === 0;
+}
 
 const damageMarker = message("DamageMarker", FORMAT_TRAITS, {
   sinceMs: int64("0+"),

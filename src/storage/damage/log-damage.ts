@@ -7,6 +7,7 @@ import { readWhile, type FileReads } from "../reading/file-reads.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { TieredLog } from "../tiered/tiered-log.ts";
 import {
+  isUnknownLog,
   lossesOf,
   newMarker,
   UNRECORDED_OFFSETS_MAX,
@@ -36,6 +37,9 @@ interface DamagedLog extends TieredLog {
 interface DamagedSegment extends Pick<LogSegment, "baseOffset" | "loss"> {
   readonly file: Pick<LogSegment["file"], "path" | "holes">;
 }
+
+const LOST_DIRECTORY =
+  "its former log directory is gone (the real end of the log is unknown; if that disk still exists, start the node with it again)";
 
 const NO_RANGES: readonly DamagedRange[] = [];
 
@@ -363,7 +367,7 @@ function rangesOf(
       fromOffset: Math.max(fromOffset, logStartOffset),
       toOffset,
       path: file.path,
-      reason: loss?.reason ?? "",
+      reason: loss && isUnknownLog(loss.expected) ? LOST_DIRECTORY : (loss?.reason ?? ""),
     }))
     .filter(({ fromOffset, toOffset }) => fromOffset < toOffset);
 }

@@ -3,6 +3,7 @@ import type { Uuid } from "../../core/uuid.ts";
 import type { Disk } from "../../platform/disk.ts";
 import type { Log } from "../log.ts";
 import { LogDirectoryError } from "../storage-error.ts";
+import { isPlaceholder } from "./lost-log.ts";
 
 /** In the folder of a log that is copied from another directory, until the folder there is deleted. */
 export const MOVED_FILE = "moved";
@@ -36,7 +37,9 @@ export function chooseLog(
   const assigned = logs.find(
     ({ directory }) => assignedDirectory !== undefined && directory.id === assignedDirectory,
   );
-  const kept = moved ?? assigned ?? withLaterRecords(one, other);
+  // A lost directory is back, and the metadata still name that of the placeholder.
+  const returned = logs.some(isPlaceholder) ? logs.find((log) => !isPlaceholder(log)) : undefined;
+  const kept = moved ?? returned ?? assigned ?? withLaterRecords(one, other);
   return { kept, outdated: kept === one ? other : one, wasMoved: moved !== undefined };
 }
 

@@ -14,6 +14,7 @@ import {
   uniqueOf,
 } from "../file-names.ts";
 import type { LogDirectory } from "./log-directory.ts";
+import { dropReplacedPlaceholder } from "./lost-log.ts";
 import type { LogEnvironment } from "../log-environment.ts";
 import { loadLog, type LogToLoad } from "../log-loader.ts";
 import type { Log } from "../log.ts";
@@ -215,6 +216,8 @@ export class LogFolders {
     const name = topicPartitionName(topicPartition.topic, topicPartition.partition);
     const recoveryPoint = this.#recoveryPoints && (this.#recoveryPoints.get(name) ?? 0);
     const logStartOffset = this.#logStartOffsets?.get(name);
+    // A directory with a placeholder never has a clean stop.
+    const isPutBack = !wasClean && dropReplacedPlaceholder(this.#environment.disk, folder, entry);
     const log = loadLog(this.#environment, {
       topicPartition,
       topicId,
@@ -229,6 +232,12 @@ export class LogFolders {
       highWatermark:
         (wasClean ? entry?.highWatermark : undefined) ?? this.#highWatermarks?.get(name) ?? 0,
       isSameBoot: this.#options.inventory.isSameBoot,
+      ...(isPutBack && {
+        entry: undefined,
+        recoveryPoint: undefined,
+        highWatermark: 0,
+        isSameBoot: false,
+      }),
     });
     if (wasClean && entry !== undefined && this.#logStartOffsets !== undefined) {
       const start = logStartOffset ?? Math.min(log.segments[0]!.baseOffset, entry.logStartOffset);

@@ -1,4 +1,4 @@
-import { fullDirectoryId, isReservedUuid, type Uuid } from "../../core/uuid.ts";
+import { DIRECTORY_LOST, fullDirectoryId, isReservedUuid, type Uuid } from "../../core/uuid.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { Log } from "../log.ts";
 import { LogDirectoryError } from "../storage-error.ts";
@@ -29,4 +29,10 @@ export function directoriesFor(
   return online.sort(
     (a, b) => Number(a.isFull) - Number(b.isFull) || (counts.get(a) ?? 0) - (counts.get(b) ?? 0),
   );
+}
+
+/** Whether the metadata place a replica in a directory that the node does not have, or say that it is lost. */
+export function isDirectoryGone(logDirs: readonly LogDirectory[], id: Uuid | undefined): boolean {
+  if (id === undefined || isReservedUuid(id)) return id === DIRECTORY_LOST;
+  return !logDirs.some((directory) => directory.id === id || directory.id === fullDirectoryId(id));
 }

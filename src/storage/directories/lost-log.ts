@@ -1,0 +1,95 @@
+/** A placeholder stands for a log that was lost with its whole directory. It is a damaged log without any bytes. */
+import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
+import { BATCH_HEADER_BYTES } from "../../records/record-batch.ts";
+import { formatCheckpoint } from "../checkpoint-file.ts";
+import type { Uuid } from "../../core/uuid.ts";
+import {
+  isUnknownLog,
+  newMarker,
+  readDamageMarker,
+  UNKNOWN_LOG_END,
+  writeDamageMarker,
+} from "../damage/damage-marker.ts";
+import { offsetOfFileName, SegmentSuffix } from "../file-names.ts";
+import type { InventoryEntry } from "../inventory/inventory-entry.ts";
+import { LEADER_EPOCH_FILE } from "../leader-epoch-cache.ts";
+import type { LogEnvironment } from "../log-environment.ts";
+import { createLog, loadLog } from "../log-loader.ts";
+import type { Log } from "../log.ts";
+import { restorePartitionMetadata } from "../partition-metadata.ts";
+import { bareSummary } from "../segments/segment-summary.ts";
+
+/** The topic id is written last. A start ignores a folder without it, so no crash leaves a log that looks new. */
+export function createPlaceholder(
+  environment: LogEnvironment,
+  log: Parameters<typeof createLog>[1] & { readonly topicId: Uuid },
+): Log {
+  const { disk, clock } = environment;
+  const { folder, topicId } = log;
+  createLog(environment, {
+    ...log,
+    topicId: undefined,
+    config: { ...log.config, preallocate: false },
+  }).abandon();
+  try {
+    // Without an epoch for the lost offsets, a consumer could not validate its position.
+    writeFileAtomically(
+      disk,
+      `${folder}/${LEADER_EPOCH_FILE}`,
+      Buffer.from(formatCheckpoint(["0 0"])),
+    );
+    const segments = [{ ...bareSummary(0), endOffset: UNKNOWN_LOG_END, areAbortsUnknown: true }];
+    writeDamageMarker(disk, folder, { ...newMarker(clock.nowMs()), segments });
+    restorePartitionMetadata(disk, folder, topicId);
+    const offsets = { recoveryPoint: 0, logStartOffset: 0, highWatermark: 0 };
+    return loadLog(environment, { ...log, ...offsets, wasClosed: false });
+  } catch (error) {
+    disk.removeTree(folder);
+    throw error;
+  }
+}
+
+export function isPlaceholder({ logEndOffset, sizeBytes, damage }: Log): boolean {
+  return logEndOffset === UNKNOWN_LOG_END && sizeBytes === 0 && damage.isDamaged;
+}
+
+/**
+ * If the operator has put the lost records into the folder of a placeholder, removes the rest of the placeholder and returns
+ * true. Its entries in the inventory and the checkpoints must not count then, or recovery would truncate those records.
+ */
+export function dropReplacedPlaceholder(
+  disk: Disk,
+  folder: string,
+  entry: InventoryEntry | undefined,
+): boolean {
+  const listed = entry?.segments ?? [];
+  if (listed.some(({ sizeBytes }) => sizeBytes > 0)) return false;
+  const marker = readDamageMarker(disk, folder);
+  const isBeingAccepted = (marker?.rebuilt.length ?? 0) > 0;
+  if (isBeingAccepted || ![...listed, ...(marker?.segments ?? [])].some(isUnknownLog)) return false;
+  const names = disk.list(folder);
+  const hasRecords = (name: string): boolean =>
+    name.endsWith(SegmentSuffix.log) && isWritten(disk, `${folder}/${name}`);
+  const bases = names.filter(hasRecords).map((name) => offsetOfFileName(name));
+  if (bases.length === 0) return false;
+  for (const name of names) {
+    const base = offsetOfFileName(name);
+    if ((base === 0 || base === UNKNOWN_LOG_END) && !bases.includes(base))
+      disk.remove(`${folder}/${name}`);
+  }
+  disk.syncDirectory(folder);
+  writeDamageMarker(disk, folder, undefined);
+  return true;
+}
+
+/** A preallocated segment has a size, but only zeros. */
+function isWritten(disk: Disk, path: string): boolean {
+  const header = Buffer.alloc(BATCH_HEADER_BYTES);
+  const file = disk.open(path, "read");
+  try {
+    file.read(header, 0, header.length, 0);
+  } finally {
+    file.close();
+  }
+  return header.some((byte) => byte !== 0);
+}
