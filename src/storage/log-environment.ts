@@ -66,4 +66,6 @@ export interface LogEnvironment {
   onRetentionDue(name: string): void;
   /** The log is being truncated, and its recovery point has moved back. */
   onTruncated(log: TruncatedLog): void;
+  /** Resolves when the checkpoint has the present log starts. The directory handles a failure. */
+  checkpointLogStarts(directory: LogDirectory): Promise<void>;
 }

@@ -195,6 +195,7 @@ export class LogManager {
         const log = this.#logs.get(name);
         if (log !== undefined) for (const listener of this.damageEvents.listeners) listener(log);
       },
+      checkpointLogStarts: (directory) => this.#checkpoints.writeLogStarts(directory),
       onTruncated: (truncated) => {
         const log = this.#logs.get(truncated.name);
         this.#cleaner.onTruncated(truncated.directory, log === undefined ? [] : [log]);
@@ -706,6 +707,8 @@ export class LogManager {
     this.#logs.set(log.name, kept);
     this.#release(outdated);
     if (wasMoved) {
+      // The new directory may not have had the log start yet.
+      kept.advanceLogStartOffset(Math.min(outdated.logStartOffset, kept.logEndOffset));
       this.#deleteFolder(outdated);
       return;
     }

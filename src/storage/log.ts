@@ -17,6 +17,7 @@ import { LogAppender } from "./log-appender.ts";
 import { LogTruncation } from "./log-truncation.ts";
 import { CLEANED_SUFFIX, SWAP_SUFFIX } from "./file-names.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
+import { SavedStart } from "./directories/saved-start.ts";
 import type { LogEnvironment } from "./log-environment.ts";
 import { LogFlusher } from "./flushing/log-flusher.ts";
 import type { WriteThrottle } from "./flushing/write-throttle.ts";
@@ -63,6 +64,7 @@ export class Log implements TopicPartition {
   readonly damage: LogDamage;
   readonly checks: LogChecks;
   readonly listing: LogListing;
+  readonly savedStart: SavedStart;
   /** Called when its offsets or settings change, or it is closed. The change may be under way, so the listener only takes note. */
   onChange: (() => void) | undefined;
   /** Whether all replicas of the partition are in sync, and so have the records below the high watermark. */
@@ -126,6 +128,7 @@ export class Log implements TopicPartition {
     this.damage = new LogDamage(this, checked, parts.marker);
     this.checks = new LogChecks(this, checked);
     this.listing = new LogListing(this, this.#flusher);
+    this.savedStart = new SavedStart(environment, this);
     this.retention = new LogRetention(this, segments);
     this.pins = new LogPins(environment, this, parts);
     this.tiering = this.#makeTiering();

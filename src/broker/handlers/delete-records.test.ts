@@ -89,3 +89,22 @@ test("only the last entry for a partition counts, also if its topic is repeated"
     }
   });
 });
+
+test("the partitions of a request share one write of the inventory and of the checkpoint", async (t) => {
+  await SimulatedNode.run(async (node) => {
+    await node.createTopic("orders", { partitions: 5 });
+    for (let partition = 0; partition < 5; partition++)
+      await node.produce("orders", batchOf(3), { partition });
+    await node.pause(6000);
+    const { mock } = t.mock.method(node.host.disk, "rename");
+    const partitions = [0, 1, 2, 3, 4].map((partitionIndex) => ({ partitionIndex, offset: 2 }));
+    await node.send(deleteRecordsRequest, deleteRecordsResponse, 2, {
+      timeoutMs: 1000,
+      topics: [{ name: "orders", partitions }],
+    });
+    assert.deepEqual(mock.calls.map((call) => call.arguments[1]).sort(), [
+      "/data/log-start-offset-checkpoint",
+      "/data/moldau-inventory",
+    ]);
+  });
+});

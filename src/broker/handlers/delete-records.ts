@@ -21,7 +21,7 @@ type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];
 const HIGH_WATERMARK = -1;
 
 /**
- * DeleteRecords, versions 0 to 2 (KIP-107). Raises the log start offset, and answers when the followers have too.
+ * DeleteRecords, versions 0 to 2 (KIP-107). Raises the log start offset, and answers when all replicas have saved it.
  *
  * v2 flexible.
  */
@@ -76,12 +76,19 @@ function deletePartitionRecords(
   }
   const answer = (errorCode: ErrorCode): PartitionAnswer =>
     errorCode === ErrorCode.NONE
-      ? { partitionIndex: wanted.partitionIndex, errorCode, lowWatermark: partition.lowWatermark }
+      ? {
+          partitionIndex: wanted.partitionIndex,
+          errorCode,
+          lowWatermark: Math.max(
+            offset,
+            Math.min(partition.lowWatermark, partition.log.savedStart.offset),
+          ),
+        }
       : refuse(wanted, errorCode);
   const done = deleteOnAllReplicas(partition, offset, { clock: broker.clock, timeoutMs });
   const listed = broker.tiering?.confirmDeletion(partition, { offset, timeoutMs });
   if (listed !== undefined) return listed.then(() => done).then(answer);
-  return done instanceof Promise ? done.then(answer) : answer(done);
+  return done.then(answer);
 }
 
 function refuse(wanted: Wanted, errorCode: number): PartitionAnswer {

@@ -16,10 +16,11 @@ function byKey(...partitions: Partition[]): Map<string, { partition: Partition }
   return new Map(partitions.map((partition) => [keyOf(partition), { partition }]));
 }
 
-test("the first fetch asks for a session, and names the ends of all logs by topic", () => {
+test("the first fetch asks for a session, and names the ends of all logs by topic", async () => {
   const host = new ReplicaHost();
   const filled = host.replica(following, { records: [3, 3, 4] });
   filled.log.advanceLogStartOffset(1);
+  await host.clock.wait(filled.log.savedStart.save());
   const other = host.replica(following, { topic: "other", topicId: OTHER_TOPIC_ID });
   const empty = host.replica(following, { partition: 1 });
   const common = { currentLeaderEpoch: 5, partitionMaxBytes: MAX_BYTES };
@@ -46,7 +47,7 @@ const changes: readonly [string, (partition: Partition) => void, isNamed: boolea
   ["nothing", () => undefined, false],
   ["its high watermark", ({ log }) => log.advanceHighWatermark(1), false],
   ["its log end", ({ log }) => appendRecords(log, [4]), true],
-  ["its log start", ({ log }) => log.advanceLogStartOffset(1), true],
+  ["only its unsaved log start", ({ log }) => log.advanceLogStartOffset(1), false],
   ["its leader epoch", (partition) => partition.update({ ...following, leaderEpoch: 6 }), true],
   [
     "the epoch of its last record",

@@ -92,7 +92,7 @@ export class FetcherSession {
       currentLeaderEpoch: leaderEpoch,
       fetchOffset: log.logEndOffset,
       lastFetchedEpoch: lastRecordEpoch(log) ?? UNDEFINED_EPOCH,
-      logStartOffset: log.logStartOffset,
+      logStartOffset: log.savedStart.offset,
       partitionMaxBytes: this.#partitionMaxBytes,
     };
   }

@@ -299,12 +299,6 @@ async function idleSession() {
 type IdleChange = (session: Awaited<ReturnType<typeof idleSession>>) => PartitionAnswer | void;
 const idleChanges: readonly [string, IdleChange, named: string[], forgotten: number[]][] = [
   ["is named when it gets records", () => recordsFrom(3, 5), ["0@4"], []],
-  [
-    "is named when its log start moves",
-    ({ first }) => first.log.advanceLogStartOffset(1),
-    ["0@3"],
-    [],
-  ],
   ["is forgotten after an error", () => notLeader, [], [0]],
   ["is forgotten when its log is closed", ({ first }) => first.log.abandon(), [], [0]],
   ["is forgotten when it is removed", ({ fetcher, first }) => fetcher.remove(first), [], [0]],
@@ -320,6 +314,17 @@ for (const [behaviour, change, named, forgotten] of idleChanges) {
     assert.deepEqual([wanted, leftOut], [named, forgotten]);
   });
 }
+
+test("an idle partition is named when its new log start is saved", async () => {
+  const { host, leader, first, waiting } = await idleSession();
+  first.log.advanceLogStartOffset(1);
+  await waiting.respond({ sessionId: 9 });
+  const meanwhile = await leader.next();
+  assert.deepEqual([meanwhile.wanted, meanwhile.request.maxWaitMs], [[], 20]);
+  await host.clock.run({ stop: () => first.log.savedStart.offset === 1 });
+  await meanwhile.respond({ sessionId: 9 });
+  assert.equal((await leader.next()).request.topics[0]?.partitions[0]?.logStartOffset, 1);
+});
 
 for (const state of ["full", "offline"]) {
   test(`idle partitions are not fetched once their directory is ${state}`, async () => {

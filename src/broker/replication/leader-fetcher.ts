@@ -43,6 +43,9 @@ const THROTTLED_PAUSE_MS = 100;
 /** How often a replica looks whether its truncation is on the disk. */
 const TRUNCATING_PAUSE_MS = 20;
 
+/** The longest wait of a fetch while a log start is being saved. A deletion waits for the fetch that reports it. */
+const SAVING_START_MS = 20;
+
 /** How often replicas in a full directory look whether it has space again, and where the leader's log starts. */
 const FULL_PAUSE_MS = 1000;
 
@@ -288,13 +291,15 @@ export class LeaderFetcher {
     await Promise.all(flushing);
   }
 
-  /** A fetch waits at most until the next partition is due that it does not name. */
+  /** A fetch waits at most until the next partition is due that it does not name. This also begins to save new log starts. */
   #maxWaitMs(due: ReadonlyMap<string, Followed>): number {
     const { clock, config } = this.#options;
     const nowMs = clock.monotonicMs();
     let waitMs = config.get("replica.fetch.wait.max.ms");
     for (const [key, { retryAtMs, partition }] of this.#followed.active()) {
-      if (due.has(key) || partition.isOffline) continue;
+      if (partition.isOffline) continue;
+      if (partition.log.savedStart.catchUp()) waitMs = Math.min(waitMs, SAVING_START_MS);
+      if (due.has(key)) continue;
       // One that is due already is throttled.
       waitMs = Math.min(waitMs, retryAtMs <= nowMs ? THROTTLED_PAUSE_MS : retryAtMs - nowMs);
     }
@@ -330,7 +335,8 @@ export class LeaderFetcher {
       // The settings may have changed while the connection was made.
       const leftOut = this.#followed.ask(
         due,
-        (partition) => this.#obeysQuota(partition) || mustFlush(partition),
+        (partition) =>
+          this.#obeysQuota(partition) || mustFlush(partition) || partition.log.savedStart.catchUp(),
       );
       this.#asked = due;
       const response = await this.#request(connection, this.#session.next(due, leftOut), maxWaitMs);

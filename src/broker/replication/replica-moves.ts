@@ -210,6 +210,7 @@ export class ReplicaMoves {
       if (error instanceof MoldauError) return;
       throw error;
     }
+    if (moved.logStartOffset > 0) await moved.savedStart.save();
     logManager.deleteReplaced(log, moved);
   }
 

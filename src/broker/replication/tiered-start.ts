@@ -131,6 +131,7 @@ export class TieredStarts {
       const logStartOffset = Math.max(leaderStart, leaderEpochs[0]!.startOffset);
       const start = { logStartOffset, offset, leaderEpochs, producers };
       const isStarted = await followed.partition.log.tiering.startAt(start, isWanted);
+      if (isStarted) await followed.partition.log.savedStart.save();
       return isStarted ? undefined : "its log cannot be written";
     } catch (error) {
       if (!(error instanceof MoldauError)) throw error;

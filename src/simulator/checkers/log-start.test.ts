@@ -27,3 +27,14 @@ test("retention may raise the log start over old records", () => {
   run.marks(0, { logStart: 2 });
   assert.equal(run.broken, undefined);
 });
+
+for (const how of ["clean", "kill", "power loss"] as const) {
+  test(`a restart (${how}) that undoes an acknowledged deletion breaks the invariant`, () => {
+    const run = new BatchRun();
+    run.acknowledge(run.batch(1), 0);
+    run.partition.deletionAskedTo = 1;
+    run.emit({ kind: "deletion acknowledged", partition: run.partition, lowWatermark: 1 });
+    run.restart(how, 2);
+    assert.equal(run.broken, "log-start");
+  });
+}

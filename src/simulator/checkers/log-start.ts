@@ -1,20 +1,23 @@
+import type { Excuses } from "../history/excuses.ts";
 import type { Checker, Fail, HistoryEvent, PartitionHistory } from "../history/history.ts";
 
 export interface LogStartView {
+  readonly excuses: Excuses;
   /** The latest time that the wall clock can have shown, plus all steps back. */
   wallClockMaxMs(): number;
 }
 
 /**
  * The log start offset never falls between restarts, nor over a clean one. It rises only by DeleteRecords or
- * by retention.
+ * by retention. No crash undoes an acknowledged deletion.
  */
 export class LogStart implements Checker {
   readonly name = "log-start";
   readonly #fail: Fail;
   readonly #view: LogStartView;
-  /** Log start offsets before the last restart. */
+  /** Log start offsets that the last restart must have kept. */
   readonly #before = new Map<PartitionHistory, number>();
+  readonly #acknowledged = new Map<PartitionHistory, number>();
 
   constructor(fail: Fail, view: LogStartView) {
     this.#fail = fail;
@@ -35,20 +38,23 @@ export class LogStart implements Checker {
         return;
       }
       case "deletion acknowledged":
+        // A node that cannot write still deletes records, because that frees space.
+        if (this.#view.excuses.find("KAFKA_STORAGE_ERROR") === undefined)
+          this.#acknowledged.set(event.partition, event.lowWatermark);
         this.#moved(event.partition, event.lowWatermark);
         return;
       case "restarted":
         for (const partition of event.partitions) {
+          if (event.how !== "clean") partition.logStart = this.#acknowledged.get(partition) ?? 0;
           this.#before.set(partition, partition.logStart);
-          if (event.how !== "clean") partition.logStart = 0;
         }
         return;
       case "found": {
         const { partition, how, logStart } = event;
         const before = this.#before.get(partition) ?? 0;
-        if (how === "clean" && logStart < before) {
+        if (logStart < before) {
           this.#fail(
-            `${partition.name}: the log start falls from ${before} to ${logStart} over a clean restart`,
+            `${partition.name}: the log start falls from ${before} to ${logStart} over a restart (${how})`,
           );
         }
         this.#moved(partition, logStart);

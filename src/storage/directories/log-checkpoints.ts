@@ -11,7 +11,7 @@ import type { LogDirectory } from "./log-directory.ts";
 export class LogCheckpoints {
   readonly #clock: Clock;
   readonly #logs: ReadonlyMap<string, Log>;
-  readonly #sharedWrites = new Map<LogDirectory, GroupCommit>();
+  readonly #sharedWrites = new Map<string, GroupCommit>();
   readonly #underWay = new Set<Promise<void>>();
   #isStopped = false;
 
@@ -41,7 +41,7 @@ export class LogCheckpoints {
 
   /** Writes on other threads, so that {@link lowerNow} finds nothing to do. */
   async lower(log: TruncatedLog): Promise<void> {
-    if (aheadOf(log).length > 0) await this.#writeAll(log.directory);
+    if (aheadOf(log).length > 0) await this.#writeShared(log.directory, CHECKPOINTS);
   }
 
   /** Removes the entries of a deleted partition, because they must not count for a new one with the same name. */
@@ -56,24 +56,29 @@ export class LogCheckpoints {
   forget(directories: readonly LogDirectory[], name: string): Promise<unknown> | undefined {
     const writes = directories
       .filter((one) => !one.isOffline && CHECKPOINTS.some((kind) => one[kind].mentions(name)))
-      .map((directory) => this.#writeAll(directory));
+      .map((directory) => this.#writeShared(directory, CHECKPOINTS));
     return writes.length === 0 ? undefined : Promise.all(writes);
   }
 
-  /** Resolves when {@link lower} and {@link forget} write no more. */
+  writeLogStarts(directory: LogDirectory): Promise<void> {
+    return this.#writeShared(directory, ["logStartOffsets"]);
+  }
+
+  /** Resolves when {@link lower}, {@link forget} and {@link writeLogStarts} write no more. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await Promise.all(this.#underWay);
   }
 
   /** Calls made meanwhile share one write of each file. */
-  #writeAll(directory: LogDirectory): Promise<void> {
-    let shared = this.#sharedWrites.get(directory);
+  #writeShared(directory: LogDirectory, kinds: readonly CheckpointKind[]): Promise<void> {
+    const key = `${kinds.join()} ${directory.path}`;
+    let shared = this.#sharedWrites.get(key);
     if (shared === undefined) {
       shared = new GroupCommit(this.#clock, async () => {
-        for (const kind of CHECKPOINTS) if (!this.#isStopped) await this.write(directory, kind);
+        for (const kind of kinds) if (!this.#isStopped) await this.write(directory, kind);
       });
-      this.#sharedWrites.set(directory, shared);
+      this.#sharedWrites.set(key, shared);
     }
     const written = shared.request();
     this.#underWay.add(written);
