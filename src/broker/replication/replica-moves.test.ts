@@ -294,3 +294,18 @@ for (const [when, records, delayMs] of [
     assert.deepEqual(leaderEpochs.entries, log.leaderEpochs.entries);
   });
 }
+
+test("a move that is taken back at any moment reports no failure", async () => {
+  for (let isMoved = false, steps = 0; !isMoved; steps++) {
+    const setting = new Setting();
+    setting.config.applyDynamic(String(NODE), new Map());
+    await setting.begin(setting.first);
+    let left = steps;
+    await setting.clock.run({ stop: () => left-- <= 0 });
+    isMoved = setting.moved.length > 0;
+    if (isMoved) continue;
+    await setting.begin(setting.first, "/a");
+    await setting.finish();
+    assert.deepEqual([setting.lines, setting.folders], [[], ["/a/orders-0"]], `step ${steps}`);
+  }
+});

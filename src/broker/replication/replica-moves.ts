@@ -142,10 +142,12 @@ export class ReplicaMoves {
       run();
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof MoldauError)) throw error;
+      // The copy of a move that was taken back is closed, so the work on it fails.
+      if (this.#hasEnded(partition, move)) return;
       if (error instanceof DiskError) move.directory.survives(error);
       const { logger } = this.#options;
       logger.error(`${partition.log.name} stays in its directory: ${messageOf(error)}`);
-      if (this.#moves.get(partition) === move) this.#cancel(partition);
+      this.#cancel(partition);
     }
   }
 
