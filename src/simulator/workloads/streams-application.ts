@@ -13,8 +13,8 @@ export const topology: NonNullable<StreamsGroupHeartbeatRequestInput["topology"]
     { subtopologyId: "0", sourceTopics: [SOURCE], repartitionSinkTopics: [REPARTITION] },
     {
       subtopologyId: "1",
-      repartitionSourceTopics: [{ name: REPARTITION }],
-      stateChangelogTopics: [{ name: CHANGELOG }],
+      repartitionSourceTopics: [{ name: REPARTITION, replicationFactor: 3 }],
+      stateChangelogTopics: [{ name: CHANGELOG, replicationFactor: 3 }],
     },
   ],
 };
