@@ -17,6 +17,7 @@ import {
 import { raise, RegistryState } from "./registry-state.ts";
 import { describeOrCreate, faultOfTopic, isForbidden } from "./schemas-topic.ts";
 import { contextOf } from "./subjects.ts";
+import { refuseIfDamaged } from "./topic-damage.ts";
 import { PARTITION, TopicReader } from "./topic-reader.ts";
 
 /** All registries of a cluster write with this id, so that the broker accepts changes of one of them at a time. */
@@ -171,6 +172,8 @@ export class RegistryLog {
       faultOfTopic(this.#kafka.admin, read.topic),
     ]);
     if (fault !== undefined) throw notPermitted(fault);
+    // A log that has lost its end accepts no records.
+    if (end > start) await refuseIfDamaged(this.#kafka.cluster, end - 1, false);
     if (read.committed.position < end) {
       // A new writer ends the open transaction of a node that has stopped.
       if (!isNewWriter)

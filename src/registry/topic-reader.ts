@@ -3,11 +3,14 @@ import { READ_LARGE_BATCHES } from "../client/options/topic-limits.ts";
 import { yieldToEventLoop } from "../platform/waiting.ts";
 import { RegistryError } from "./registry-error.ts";
 import { decodeRecord, SCHEMAS_TOPIC, type RegistryRecord } from "./registry-records.ts";
+import { refuseIfDamaged } from "./topic-damage.ts";
 
 export const PARTITION = { topic: SCHEMAS_TOPIC, partition: 0 };
 const POLL_MS = 5;
 /** How long a read waits without progress. */
 const TIMEOUT_MS = 30_000;
+/** A read without progress asks for the reason at this interval. */
+const STALL_MS = 1000;
 /** After so many bytes other requests get their turn. */
 const SLICE_BYTES = 256 * 1024;
 
@@ -38,10 +41,15 @@ export class TopicReader {
   async readTo(end: number): Promise<void> {
     const { clock } = this.#kafka.cluster.platform;
     let untilMs = clock.monotonicMs() + TIMEOUT_MS;
+    let askAtMs = clock.monotonicMs() + STALL_MS;
     while (this.#position < end) {
       const before = this.#position;
       try {
-        await this.#poll();
+        const offset = await this.#poll();
+        if (this.#position === before && clock.monotonicMs() >= askAtMs) {
+          await refuseIfDamaged(this.#kafka.cluster, offset, this.#isolation === "read_committed");
+          askAtMs = clock.monotonicMs() + STALL_MS;
+        }
       } catch (thrown) {
         // A consumer that has failed stays so, also when the user gets the right that was missing.
         await this.close();
@@ -60,7 +68,8 @@ export class TopicReader {
     await consumer?.close().catch(() => undefined);
   }
 
-  async #poll(): Promise<void> {
+  /** Resolves with the position of the consumer. A new consumer is behind {@link position}. */
+  async #poll(): Promise<number> {
     const { clock } = this.#kafka.cluster.platform;
     const consumer = (this.#consumer ??= open(this.#kafka, this.#isolation));
     await consumer.ready();
@@ -78,5 +87,6 @@ export class TopicReader {
     }
     this.#position = Math.max(this.#position, position);
     if (records.length > 1) await yieldToEventLoop(clock);
+    return position;
   }
 }

@@ -4,6 +4,11 @@ import { jsonLines } from "./moldau.fixture.ts";
 
 export const SEGMENT = "/data/orders-0/00000000000000000000.log";
 export const ACCEPT = "topic accept-loss orders --partition 0";
+export const ALONE = [
+  "controller.quorum.voters=1@one:9093",
+  "default.replication.factor=1",
+  "min.insync.replicas=1",
+];
 
 export async function fill(machines: Machines): Promise<void> {
   await machines.ok("topic create orders -p 1 -c flush.messages=1");
