@@ -39,7 +39,7 @@ import { FlushRefusedError, indicatesDamage, OfflineDirectoryError } from "./sto
 import type { ActiveProducer, ProducerState } from "./producers/producer-state.ts";
 import type { AbortedTransaction } from "./indexes/transaction-index.ts";
 import { LogChecks } from "./damage/log-checks.ts";
-import { LogDamage } from "./damage/log-damage.ts";
+import { LogDamage, LOST_END } from "./damage/log-damage.ts";
 import { LogListing } from "./inventory/log-listing.ts";
 
 /**
@@ -528,7 +528,7 @@ export class Log implements TopicPartition {
     active.file.holes = [
       { position: 0, endPosition: 0, fromOffset: active.baseOffset, toOffset: offset },
     ];
-    active.loss = { expected, reason: "the end of the log is lost", areAbortsUnknown: true };
+    active.loss = { expected, reason: LOST_END, areAbortsUnknown: true };
     active.digest.endOffset = offset;
     this.#logEndOffset = offset;
     this.#queries.invalidate();

@@ -23,6 +23,9 @@ const RETRY_MS_MAX = 10_000;
 /** The same for a bucket that lacks records. An operator may put objects back, but each search may download a segment. */
 const SEARCH_MS_MIN = 60_000;
 const SEARCH_MS_MAX = 6 * 3_600_000;
+/** How long a request waits for the attempt that it has caused. */
+const REFRESH_MS_MAX = 5000;
+const REFRESH_POLL_MS = 50;
 /** Each repair has about 10 MB in memory. */
 const REPAIRS_MAX = 2;
 const SCHEMAS_TOPIC = "_schemas";
@@ -44,6 +47,9 @@ export interface LossRequest {
 interface Repair {
   readonly log: Log;
   readonly abort: AbortController;
+  /** Ends the pause before the next attempt; `undefined` during an attempt. */
+  pause?: AbortController | undefined;
+  /** Why the last finished attempt failed. */
   failure?: MoldauError | undefined;
   /** The offsets that the bucket lacks, and the damage for which that was found. */
   verdict?: { readonly lacking: readonly OffsetSpan[]; readonly damage: string } | undefined;
@@ -113,6 +119,17 @@ export class LocalRepairs {
     return { isDownloading: true, detail };
   }
 
+  /** Repeats a failed attempt at once and waits briefly for its result, so that the operator gets the present state of the bucket. */
+  async refresh(partition: Partition): Promise<void> {
+    const repair = this.#repairs.get(partition);
+    if (repair === undefined || repair.verdict !== undefined) return;
+    repair.pause?.abort();
+    for (let waitedMs = 0; waitedMs < REFRESH_MS_MAX; waitedMs += REFRESH_POLL_MS) {
+      await sleep(this.#broker.clock, REFRESH_POLL_MS);
+      if (repair.pause !== undefined || this.#repairs.get(partition) !== repair) return;
+    }
+  }
+
   /**
    * Takes what the bucket has, and gives up the other damaged records.
    * @throws MoldauError while the bucket may still supply them, or if the work is interrupted
@@ -127,7 +144,7 @@ export class LocalRepairs {
     if (this.#accepting.has(partition))
       throw refused(`another request is accepting the loss of ${log.name}`, "Wait until it ends.");
     if (asksBucket && repair !== undefined && repair.verdict === undefined)
-      throw bucketMaySupply(partition, repair.failure);
+      throw bucketMaySupply(partition, progressOf(repair));
     if (repair?.verdict === undefined) this.#stop(partition);
     const abort = new AbortController();
     this.#accepting.set(partition, abort);
@@ -144,7 +161,7 @@ export class LocalRepairs {
       return loss;
     } catch (error) {
       const isOfBucket = error instanceof MoldauError && /^(BUCKET|BACKUP)_/.test(error.code);
-      throw isOfBucket ? bucketMaySupply(partition, error) : error;
+      throw isOfBucket ? bucketMaySupply(partition, error.message) : error;
     } finally {
       this.#accepting.delete(partition);
     }
@@ -157,7 +174,9 @@ export class LocalRepairs {
   }
 
   #stop(partition: Partition): void {
-    this.#repairs.get(partition)?.abort.abort();
+    const repair = this.#repairs.get(partition);
+    repair?.abort.abort();
+    repair?.pause?.abort();
     this.#repairs.delete(partition);
   }
 
@@ -181,7 +200,9 @@ export class LocalRepairs {
           logger.warn(`${log.name} is damaged. ${this.stateOf(partition).detail}`);
         pauseMs = Math.min(RETRY_MS_MIN * 2 ** failures++, RETRY_MS_MAX);
       }
-      if (isDue()) await sleep(clock, pauseMs, abort.signal);
+      repair.pause = new AbortController();
+      if (isDue()) await sleep(clock, pauseMs, repair.pause.signal);
+      repair.pause = undefined;
     }
     if (this.#repairs.get(partition) === repair) this.#repairs.delete(partition);
   }
@@ -204,7 +225,7 @@ export class LocalRepairs {
     );
   }
 
-  /** Nobody can supply the records that may have followed the known ones. Their offsets are skipped, or groups would miss new records. */
+  /** No replica or bucket has the records that may have followed the known ones. Their offsets are skipped, or groups would miss new records. */
   async #skipMargin(mender: LogMender): Promise<void> {
     const { clock, logger, logManager } = this.#broker;
     const { disk, random } = logManager;
@@ -271,8 +292,14 @@ function waitingRemedy(partition: Partition): string {
   return `The repair continues by itself. If the bucket is gone for good, run \`${commandOf(partition)} --without-bucket\`.`;
 }
 
-function bucketMaySupply(partition: Partition, failure: MoldauError | undefined): MoldauError {
-  const reason = failure?.message ?? "the download is under way";
+function progressOf({ failure, pause }: Repair): string {
+  if (failure === undefined) return "the download is under way";
+  return pause === undefined
+    ? `a new attempt is under way, after an earlier one failed (${failure.message})`
+    : failure.message;
+}
+
+function bucketMaySupply(partition: Partition, reason: string): MoldauError {
   return refused(
     `the bucket may still have the damaged records of ${partition.log.name}: ${reason}`,
     waitingRemedy(partition),

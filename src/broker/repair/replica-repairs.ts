@@ -140,6 +140,7 @@ export class ReplicaRepairs {
     partition: Partition,
     options: LossRequest,
   ): ReturnType<LocalRepairs["acceptLoss"]> {
+    if (options.withoutBucket !== true) await this.#options.localRepairs.refresh(partition);
     const repair = partition.log.damage.isDamaged ? this.#repairs.get(partition) : undefined;
     const facts = repair && this.#factsOf(repair);
     if (facts !== undefined) {

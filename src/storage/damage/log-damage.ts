@@ -41,6 +41,9 @@ interface DamagedSegment extends Pick<LogSegment, "baseOffset" | "loss"> {
 const LOST_DIRECTORY =
   "its former log directory is gone (the real end of the log is unknown; if that disk still exists, start the node with it again)";
 
+/** The reason of the offsets by which a lost end is extended. */
+export const LOST_END = "the end of the log is lost";
+
 const NO_RANGES: readonly DamagedRange[] = [];
 
 /** The records that a log has lost, from the moment they are found until they are stored again. */
@@ -121,8 +124,10 @@ export class LogDamage {
       .sort((a, b) => a.fromOffset - b.fromOffset);
     // Neither retention, the bucket nor an older file shows where the log ended before its crash. Only a leader does.
     const unusedFrom = this.#marker?.unusedFrom ?? 0;
-    if (!this.isEndLost && this.refetchTo === undefined && this.#log.logEndOffset < unusedFrom)
+    if (!this.isEndLost && this.refetchTo === undefined && this.#log.logEndOffset < unusedFrom) {
+      this.#ranges = before;
       return this.#log.extendLostEnd(unusedFrom);
+    }
     const areAbortsUnknown = damaged.some(({ loss }) => loss?.areAbortsUnknown === true);
     // Without its first local segment, a log has no trace of the transactions that began in the bucket.
     const hasLostTieredAborts =
@@ -131,7 +136,9 @@ export class LogDamage {
       this.#ranges.length > 0 &&
       (areAbortsUnknown || this.#replaced.length > 0) &&
       (hasLostTieredAborts || usesTransactions(this.#parts));
+    // The extension of a lost end belongs to the damage that was already reported.
     const isKnown = (range: DamagedRange): boolean =>
+      (range.reason === LOST_END && before.length > 0 && this.refetchTo === undefined) ||
       before.some((old) => old.fromOffset <= range.fromOffset && range.toOffset <= old.toOffset);
     this.#report(this.#ranges.filter((range) => !isKnown(range)));
     const old = this.#marker;

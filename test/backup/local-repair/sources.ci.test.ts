@@ -165,3 +165,45 @@ test("tiered segments are listed again after the loss of their events is accepte
     await tiered.writeSegments(1);
     await tiered.offloaded();
   }));
+
+for (const isSaved of [true, false]) {
+  test(`the margin is no new damage if ${isSaved ? "the broker" : "the operator"} skips it`, () =>
+    DamagedNode.run({ configs: UNTIERED }, async (node) => {
+      const { tiered, backup } = node;
+      if (!isSaved) node.stopPoints();
+      await backup.write("synced");
+      if (isSaved) await backup.next();
+      await tiered.leader().log.flush({ complete: true });
+      await tiered.leader().log.listing.record();
+      tiered.cluster.kill(tiered.node());
+      node.disk.removeTree("/data/orders-0");
+      tiered.bucket.heal();
+      await tiered.start();
+      await node.until(isSaved ? "repaired" : "unrepairable");
+      if (!isSaved) await node.accept();
+      assert.ok(tiered.replica().log.logEndOffset > 10_000_000);
+      const reports = tiered.cluster.errors.filter((line) => line.includes("cannot be read from"));
+      assert.equal(reports.length, 1, reports.join("\n"));
+    }));
+
+  test(`a request to accept a loss sees at once that the bucket is back ${isSaved ? "with" : "without"} the records`, () =>
+    DamagedNode.run({ configs: UNTIERED }, async (node) => {
+      const { tiered, backup } = node;
+      await backup.next();
+      if (!isSaved) node.stopPoints();
+      await backup.write("damaged");
+      if (isSaved) await backup.next();
+      const heal = tiered.bucket.plan({ times: Infinity });
+      await node.flip(0);
+      await tiered.logged("warnings", /orders-0 is damaged.*--without-bucket/);
+      for (let failures = 0; failures < 6; failures++)
+        await assert.rejects(node.accept(), { code: "LOSS_NOT_ACCEPTED" });
+      heal();
+      for (const dryRun of [true, false])
+        assert.deepEqual(
+          (await node.accept({ dryRun })).lost,
+          isSaved ? [] : [{ fromOffset: 0, toOffset: 1 }],
+        );
+      tiered.bucket.heal();
+    }));
+}
