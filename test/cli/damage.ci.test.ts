@@ -6,15 +6,9 @@ import { connect } from "../../src/client/connect.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
 import { crc32c } from "../../src/core/crc32c.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
-import { ACCEPT, fill, flip, follow, health, SEGMENT, values } from "./damage.fixture.ts";
+import { ACCEPT, ALONE, fill, flip, follow, health, SEGMENT, values } from "./damage.fixture.ts";
 import { Machines } from "./machines.fixture.ts";
 import { jsonLines } from "./moldau.fixture.ts";
-
-const ALONE = [
-  "controller.quorum.voters=1@one:9093",
-  "default.replication.factor=1",
-  "min.insync.replicas=1",
-];
 
 async function damagedNode(machines: Machines): Promise<void> {
   await machines.start(1, ...ALONE);
@@ -141,4 +135,37 @@ test("a scrub fails if a device fails during it", async () => {
   const { code, stderr } = await machines.run("cluster scrub");
   assert.equal(code, 1);
   assert.match(stderr, /MLD1008 node 1 cannot verify \/data/);
+});
+
+test("accepting a loss warns that groups may skip records, but only in their topics", async () => {
+  using machines = new Machines();
+  const { logManager } = (await machines.start(1, ...ALONE)).state;
+  for (const [topic, warning] of [
+    ["__consumer_offsets", /groups may lose their offsets, and skip records. Stop their consumers/],
+    ["__share_group_state", /skip waiting records. First set share.auto.offset.reset=earliest/],
+    ["orders", /^(?!.*groups).*orders-0/s],
+  ] as const) {
+    await machines.ok(`topic create ${topic} -p 1`);
+    const log = logManager.logOf({ topic, partition: 0 })!;
+    log.appendAsLeader(batchOf(1), 0, { origin: "coordinator", nowMs: machines.time.nowMs() });
+    await log.flush();
+    machines.diskOf(1).flipBits(SEGMENT.replace("orders", topic), 30, 1);
+    await machines.run("cluster scrub");
+    for (const flag of ["", " --dry-run", " --yes"]) {
+      const { stdout, stderr } = await machines.run(ACCEPT.replace("orders", topic) + flag);
+      assert.match(stdout + stderr, warning);
+    }
+  }
+});
+
+test("health counts all damaged replicas, although it explains only the first ones", async () => {
+  using machines = new Machines();
+  await machines.start(1, ...ALONE);
+  for (const topic of ["a", "b", "c", "d", "e", "f"]) {
+    await machines.ok(`topic create ${topic} -p 1 -c flush.messages=1`);
+    await machines.ok(`produce ${topic} first`);
+    flip(machines, 1, "first", SEGMENT.replace("orders", topic));
+  }
+  await machines.run("cluster scrub");
+  assert.match(await health(machines), /^failed: 6 replicas are damaged: /);
 });
