@@ -11,8 +11,8 @@ interface DamagedFetch {
 /**
  * Whether a damaged replica refuses a fetch, because the answer would spread its loss.
  *
- * Without its end it does not know which records there were, so it tells nobody to truncate or to reset an offset. A follower
- * gets records only if no damage lies ahead of it. So it never copies a gap, and a damaged follower keeps what it has.
+ * Without its end it does not know which records there were, so it tells no follower to truncate and no consumer to reset its offset.
+ * A follower gets records only if no damage lies ahead of it. So it never copies a gap, and a damaged follower keeps what it has.
  */
 export function refusesForDamage(
   partition: Partition,

@@ -65,7 +65,7 @@ const rows: readonly [string, Partial<RepairFacts>, string][] = [
   ["does not hand over to a follower that lacks sound records", leads({ stuckAt: 13 }), "lead-alone electable serves"],
   ["hands over to a follower with all sound and committed records", { ...leads({ stuckAt: 30 }), loss: end }, "withdraw"],
   ["does not try that without directories, because it would be elected again", { ...leads({ stuckAt: 30 }), loss: end, hasDirectories: false }, "lead-alone electable"],
-  ["serves nobody without its end while another replica may know it", { ...leads({ isActive: false }), loss: end }, "lead-alone electable"],
+  ["serves no client without its end while another replica may know it", { ...leads({ isActive: false }), loss: end }, "lead-alone electable"],
   ["serves without its end if no replica has more", { ...leads({ stuckAt: 12 }), loss: end }, "lead-alone electable serves"],
   ["serves only followers after an unclean election", { ...leads({}), isLeaderRecovering: true }, "await-followers electable"],
   ["serves as the only replica", { leader: 1, peers: [], loss: end }, "lead-alone electable serves"],
