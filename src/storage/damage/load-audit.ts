@@ -142,6 +142,8 @@ export class LoadAudit {
     const epochBefore = this.#lastEpoch;
     this.#lastEpoch = leaderEpochAt(bytes, at);
     if (position < digest.sizeBytes) {
+      // The listed bytes end with a whole batch.
+      if (digest.sum !== UNKNOWN && position + scan.sizeBytes > digest.sizeBytes) return false;
       if (position < digest.regularBytes && (isGap || this.#parts.epochs.contradicts(bytes, at)))
         return false;
       return digest.endOffset === UNKNOWN || lastOffset < digest.endOffset;
@@ -378,7 +380,10 @@ export class LoadAudit {
       endOffset: segment.digest.endOffset,
     };
     segment.loss = { expected, areAbortsUnknown: marked?.areAbortsUnknown ?? false, reason: "" };
-    applyFindings(segment, readNow(inspectRecords(this.#parts, segment)));
+    const found = readNow(inspectRecords(this.#parts, segment));
+    // Recovery would take the rest of a longer file for records, or truncate it and so remove the evidence.
+    if (found.isOtherFile && synced !== undefined) segment.loadFile(synced.sizeBytes, synced);
+    applyFindings(segment, found);
     return marked !== undefined && file.holes.length === 0;
   }
 
@@ -396,7 +401,8 @@ export class LoadAudit {
     const last = segments.all.at(-1)!;
     const fileBytes = environment.disk.status(last.file.path)?.sizeBytes ?? -1;
     // After a crash only the file knew where the log ended.
-    const isEndUnknown = !this.#log.wasClosed && found.includes(last) && fileBytes < last.sizeBytes;
+    const isEndUnknown =
+      !this.#log.wasClosed && found.includes(last) && fileBytes !== last.sizeBytes;
     const unusedFrom = isEndUnknown
       ? Math.max(this.#reachedOffset, last.baseOffset) + UNRECORDED_OFFSETS_MAX
       : marker.unusedFrom;

@@ -50,6 +50,7 @@ export function* inspectRecords(
   const survey = yield* surveySegment({
     source,
     sizeBytes,
+    fileBytes: fileBytes ?? 0,
     offsetLimit,
     expected,
     epochs,

@@ -29,6 +29,8 @@ export interface SurveyedSegment {
   /** The segment's file, without the holes that are known. */
   readonly source: ScanSource;
   readonly sizeBytes: number;
+  /** The size of the file, which may differ from that of the segment. */
+  readonly fileBytes: number;
   /** No batch reaches this offset. */
   readonly offsetLimit: number;
   /** Describes the beginning of the segment, or all of it. */
@@ -40,6 +42,8 @@ export interface SurveyedSegment {
 
 export interface Survey {
   readonly holes: readonly Hole[];
+  /** The file has valid batches, but not those of this segment. */
+  readonly isOtherFile: boolean;
   /** The digest of the batches outside of the holes. */
   readonly digest: HeaderDigest;
 }
@@ -47,7 +51,11 @@ export interface Survey {
 export function* surveySegment(segment: SurveyedSegment): FileReads<Survey> {
   const walk = new Walk(segment);
   const holes = yield* walk.findHoles();
-  return { holes, digest: holes.length === 0 ? walk.digest : yield* digestAround(segment, holes) };
+  return {
+    holes,
+    isOtherFile: walk.isOtherFile,
+    digest: holes.length === 0 ? walk.digest : yield* digestAround(segment, holes),
+  };
 }
 
 function* digestAround(segment: SurveyedSegment, holes: readonly Hole[]): FileReads<HeaderDigest> {
@@ -64,6 +72,7 @@ function* digestAround(segment: SurveyedSegment, holes: readonly Hole[]): FileRe
 }
 
 class Walk {
+  isOtherFile = false;
   readonly digest: HeaderDigest;
   readonly #segment: SurveyedSegment;
   readonly #holes: Hole[] = [];
@@ -90,6 +99,16 @@ class Walk {
     while (this.#position < sizeBytes) {
       const badPosition = yield* this.#passSoundBatches();
       if (badPosition === undefined) break;
+      this.isOtherFile = holes.length === 0 && (yield* this.#contradictsEnd(badPosition));
+      if (this.isOtherFile)
+        return [
+          {
+            position: 0,
+            fromOffset: expected.baseOffset,
+            endPosition: sizeBytes,
+            toOffset: offsetLimit,
+          },
+        ];
       const next = holes.length < HOLES_MAX ? yield* this.#findBatchAfter(badPosition) : undefined;
       this.#skipTo(next ?? { position: sizeBytes, offset: offsetLimit });
     }
@@ -136,6 +155,24 @@ class Walk {
     return scan.scanEnd === "whole" ? undefined : scan.position;
   }
 
+  /**
+   * Whether valid batches contradict the known end of the segment, which no damage within a file can cause. The sum cannot be compared
+   * once there is a hole, so the batches of another log would count as sound up to the hole.
+   */
+  *#contradictsEnd(position: number): FileReads<boolean> {
+    const { source, fileBytes, expected } = this.#segment;
+    const { sizeBytes, endOffset, headerSum, isRegular } = expected;
+    if (headerSum === UNKNOWN || endOffset === UNKNOWN || position >= sizeBytes) return false;
+    if (isRegular && this.#offset >= endOffset) return true;
+    if (position >= fileBytes) return false;
+    const scan = new BatchScan(source, position, fileBytes, "whole", Buffer.alloc(0));
+    if (!(yield* scan.nextWhole())) return false;
+    return (
+      position + scan.sizeBytes > sizeBytes ||
+      (scan.baseOffset === this.#offset && scan.lastOffset >= endOffset)
+    );
+  }
+
   #accept({ bytes, at, position, sizeBytes, lastOffset }: BatchScan): void {
     const { epochs, expected } = this.#segment;
     const fromOffset = this.#offset;
@@ -167,6 +204,7 @@ class Walk {
     const { sizeBytes, offsetLimit, expected } = this.#segment;
     if (expected.isRegular && this.#otherEpochs.length === 1) return this.#otherEpochs;
     const areOthersRight = expected.isRegular && this.#otherEpochs.length === 0;
+    this.isOtherFile = areOthersRight && this.#deleted === undefined;
     const all = (areOthersRight ? this.#deleted : undefined) ?? {
       endPosition: sizeBytes,
       toOffset: offsetLimit,

@@ -117,7 +117,7 @@ async function keepFiles(
   mender: LogMender,
   { disk, random }: LossOptions,
 ): Promise<string | undefined> {
-  const { topic, partition, directory } = mender.log;
+  const { topic, partition, directory, config } = mender.log;
   const segments = mender.damagedSegments.filter(
     ({ file }) => (disk.status(file.path)?.sizeBytes ?? 0) > 0,
   );
@@ -127,7 +127,12 @@ async function keepFiles(
   disk.makeDirectory(folder);
   try {
     for (const segment of segments) {
-      const { file, sizeBytes } = segment;
+      const { file } = segment;
+      // A file that was moved here by mistake may be longer than the segment.
+      const sizeBytes = Math.max(
+        segment.sizeBytes,
+        config.preallocate ? 0 : (disk.status(file.path)?.sizeBytes ?? 0),
+      );
       const { source } = new TolerantReads(file.path, file, () => undefined);
       const target = disk.open(`${folder}/${basename(file.path)}`, "create");
       const goesOn = (): boolean => {

@@ -1,11 +1,13 @@
 /** Writes a generated log, damages and mends it, and compares it with a list of what was written. */
 import assert from "node:assert/strict";
+import { dirname } from "node:path/posix";
 import { silentLogger } from "../../logging/logger.ts";
 import { SimRandom } from "../../platform/simulated/random.ts";
-import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
+import { batchesIn, leaderEpochAt, type RecordBatchView } from "../../records/record-batch.ts";
+import { writePartitionMetadata } from "../partition-metadata.ts";
 import { endMarkerOf } from "../producers/producer-state.ts";
 import { batchOf, NOW_MS } from "../storage.fixture.ts";
-import { TieredScene } from "../tiered/tiered-scene.fixture.ts";
+import { DELETED_TOPIC_ID, TieredScene } from "../tiered/tiered-scene.fixture.ts";
 import { acceptLoss, type AcceptedLoss } from "./accept-loss.ts";
 import { markerBatch } from "./gap-fillers.ts";
 import { LogMender, type BatchOrGap } from "./log-mender.ts";
@@ -13,6 +15,15 @@ import { addSpan, type OffsetSpan } from "./offset-span.ts";
 
 const IDEMPOTENT_ID = 1;
 const PRODUCERS = 5;
+
+/** The kinds of damage beside that to single segments. */
+export const MIX_UPS = [
+  "another partition's segment",
+  "an old -delete folder",
+  "the folder of a deleted topic",
+  "two files at once",
+] as const;
+type MixUp = (typeof MIX_UPS)[number];
 
 interface Transaction {
   outcome: "open" | "committed" | "aborted";
@@ -91,19 +102,102 @@ export class MendingModel {
     const { disk } = this.scene.host;
     for (let faults = 1 + random.below(3); faults > 0; faults--) {
       const path = paths[random.below(paths.length)]!;
-      const sizeBytes = disk.status(path)?.sizeBytes ?? 0;
+      if ((disk.status(path)?.sizeBytes ?? 0) === 0) continue;
       const kind = random.below(12);
-      if (sizeBytes === 0) continue;
       if (random.below(3) === 0) disk.remove(path.replace(".log", ".txnindex"));
       if (kind === 0) disk.removeTree(this.scene.log.folder);
-      else if (kind < 3) disk.remove(path);
-      else if (kind < 10) disk.flipBits(path, random.below(sizeBytes), 1 << random.below(8));
-      else {
-        const file = disk.open(path, "write");
-        file.truncate(random.below(sizeBytes));
-        file.datasyncNow();
-        file.close();
+      else this.#damageFile(path, kind);
+    }
+  }
+
+  /** Damages the files of a stopped node. */
+  async mixUp(
+    kind: MixUp,
+    segments: readonly { path: string; baseOffset: number }[],
+  ): Promise<void> {
+    const { random, scene } = this;
+    const { disk } = scene.host;
+    const { folder } = scene.log;
+    const hasBytes = (path: string): boolean => disk.status(path)!.sizeBytes > 0;
+    const { path, baseOffset } = random.pick(segments.filter((one) => hasBytes(one.path)));
+    if (kind === "two files at once") {
+      const others = disk
+        .files()
+        .filter((one) => one.startsWith(`${folder}/`) && one !== path && hasBytes(one));
+      for (const one of [path, random.pick(others)]) this.#damageFile(one);
+    } else if (kind === "another partition's segment") {
+      const toOffset =
+        segments.find((one) => one.baseOffset > baseOffset)?.baseOffset ?? scene.log.logEndOffset;
+      const foreign = this.#foreignSegment(
+        { fromOffset: baseOffset, toOffset },
+        disk.status(path)!.sizeBytes,
+      );
+      if (random.below(3) > 0) {
+        this.#damageFile(path);
+        await this.start();
+        await scene.stop();
       }
+      this.#put(path, foreign);
+    } else {
+      const former = new MendingModel(random.below(1 << 30), 0);
+      await former.scene.start();
+      former.write(1 + random.below(60));
+      await former.scene.stop();
+      const source = former.scene.host.disk;
+      const target =
+        kind === "an old -delete folder" ? `${folder}.${"0".repeat(32)}-delete` : folder;
+      disk.removeTree(folder);
+      disk.makeDirectory(target);
+      for (const file of source.files())
+        if (file.startsWith(`${folder}/`))
+          this.#put(file.replace(folder, target), source.readFile(file));
+      writePartitionMetadata(disk, target, DELETED_TOPIC_ID);
+    }
+  }
+
+  /** Valid batches with the epochs of this log. A file with fewer bytes and fewer offsets could not be told from a truncated one. */
+  #foreignSegment({ fromOffset, toOffset }: OffsetSpan, sizeBytes: number): Buffer {
+    const { random } = this;
+    let surplus = random.pick([0, 0, 3]);
+    const valueBytes = random.pick([1, 10, 100]);
+    let bytes = Buffer.alloc(0);
+    for (
+      let baseOffset = fromOffset;
+      (bytes.length < sizeBytes && baseOffset < toOffset) || surplus-- > 0;
+    ) {
+      const count = 1 + random.below(3);
+      const own = this.written.findLast((one) => one.fromOffset <= baseOffset)!;
+      const partitionLeaderEpoch = leaderEpochAt(own.bytes, 0);
+      bytes = Buffer.concat([
+        bytes,
+        batchOf(count, { baseOffset, partitionLeaderEpoch, valueBytes, timestamp: NOW_MS - 1 }),
+      ]);
+      baseOffset += count;
+    }
+    return bytes;
+  }
+
+  #put(path: string, bytes: Buffer): void {
+    const { disk } = this.scene.host;
+    disk.remove(path);
+    const file = disk.open(path, "create");
+    file.write(bytes, 0, bytes.length, 0);
+    file.datasyncNow();
+    file.close();
+    disk.syncDirectory(dirname(path));
+  }
+
+  #damageFile(path: string, kind = this.random.below(12)): void {
+    const { random } = this;
+    const { disk } = this.scene.host;
+    const { sizeBytes } = disk.status(path)!;
+    if (kind < 3) disk.remove(path);
+    else if (kind < 10) disk.flipBits(path, random.below(sizeBytes), 1 << random.below(8));
+    else {
+      const file = disk.open(path, "write");
+      file.truncate(random.below(sizeBytes));
+      file.datasyncNow();
+      file.close();
     }
   }
 
@@ -214,17 +308,21 @@ export class MendingModel {
   }
 }
 
-export async function checkMending(seed: number): Promise<void> {
+export async function checkMending(seed: number, mixUp?: MixUp): Promise<void> {
   const model = new MendingModel(seed, [0, 0, 50, 100][seed % 4]!);
   const { scene, random } = model;
   const { clock, host } = scene;
   await scene.start();
   model.write(5 + random.below(40));
-  const paths = scene.log.segments.map(({ file }) => file.path);
-  const isRunning = random.below(3) === 0;
+  const segments = scene.log.segments.map(({ file: { path }, baseOffset }) => ({
+    path,
+    baseOffset,
+  }));
+  const isRunning = mixUp === undefined && random.below(3) === 0;
   if (isRunning) await clock.wait(scene.log.flush({ complete: true }));
   else await scene.stop();
-  model.damage(paths);
+  if (mixUp === undefined) model.damage(segments.map(({ path }) => path));
+  else await model.mixUp(mixUp, segments);
   await (isRunning ? model.scrub() : model.start());
   const lost: OffsetSpan[] = [];
   for (const item of scene.log.damage.ranges.flatMap((range) => model.supply(range)))

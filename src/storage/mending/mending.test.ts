@@ -1,9 +1,36 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkMending, MendingModel } from "./mending-model.fixture.ts";
+import { batchOf } from "../storage.fixture.ts";
+import { checkMending, MendingModel, MIX_UPS } from "./mending-model.fixture.ts";
 
 test("a mended log has every record that is not reported as lost, and shows no aborted one", async () => {
   for (let seed = 1; seed <= 8; seed++) await checkMending(seed);
+});
+
+for (const kind of MIX_UPS) {
+  test(`a log is mended with only its own records after ${kind}`, async () => {
+    for (const seed of [2, 4]) await checkMending(seed, kind);
+  });
+}
+
+test("a longer file of another log has no sound records, and leaves the end unknown after a crash", async () => {
+  const model = new MendingModel(1, 0);
+  const { scene } = model;
+  await scene.start();
+  model.produce(0, 5);
+  await scene.stop();
+  await scene.start();
+  model.produce(0, 1);
+  scene.host.kill();
+  const other = Buffer.concat(
+    [0, 1].map((baseOffset) =>
+      batchOf(1, { baseOffset, partitionLeaderEpoch: 0, valueBytes: 500 * baseOffset }),
+    ),
+  );
+  scene.host.disk.open(scene.log.segments[0]!.file.path, "write").write(other, 0, other.length, 0);
+  await model.start();
+  const { lost } = await scene.clock.wait(model.accept(false));
+  assert.deepEqual(lost, [{ fromOffset: 0, toOffset: 10_000_005 }]);
 });
 
 for (const [hasIndex, abortedTransactions] of [

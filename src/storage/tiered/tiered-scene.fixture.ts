@@ -15,6 +15,7 @@ import {
   TOPIC_ID,
 } from "../storage.fixture.ts";
 
+export const DELETED_TOPIC_ID = "deletedTopicAAAAAAAAAA";
 const place = { topic: "orders", partition: 0 };
 
 /** A tiered log on a simulated disk. By default it keeps no copied segment. */
@@ -72,7 +73,9 @@ export class TieredScene {
       format: { clusterId: "c" },
     });
     const { manager, config } = this;
-    await this.clock.wait(manager.loadLogs(() => config));
+    await this.clock.wait(
+      manager.loadLogs(({ topicId }) => (topicId === DELETED_TOPIC_ID ? undefined : config)),
+    );
     this.log = manager.logOf(place) ?? manager.createLog(place, { topicId: TOPIC_ID, config });
   }
 
