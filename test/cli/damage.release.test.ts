@@ -1,6 +1,8 @@
 /** Follows the remedies of docs/operate/damage.md on three nodes. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { connect } from "../../src/client/connect.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
 import { ACCEPT, fill, flip, follow, health, SEGMENT, values } from "./damage.fixture.ts";
 import { Machines, STATIC } from "./machines.fixture.ts";
 
@@ -57,4 +59,28 @@ test("a dedicated controller scrubs and repairs its metadata log", async () => {
   assert.match(await health(machines, flag), /^ok: .*scrub \d+ seconds? ago; repairs: 1 on node 3/);
   assert.match(await health(machines), /dedicated controllers were not asked/);
   assert.equal((await machines.run("cluster scrub --broker 3")).code, 3);
+});
+
+test("a consumer gets a batch from another replica if the leader serves it corrupt", async () => {
+  using machines = new Machines();
+  await machines.startAll([1, 2, 3], STATIC);
+  await fill(machines);
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
+  await using kafka = await connect("one:9092", { platform: machines.platformOf(0), logger });
+  // The broker verifies every small read.
+  await kafka
+    .producer({ compression: "none" })
+    .sendAll("orders", [{ value: "fifth".padEnd(100_000) }]);
+  const [orders] = await kafka.cluster.metadataOf(["orders"]);
+  await machines.pause(60_000);
+  flip(machines, orders!.partitions[0]!.leaderId, "second");
+  const records = await Array.fromAsync(
+    kafka.consume("orders", { from: "earliest", until: "end" }),
+  );
+  assert.equal(
+    records.map(({ value }) => String(value).trim()).join(),
+    "first,second,third,fourth,fifth",
+  );
+  assert.deepEqual(warnings, ["a batch is corrupt, and is fetched again"]);
 });
