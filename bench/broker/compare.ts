@@ -84,7 +84,7 @@ async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<voi
         moldauRounds: 1,
       }))
     )
-      samples.markCompiling(load.metrics[0]!);
+      for (const metric of load.metrics) samples.markCompiling(metric);
   }
   for (let round = 0; round < options.rounds; round++) {
     for (const turn of turns) {
@@ -142,7 +142,7 @@ function save(suite: Suite, file: string, build: string): void {
   const { table, missing } = rangeTable(metrics, storedRows(file), { build, runs: suite.runs });
   if (missing.length > 0) {
     console.log(
-      `# not saved yet: ${missing.length} rows have had fewer than ${suite.runs} runs of this build, such as "${missing[0]}"`,
+      `# not saved yet: ${missing.length} rows have had fewer than ${suite.runs} runs of this build with a warm Kafka, such as "${missing[0]}"`,
     );
     return;
   }

@@ -10,7 +10,8 @@ const SILENCE_MS_MAX = 900_000;
 export type ClientSettings = Readonly<Record<string, string | number>>;
 
 export interface Job {
-  readonly mode: "produce" | "consume" | "transactions" | "sustained";
+  readonly mode: "produce" | "consume" | "transactions" | "sustained" | "everyday";
+  /** The mode `everyday` takes several topics, separated by commas. */
   readonly topic: string;
   readonly recordBytes: number;
   /** The job ends after so many records, or after `durationMs`. */
@@ -18,12 +19,16 @@ export interface Job {
   readonly durationMs?: number;
   /** Records per second. Without it, as many as possible. */
   readonly rate?: number;
-  /** The number of producers in the modes `transactions` and `sustained`. */
+  /** The number of producers in the modes `transactions`, `sustained` and `everyday`. */
   readonly producers?: number;
   /** The number of consumers that each read all records while they are produced. */
   readonly consumers?: number;
   /** Whether each of these consumers joins a group of its own. */
   readonly usesGroups?: boolean;
+  /** In the mode `everyday`, each of these consumers is a share group with so many members. */
+  readonly shareMembers?: number;
+  /** In the mode `everyday`, each record has a transaction of its own. */
+  readonly usesTransactions?: boolean;
   readonly client: ClientSettings;
 }
 

@@ -71,6 +71,7 @@ export class Nodes {
     const { plain, tls, controller } = this.#ports[id - 1]!;
     const listeners = `PLAINTEXT://${HOST}:${plain},SSL://${HOST}:${tls},CONTROLLER://${HOST}:${controller}`;
     const voters = this.#addresses("controller").map((address, index) => `${index + 1}@${address}`);
+    const [replicas, inSync] = [String(voters.length), String(Math.min(2, voters.length))];
     const { product, bin, settings } = this.contestant;
     const start = product === "kafka" ? startKafka : startMoldau;
     this.brokers[id - 1] = await start({
@@ -88,7 +89,12 @@ export class Nodes {
         "ssl.keystore.type": "PEM",
         "ssl.keystore.location": join(this.folder, "broker.pem"),
         "controller.quorum.voters": voters.join(),
-        "min.insync.replicas": String(Math.min(2, voters.length)),
+        "min.insync.replicas": inSync,
+        "offsets.topic.replication.factor": replicas,
+        "transaction.state.log.replication.factor": replicas,
+        "transaction.state.log.min.isr": inSync,
+        "share.coordinator.state.topic.replication.factor": replicas,
+        "share.coordinator.state.topic.min.isr": inSync,
         // The records of a round must be gone before the next one begins.
         "log.segment.delete.delay.ms": "100",
         "log.initial.task.delay.ms": "0",

@@ -7,7 +7,8 @@ import type { Load } from "./load.ts";
 import type { Suite } from "./suites.ts";
 
 const ROUNDS = 3;
-/** The sustained load writes this multiple of the machine's memory. */
+const WARM_UP_SECONDS = 120;
+/** All replicas of the sustained load together write this multiple of the machine's memory. */
 const SUSTAINED_MEMORY_FACTOR = 1.15;
 
 export interface Options {
@@ -31,7 +32,7 @@ const FLAGS = {
   keep: { type: "boolean", default: false },
   save: { type: "boolean", default: false },
   rounds: { type: "string" },
-  "warm-up": { type: "string", default: "120" },
+  "warm-up": { type: "string" },
   gigabytes: { type: "string" },
   target: { type: "string", default: "both" },
   baseline: { type: "string" },
@@ -48,7 +49,7 @@ export function parseOptions(suite: Suite, args: readonly string[]): Options {
   const names = new Set(suite.loads.flatMap((load) => load.names));
   function usage(problem: string): never {
     console.error(`${problem}
-usage: npm run bench [-- [cluster|partitions|sustained] [OPTION…] [NAME…]]
+usage: npm run bench [-- [cluster|everyday|partitions|sustained|sustained-cluster] [OPTION…] [NAME…]]
 options: ${Object.keys(FLAGS)
       .map((flag) => `--${flag}`)
       .join(" ")}
@@ -64,10 +65,12 @@ bench/README.md describes them, and the other benchmarks.`);
   const { quick, keep, save, target, baseline, threads, gigabytes } = values;
   const rounds = Number(values.rounds ?? (quick ? 1 : ROUNDS));
   if (!Number.isInteger(rounds) || rounds < 1) usage(`--rounds ${values.rounds} is not a count`);
-  const warmUpMsMax = Number(values["warm-up"]) * 1000;
+  const warmUpMsMax = Number(values["warm-up"] ?? (save ? Infinity : WARM_UP_SECONDS)) * 1000;
   if (!(warmUpMsMax > 0)) usage(`--warm-up ${values["warm-up"]} is not a number of seconds`);
   const sustainedBytes =
-    gigabytes === undefined ? totalmem() * SUSTAINED_MEMORY_FACTOR : Number(gigabytes) * 1e9;
+    gigabytes === undefined
+      ? (totalmem() * SUSTAINED_MEMORY_FACTOR) / suite.nodeCount
+      : Number(gigabytes) * 1e9;
   if (!(sustainedBytes > 0)) usage(`--gigabytes ${gigabytes} is not a size`);
   if (target !== "kafka" && target !== "moldau" && target !== "both")
     usage(`there is no target ${target}`);

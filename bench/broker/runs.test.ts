@@ -32,9 +32,9 @@ test("a row with too few runs of the build is missing", () => {
   assert.deepEqual(rangeTable([produce], stored, wanted).missing, ["produce"]);
 });
 
-test("Kafka's figure has a star if Kafka was still compiling in one of the runs", () => {
+test("a run in which Kafka was still compiling does not count", () => {
   const stored = [row(100, 100, { isCompiling: true }), row(100, 100), row(100, 100)];
-  assert.equal(rangeTable([produce], stored, wanted).table[1]![2], "100 *");
+  assert.deepEqual(rangeTable([produce], stored, wanted).missing, ["produce"]);
 });
 
 test("a figure that only Moldau has gets no ratio", () => {

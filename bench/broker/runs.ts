@@ -28,7 +28,7 @@ function rangeText(values: readonly number[], textOf: (value: number) => string)
   return lowest === highest ? lowest : `${lowest}–${highest}`;
 }
 
-/** The ranges over the last runs of a build. `missing` names the rows that have had too few runs. */
+/** The ranges over the last runs of a build in which Apache Kafka was warm. `missing` names the rows that have had too few runs. */
 export function rangeTable(
   metrics: readonly Metric[],
   stored: readonly StoredRow[],
@@ -37,7 +37,9 @@ export function rangeTable(
   const table = [["figure", "unit", "Kafka", "Moldau", "ratio"]];
   const missing: string[] = [];
   for (const { name, unit } of metrics) {
-    const last = stored.filter((row) => row.build === build && row.name === name).slice(-runs);
+    const last = stored
+      .filter((row) => row.build === build && row.name === name && !row.isCompiling)
+      .slice(-runs);
     if (last.length < runs) {
       missing.push(name);
       continue;
@@ -48,7 +50,7 @@ export function rangeTable(
     table.push([
       name,
       unit,
-      rangeText(kafka, valueText) + (last.some((row) => row.isCompiling) ? " *" : ""),
+      rangeText(kafka, valueText),
       rangeText(moldau, valueText),
       ratios.some(Number.isNaN) ? "–" : `${rangeText(ratios, (ratio) => ratio.toPrecision(2))}×`,
     ]);

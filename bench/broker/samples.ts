@@ -18,7 +18,7 @@ export class Samples {
     }
   }
 
-  /** Apache Kafka was still compiling at the end of the warm-up. Its cell gets a star. */
+  /** Apache Kafka was still compiling at the end of the warm-up. Its cell gets a star, and the row is not saved. */
   markCompiling(metric: Metric): void {
     this.#compiling.add(metric);
   }

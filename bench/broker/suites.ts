@@ -1,5 +1,6 @@
 import { residentMegabytes } from "../processes.ts";
 import { createPartitions, failover, manyPartitions } from "./cluster-loads.ts";
+import { everydayLoads } from "./everyday-loads.ts";
 import { besideKafka, type Goal, type Load } from "./load.ts";
 import {
   consumeLoad,
@@ -166,7 +167,16 @@ export function chooseSuite(args: readonly string[]): readonly [Suite, readonly 
   const named: readonly Suite[] = [
     cluster,
     { ...cluster, section: "partitions", needsWholeMachine: true, loads: [manyPartitions] },
+    { section: "everyday", nodeCount: 3, runs: 1, loads: everydayLoads },
     { section: "sustained", nodeCount: 1, runs: 1, needsWholeMachine: true, loads: [sustained] },
+    {
+      section: "sustained-cluster",
+      nodeCount: 3,
+      runs: 1,
+      needsWholeMachine: true,
+      warmUp,
+      loads: [sustained],
+    },
   ];
   const suite = named.find(({ section }) => section === args[0]);
   return suite === undefined ? [oneNode, args] : [suite, args.slice(1)];

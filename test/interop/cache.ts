@@ -189,7 +189,7 @@ export function javaClient(): Promise<string> {
 
 /** The class path of the program that makes the loads of the benchmark, compiled. */
 export function javaLoadGenerator(): Promise<string> {
-  return compiled("java-load-generator", "LoadGenerator.java");
+  return compiled("java-load-generator", ["LoadGenerator.java", "EverydayLoad.java"]);
 }
 
 /** The class path of the program that reads record batches, compiled. */
@@ -239,15 +239,15 @@ export function javaTelemetry(): Promise<string> {
 
 async function compiled(
   name: string,
-  file: string,
+  files: string | readonly string[],
   libraries: "broker" | "streams" | "spring" | "flink" | "schemas" = "broker",
 ): Promise<string> {
   const classPath = await jars(libraries);
-  const source = join(here, "java", file);
-  const folder = await cached(name, [source], async (into) => {
+  const sources = [files].flat().map((file) => join(here, "java", file));
+  const folder = await cached(name, sources, async (into) => {
     need("javac");
     const quick = QUICK_JVM.map((option) => `-J${option}`);
-    await must("javac", [...quick, "-cp", classPath, "-d", into, source], {});
+    await must("javac", [...quick, "-cp", classPath, "-d", into, ...sources], {});
   });
   return `${classPath}${delimiter}${folder}`;
 }

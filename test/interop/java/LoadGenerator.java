@@ -64,7 +64,7 @@ public class LoadGenerator {
             else job.put(pair[0], pair[1]);
         }
         topic = job.get("topic");
-        values = jsonValues((int) number("recordBytes", 0));
+        values = job.get("mode").equals("everyday") ? null : jsonValues((int) number("recordBytes", 0));
     }
 
     private long number(String name, long otherwise) {
@@ -100,6 +100,15 @@ public class LoadGenerator {
             }
             case "transactions" -> commitTransactions();
             case "sustained" -> new Sustained().run();
+            case "everyday" -> {
+                try (var load = new EverydayLoad(job, settings)) {
+                    load.connect();
+                    start();
+                    int count = load.run();
+                    latencies = load.latenciesNs();
+                    yield end(count);
+                }
+            }
             default -> throw new IllegalArgumentException("there is no mode " + job.get("mode"));
         };
     }
