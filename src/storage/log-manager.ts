@@ -23,7 +23,7 @@ import {
 } from "./file-names.ts";
 import { CHECKPOINTS } from "./directories/checkpoint-kinds.ts";
 import { LogCheckpoints } from "./directories/log-checkpoints.ts";
-import { chooseLog, MOVED_FILE } from "./directories/duplicate-logs.ts";
+import { chooseLog, isSoundCopy, MOVED_FILE } from "./directories/duplicate-logs.ts";
 import { GroupCommit } from "./flushing/group-commit.ts";
 import { WriteThrottle } from "./flushing/write-throttle.ts";
 import {
@@ -343,7 +343,7 @@ export class LogManager {
     directoryOf: DirectoryLookup = () => undefined,
     topicIdOf: (topic: string) => Uuid | undefined = () => undefined,
   ): Promise<void> {
-    const loaded = new Map<LogDirectory, LogFolders>();
+    const found = new Map<LogDirectory, LogFolders>();
     for (const directory of this.#directories.logDirs) {
       if (directory.isOffline) continue;
       const wasClean = this.#cleanShutdowns.get(directory)?.wasClean ?? false;
@@ -360,7 +360,16 @@ export class LogManager {
           onLostRecords: () => this.#cleanShutdowns.delete(directory),
           onUnfinishedMove: (name) => this.unfinishedMoves.set(name, directory),
         });
-        await folders.loadExisting();
+        found.set(directory, folders);
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error;
+        directory.fail(error);
+      }
+    }
+    const loaded = new Map<LogDirectory, LogFolders>();
+    for (const [directory, folders] of found) {
+      try {
+        await folders.loadExisting([...found.values()]);
         loaded.set(directory, folders);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
@@ -706,9 +715,10 @@ export class LogManager {
     const { kept, outdated, wasMoved } = chooseLog(disk, [log, other], directoryOf(log));
     this.#logs.set(log.name, kept);
     this.#release(outdated);
-    if (wasMoved) {
-      // The new directory may not have had the log start yet.
+    // The new directory may not have had the log start yet.
+    if (wasMoved || isSoundCopy(kept, outdated))
       kept.advanceLogStartOffset(Math.min(outdated.logStartOffset, kept.logEndOffset));
+    if (wasMoved) {
       this.#deleteFolder(outdated);
       return;
     }

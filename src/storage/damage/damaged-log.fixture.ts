@@ -31,6 +31,7 @@ export class DamageScene {
   readonly host: SimHost;
   readonly config: LogConfig;
   readonly lines: string[] = [];
+  logDirs: readonly string[] = ["/data"];
   manager!: LogManager;
   log!: Log;
   loadedHighWatermark = 0;
@@ -57,7 +58,10 @@ export class DamageScene {
     this.manager = openWithInventory({
       platform: this.host.start(() => undefined).platform,
       logger: { ...silentLogger, warn: note, error: note },
-      settings: settings("/data", { cleaner: { ...settings("/data").cleaner, enable: false } }),
+      settings: settings("/data", {
+        logDirs: this.logDirs,
+        cleaner: { ...settings("/data").cleaner, enable: false },
+      }),
       nodeId: 1,
       format: { clusterId: "c" },
     });

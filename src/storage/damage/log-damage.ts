@@ -79,6 +79,13 @@ export class LogDamage {
     return this.#ranges.length > 0 && this.#ranges.at(-1)!.toOffset >= this.#log.logEndOffset;
   }
 
+  /** Whether the log still ends where it did before the damage. */
+  get isEndKnown(): boolean {
+    return (
+      this.refetchTo === undefined && (this.#marker?.unusedFrom ?? 0) <= this.#log.logEndOffset
+    );
+  }
+
   /** The first offset that no record has ever had. It is above the log end if a crash has left the lost end unknown. */
   get unusedFrom(): number {
     return Math.max(this.#log.logEndOffset, this.isEndLost ? this.#marker!.unusedFrom : 0);

@@ -39,8 +39,22 @@ export function chooseLog(
   );
   // A lost directory is back, and the metadata still name that of the placeholder.
   const returned = logs.some(isPlaceholder) ? logs.find((log) => !isPlaceholder(log)) : undefined;
-  const kept = moved ?? returned ?? assigned ?? withLaterRecords(one, other);
+  const sound = logs.find((log) => isSoundCopy(log, log === one ? other : one));
+  const kept = moved ?? returned ?? sound ?? assigned ?? withLaterRecords(one, other);
   return { kept, outdated: kept === one ? other : one, wasMoved: moved !== undefined };
+}
+
+/** Whether a log has all records that a damaged one has ever had. An older copy would use their offsets again. */
+export function isSoundCopy(copy: Log, damaged: Log): boolean {
+  const { damage, logEndOffset } = damaged;
+  return (
+    damage.isDamaged &&
+    damage.isEndKnown &&
+    !copy.damage.isDamaged &&
+    copy.localStartOffset <= damaged.localStartOffset &&
+    copy.logEndOffset >= logEndOffset &&
+    copy.leaderEpochs.epochOf(logEndOffset - 1) === lastEpochOf(damaged)
+  );
 }
 
 function withLaterRecords(one: Log, other: Log): Log {

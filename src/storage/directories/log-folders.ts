@@ -73,6 +73,8 @@ export class LogFolders {
   readonly #recoveryPoints: ReadonlyMap<string, number> | undefined;
   readonly #logStartOffsets: ReadonlyMap<string, number> | undefined;
   readonly #highWatermarks: ReadonlyMap<string, number> | undefined;
+  /** The content of the directory before anything is loaded. */
+  readonly #names: ReadonlySet<string>;
   /** The names of logs whose folders were renamed on purpose. */
   readonly #removed = new Set<string>();
   readonly #wrongCheckpoints = new Set<string>();
@@ -82,19 +84,20 @@ export class LogFolders {
     this.#directory = directory;
     this.#options = options;
     if (options.isContinued) options.inventory.load();
+    this.#names = new Set(environment.disk.list(directory.path));
     this.#recoveryPoints = directory.readCheckpoint(directory.recoveryPoints);
     this.#logStartOffsets = directory.readCheckpoint(directory.logStartOffsets);
     this.#highWatermarks = directory.readCheckpoint(directory.highWatermarks);
   }
 
-  /** Opens the partition folders, and renames stray ones. */
-  async loadExisting(): Promise<void> {
+  /** Opens the partition folders, and renames stray ones. `all` has the folders of each directory of the node. */
+  async loadExisting(all: readonly LogFolders[]): Promise<void> {
     const environment = this.#environment;
     const directory = this.#directory;
     const options = this.#options;
     const { disk, clock } = environment;
     let opened = 0;
-    for (const name of disk.list(directory.path)) {
+    for (const name of this.#names) {
       const folder = `${directory.path}/${name}`;
       if (disk.status(folder)?.kind !== "directory") continue;
       if (!options.wasClean && isAsideFolder(name, DELETE_FOLDER_SUFFIX))
@@ -102,7 +105,7 @@ export class LogFolders {
       if (isNoPartition(environment, directory, name, options)) continue;
       const topicPartition = parsePartitionFolder(name);
       if (topicPartition === undefined) throw notAPartition(folder);
-      const entry = options.inventory.get(name);
+      const entry = options.inventory.get(name) ?? LogFolders.#entryBeforeMove(name, all);
       const topicId = this.#topicIdOf(folder, topicPartition, entry);
       const config = this.#configOf(topicPartition, topicId);
       if (config === undefined) {
@@ -135,6 +138,19 @@ export class LogFolders {
       restorePartitionMetadata(this.#environment.disk, folder, entry.topicId);
       this.#load({ topicPartition, topicId: entry.topicId, folder, config }, entry);
     }
+  }
+
+  /**
+   * The entry of a folder that an operator has moved here, which shows whether all of it has arrived. After a crash such an entry may
+   * be left over from a move by the broker, whose copy has other segments.
+   */
+  static #entryBeforeMove(name: string, all: readonly LogFolders[]): InventoryEntry | undefined {
+    for (const source of all) {
+      const { wasClean, inventory } = source.#options;
+      const entry = wasClean ? inventory.get(name) : undefined;
+      if (entry !== undefined && !source.#names.has(name)) return entry;
+    }
+    return undefined;
   }
 
   /** A crash may come before the inventory forgets a deleted log. The folder of an earlier topic with that name explains nothing. */
@@ -239,7 +255,8 @@ export class LogFolders {
         isSameBoot: false,
       }),
     });
-    if (wasClean && entry !== undefined && this.#logStartOffsets !== undefined) {
+    const isListedHere = entry !== undefined && entry === this.#options.inventory.get(name);
+    if (wasClean && isListedHere && this.#logStartOffsets !== undefined) {
       const start = logStartOffset ?? Math.min(log.segments[0]!.baseOffset, entry.logStartOffset);
       if (start !== entry.logStartOffset)
         this.#wrongCheckpoints.add(directory.logStartOffsets.path);

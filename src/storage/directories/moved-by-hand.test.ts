@@ -1,0 +1,87 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DamageScene, FOLDER } from "../damage/damaged-log.fixture.ts";
+import { batchOf } from "../storage.fixture.ts";
+
+const MOVED = "/other/orders-0";
+
+function stateOf({ log }: DamageScene): unknown {
+  return [log.logStartOffset, log.logEndOffset, log.damage.isDamaged];
+}
+
+/** The directories are loaded in the order of `logDirs`. */
+async function stopped(logDirs: readonly string[]): Promise<DamageScene> {
+  const scene = new DamageScene(1);
+  scene.logDirs = ["/data", "/other"];
+  await scene.start();
+  await scene.fill();
+  scene.log.advanceLogStartOffset(1);
+  await scene.stop();
+  scene.logDirs = logDirs;
+  return scene;
+}
+
+for (const logDirs of [
+  ["/data", "/other"],
+  ["/other", "/data"],
+]) {
+  test(`a folder that is moved by hand keeps its offsets, and raises no alarm, in ${logDirs.join()}`, async () => {
+    const scene = await stopped(logDirs);
+    const before = stateOf(scene);
+    scene.host.disk.rename(FOLDER, MOVED);
+    await scene.start();
+    assert.deepEqual([stateOf(scene), scene.lines], [before, []]);
+  });
+
+  test(`a folder that comes back in another directory ends its loss, in ${logDirs.join()}`, async () => {
+    const scene = await stopped(logDirs);
+    const before = stateOf(scene);
+    scene.host.disk.rename(FOLDER, "/away");
+    await scene.start();
+    await scene.stop();
+    scene.host.disk.rename("/away", MOVED);
+    await scene.start();
+    assert.deepEqual(stateOf(scene), before);
+  });
+}
+
+for (const leaderEpoch of [undefined, 50]) {
+  test(`a copy with ${leaderEpoch === undefined ? "fewer" : "other"} records does not replace a damaged log`, async () => {
+    const scene = await stopped(["/data", "/other"]);
+    const { disk } = scene.host;
+    const copies = disk
+      .list(FOLDER)
+      .map((name) => ({ name, bytes: disk.readFile(`${FOLDER}/${name}`) }));
+    await scene.start();
+    const { log, world } = scene;
+    const endOffset = log.logEndOffset;
+    if (leaderEpoch !== undefined)
+      await scene.wait(log.truncateTo(scene.stored().at(-2)!.baseOffset));
+    const options = { origin: "client", nowMs: world.clock.nowMs() } as const;
+    log.appendAsLeader(batchOf(1), leaderEpoch ?? log.leaderEpochs.latestEpoch!, options);
+    assert.equal(log.logEndOffset > endOffset, leaderEpoch === undefined);
+    await scene.stop();
+    disk.remove(scene.stored()[0]!.path);
+    disk.makeDirectory(MOVED);
+    for (const { name, bytes } of copies)
+      disk.open(`${MOVED}/${name}`, "create").write(bytes, 0, bytes.length, 0);
+    await scene.start();
+    assert.deepEqual([scene.log.folder, scene.log.damage.isDamaged], [FOLDER, true]);
+  });
+}
+
+for (const index of [0, 1, -1]) {
+  for (const fault of ["empty", "missing"]) {
+    test(`segment ${index} of a folder that was moved by hand is noticed if it is ${fault}`, async () => {
+      const scene = await stopped(index === 0 ? ["/data", "/other"] : ["/other", "/data"]);
+      const { disk } = scene.host;
+      const { segments, logEndOffset } = scene.log;
+      const { path } = segments.at(index)!.file;
+      if (fault === "empty") disk.open(path, "write").truncate(0);
+      else for (const one of disk.files()) if (one.startsWith(path.slice(0, -3))) disk.remove(one);
+      disk.rename(FOLDER, MOVED);
+      await scene.start();
+      assert.deepEqual(stateOf(scene), [1, logEndOffset, true]);
+    });
+  }
+}
