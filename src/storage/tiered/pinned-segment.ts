@@ -68,6 +68,8 @@ export class PinnedSegment {
   readonly nextOffset: number;
   readonly #log: PinnedLog;
   readonly #options: PinOptions;
+  /** The results of searches, by offset. A search waits for the disk twice, and pinned records do not move. */
+  readonly #positions = new Map<number, number>();
 
   constructor(log: PinnedLog, segment: LogSegment, options: PinOptions) {
     this.segment = segment;
@@ -146,9 +148,14 @@ export class PinnedSegment {
   async positionOf(offset: number): Promise<number> {
     const { sizeBytes } = this.#options;
     if (offset >= this.nextOffset && sizeBytes !== undefined) return sizeBytes;
+    this.#throwIfUnusable();
+    const known = this.#positions.get(offset);
+    if (known !== undefined) return known;
     const end = sizeBytes ?? this.segment.sizeBytes;
     const batch = await this.#run(() => this.#search(Math.min(offset, this.nextOffset)));
-    return Math.min(batch?.position ?? end, end);
+    const position = Math.min(batch?.position ?? end, end);
+    this.#positions.set(offset, position);
+    return position;
   }
 
   /** A batch with a wrong base offset would end a copy too early, and the copy would have a gap. */
