@@ -10,6 +10,7 @@ import {
   RecordBatchView,
   verifyChecksumAt,
 } from "../../records/record-batch.ts";
+import { hasUsableOffsets } from "../../storage/segments/batch-scan.ts";
 import type { ClientPlace } from "../history/client-history.ts";
 import type { StoredBatch } from "../history/cluster-history.ts";
 import type { History } from "../history/history.ts";
@@ -204,7 +205,7 @@ function logFilesByFolder(disk: SimDisk): Map<string, string[]> {
  */
 function readWholeBatches(disk: SimDisk, paths: readonly string[]): StoredBatch[] {
   const isWhole = (bytes: Buffer, at: number): boolean =>
-    magicAt(bytes, at) === 2 && verifyChecksumAt(bytes, at);
+    magicAt(bytes, at) === 2 && verifyChecksumAt(bytes, at) && hasUsableOffsets(bytes, at);
   return readBatches(disk, paths, Infinity, isWhole);
 }
 
