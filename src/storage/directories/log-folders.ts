@@ -34,6 +34,8 @@ export const METADATA_FOLDER = "__cluster_metadata-0";
 const OTHER_FOLDERS: ReadonlySet<string> = new Set(["remote-log-index-cache", "lost+found"]);
 /** Logs that are opened before other events are handled. */
 const LOGS_PER_TURN = 16;
+const RENAMED_SUFFIXES = [DELETE_FOLDER_SUFFIX, STRAY_FOLDER_SUFFIX] as const;
+const ANY_UNIQUE = uniqueOf(Buffer.alloc(16));
 
 /** A partition folder that exists at start. */
 export interface FoundFolder extends TopicPartition {
@@ -75,6 +77,8 @@ export class LogFolders {
   readonly #highWatermarks: ReadonlyMap<string, number> | undefined;
   /** The content of the directory before anything is loaded. */
   readonly #names: ReadonlySet<string>;
+  /** The names of the logs that have a deleted or stray folder among them. */
+  readonly #renamed = new Set<string>();
   /** The names of logs whose folders were renamed on purpose. */
   readonly #removed = new Set<string>();
   readonly #wrongCheckpoints = new Set<string>();
@@ -85,6 +89,9 @@ export class LogFolders {
     this.#options = options;
     if (options.isContinued) options.inventory.load();
     this.#names = new Set(environment.disk.list(directory.path));
+    for (const name of this.#names)
+      if (RENAMED_SUFFIXES.some((suffix) => isAsideFolder(name, suffix)))
+        this.#renamed.add(logNameOf(name));
     this.#recoveryPoints = directory.readCheckpoint(directory.recoveryPoints);
     this.#logStartOffsets = directory.readCheckpoint(directory.logStartOffsets);
     this.#highWatermarks = directory.readCheckpoint(directory.highWatermarks);
@@ -105,7 +112,7 @@ export class LogFolders {
       if (isNoPartition(environment, directory, name, options)) continue;
       const topicPartition = parsePartitionFolder(name);
       if (topicPartition === undefined) throw notAPartition(folder);
-      const entry = options.inventory.get(name) ?? LogFolders.#entryBeforeMove(name, all);
+      const entry = options.inventory.get(name) ?? LogFolders.#entryBeforeMove(topicPartition, all);
       const topicId = this.#topicIdOf(folder, topicPartition, entry);
       const config = this.#configOf(topicPartition, topicId);
       if (config === undefined) {
@@ -141,14 +148,23 @@ export class LogFolders {
   }
 
   /**
-   * The entry of a folder that an operator has moved here, which shows whether all of it has arrived. After a crash such an entry may
-   * be left over from a move by the broker, whose copy has other segments.
+   * The entry of a folder that an operator has moved here, which shows whether all of it has arrived. A crash may leave the entry of a
+   * log that the broker has moved or deleted, whose successor has other segments. The renamed folder of that log then still exists.
    */
-  static #entryBeforeMove(name: string, all: readonly LogFolders[]): InventoryEntry | undefined {
+  static #entryBeforeMove(
+    { topic, partition }: TopicPartition,
+    all: readonly LogFolders[],
+  ): InventoryEntry | undefined {
+    const name = topicPartitionName(topic, partition);
     for (const source of all) {
       const { wasClean, inventory } = source.#options;
-      const entry = wasClean ? inventory.get(name) : undefined;
-      if (entry !== undefined && !source.#names.has(name)) return entry;
+      const entry = inventory.get(name);
+      if (entry === undefined || source.#names.has(name)) continue;
+      // The name of a renamed folder may have only the beginning of a long topic name.
+      const isRenamed = RENAMED_SUFFIXES.some((suffix) =>
+        source.#renamed.has(logNameOf(asideFolderName(topic, partition, ANY_UNIQUE, suffix))),
+      );
+      if (wasClean || !isRenamed) return entry;
     }
     return undefined;
   }

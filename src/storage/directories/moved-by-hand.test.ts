@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DamageScene, FOLDER } from "../damage/damaged-log.fixture.ts";
-import { batchOf } from "../storage.fixture.ts";
+import { DamageScene, FOLDER, PLACE } from "../damage/damaged-log.fixture.ts";
+import { batchOf, TOPIC_ID } from "../storage.fixture.ts";
 
 const MOVED = "/other/orders-0";
 
@@ -10,13 +10,15 @@ function stateOf({ log }: DamageScene): unknown {
 }
 
 /** The directories are loaded in the order of `logDirs`. */
-async function stopped(logDirs: readonly string[]): Promise<DamageScene> {
+async function stopped(logDirs: readonly string[], isKilled = false): Promise<DamageScene> {
   const scene = new DamageScene(1);
   scene.logDirs = ["/data", "/other"];
   await scene.start();
   await scene.fill();
   scene.log.advanceLogStartOffset(1);
-  await scene.stop();
+  await scene.wait(scene.manager.checkpoint());
+  if (isKilled) scene.host.kill();
+  else await scene.stop();
   scene.logDirs = logDirs;
   return scene;
 }
@@ -73,7 +75,10 @@ for (const leaderEpoch of [undefined, 50]) {
 for (const index of [0, 1, -1]) {
   for (const fault of ["empty", "missing"]) {
     test(`segment ${index} of a folder that was moved by hand is noticed if it is ${fault}`, async () => {
-      const scene = await stopped(index === 0 ? ["/data", "/other"] : ["/other", "/data"]);
+      const scene = await stopped(
+        index === 0 ? ["/data", "/other"] : ["/other", "/data"],
+        fault === "missing",
+      );
       const { disk } = scene.host;
       const { segments, logEndOffset } = scene.log;
       const { path } = segments.at(index)!.file;
@@ -85,3 +90,15 @@ for (const index of [0, 1, -1]) {
     });
   }
 }
+
+test("the entry of a log that was deleted just before a crash does not count for its successor", async () => {
+  const scene = await stopped(["/data", "/other"]);
+  await scene.start();
+  const { manager, config } = scene;
+  const directoryId = manager.directories().find(({ path }) => path === "/other")!.id!;
+  manager.deleteLog(PLACE);
+  manager.createLog(PLACE, { topicId: TOPIC_ID, config, directoryId });
+  scene.host.kill();
+  await scene.start();
+  assert.deepEqual([scene.log.folder, stateOf(scene)], [MOVED, [0, 0, false]]);
+});
