@@ -73,7 +73,6 @@ test("a consumer gets a batch from another replica if the leader serves it corru
     .producer({ compression: "none" })
     .sendAll("orders", [{ value: "fifth".padEnd(100_000) }]);
   const [orders] = await kafka.cluster.metadataOf(["orders"]);
-  await machines.pause(60_000);
   flip(machines, orders!.partitions[0]!.leaderId, "second");
   const records = await Array.fromAsync(
     kafka.consume("orders", { from: "earliest", until: "end" }),
