@@ -344,7 +344,7 @@ export class ReplicaManager {
 
   /**
    * Whether a replica without a log had the only copy of its partition in a directory that is gone. An empty log would use the
-   * offsets again, and nobody would be told. Backups and tiered storage handle and report such a loss themselves.
+   * offsets again, without a warning. Backups and tiered storage handle and report such a loss themselves.
    */
   #hasLostOnlyCopy(
     { name, partitions }: TopicImage,

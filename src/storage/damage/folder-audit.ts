@@ -40,12 +40,13 @@ export function auditSegments(evidence: FolderEvidence): ExpectedSegment[] {
     let summary = summaries.get(baseOffset);
     const marked = marker?.segments.find((one) => one.baseOffset === baseOffset);
     if (marked !== undefined && (summary?.sizeBytes ?? 0) <= marked.sizeBytes) {
-      const { sizeBytes: size, endOffset, headerSum, isRegular } = marked;
+      const { sizeBytes: size, endOffset, headerSum, firstChecksum, isRegular } = marked;
       summary = {
         ...(summary ?? bareSummary(baseOffset)),
         sizeBytes: size,
         endOffset,
         headerSum,
+        firstChecksum,
         isRegular,
       };
     }

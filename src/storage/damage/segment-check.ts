@@ -58,6 +58,8 @@ export function* inspectRecords(
   });
   let reason = reads.hasFailed ? "the device cannot read the file" : "the file has invalid batches";
   if ((fileBytes ?? 0) === 0) reason = "the file is missing or empty";
+  else if (survey.isOtherFile)
+    reason = "the file belongs to another log, or to an earlier state of this one";
   else if ((fileBytes ?? 0) < sizeBytes || survey.holes[0]?.position === sizeBytes)
     reason = "the file is too short";
   return { ...survey, reason };

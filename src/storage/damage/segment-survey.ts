@@ -99,7 +99,7 @@ class Walk {
     while (this.#position < sizeBytes) {
       const badPosition = yield* this.#passSoundBatches();
       if (badPosition === undefined) break;
-      this.isOtherFile = holes.length === 0 && (yield* this.#contradictsEnd(badPosition));
+      this.isOtherFile = holes.length === 0 && (yield* this.#contradictsSummary(badPosition));
       if (this.isOtherFile)
         return [
           {
@@ -156,13 +156,15 @@ class Walk {
   }
 
   /**
-   * Whether valid batches contradict the known end of the segment, which no damage within a file can cause. The sum cannot be compared
+   * Whether valid batches contradict the known beginning or end of the segment, which no damage within a file can cause. The sum cannot be compared
    * once there is a hole, so the batches of another log would count as sound up to the hole.
    */
-  *#contradictsEnd(position: number): FileReads<boolean> {
+  *#contradictsSummary(position: number): FileReads<boolean> {
     const { source, fileBytes, expected } = this.#segment;
     const { sizeBytes, endOffset, headerSum, isRegular } = expected;
     if (headerSum === UNKNOWN || endOffset === UNKNOWN || position >= sizeBytes) return false;
+    const [found, known] = [this.digest.firstChecksum, expected.firstChecksum];
+    if (found !== UNKNOWN && known !== UNKNOWN && found !== known) return true;
     if (isRegular && this.#offset >= endOffset) return true;
     if (position >= fileBytes) return false;
     const scan = new BatchScan(source, position, fileBytes, "whole", Buffer.alloc(0));

@@ -130,7 +130,7 @@ export class MendingModel {
         segments.find((one) => one.baseOffset > baseOffset)?.baseOffset ?? scene.log.logEndOffset;
       const foreign = this.#foreignSegment(
         { fromOffset: baseOffset, toOffset },
-        disk.status(path)!.sizeBytes,
+        disk.status(path)!.sizeBytes / random.pick([1, 3]),
       );
       if (random.below(3) > 0) {
         this.#damageFile(path);
@@ -155,7 +155,7 @@ export class MendingModel {
     }
   }
 
-  /** Valid batches with the epochs of this log. A file with fewer bytes and fewer offsets could not be told from a truncated one. */
+  /** Valid batches with the epochs of this log. */
   #foreignSegment({ fromOffset, toOffset }: OffsetSpan, sizeBytes: number): Buffer {
     const { random } = this;
     let surplus = random.pick([0, 0, 3]);

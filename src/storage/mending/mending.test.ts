@@ -13,6 +13,21 @@ for (const kind of MIX_UPS) {
   });
 }
 
+test("a shorter file of another log does not pass for the beginning of a segment", async () => {
+  const model = new MendingModel(1, 0);
+  const { scene } = model;
+  await scene.start();
+  model.produce(0, 5);
+  await scene.stop();
+  const other = batchOf(1, { baseOffset: 0, partitionLeaderEpoch: 0, valueBytes: 1 });
+  const file = scene.host.disk.open(scene.log.segments[0]!.file.path, "write");
+  file.truncate(0);
+  file.write(other, 0, other.length, 0);
+  await model.start();
+  const { lost } = await scene.clock.wait(model.accept(false));
+  assert.deepEqual(lost, [{ fromOffset: 0, toOffset: 5 }]);
+});
+
 test("a longer file of another log has no sound records, and leaves the end unknown after a crash", async () => {
   const model = new MendingModel(1, 0);
   const { scene } = model;

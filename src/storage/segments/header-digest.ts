@@ -27,15 +27,17 @@ export class HeaderDigest {
   sizeBytes: number;
   endOffset: number;
   sum: number;
+  firstChecksum: number;
   /** The batches before this position are regular. */
   regularBytes: number;
   /** Partial sums from {@link regularBytes} on; `undefined` until this process has seen all of those headers. */
   #marks: SumMark[] | undefined;
 
-  constructor({ sizeBytes, endOffset, headerSum, isRegular }: SegmentSummary) {
+  constructor({ sizeBytes, endOffset, headerSum, firstChecksum, isRegular }: SegmentSummary) {
     this.sizeBytes = sizeBytes;
     this.endOffset = endOffset;
     this.sum = headerSum;
+    this.firstChecksum = firstChecksum;
     this.regularBytes = isRegular ? Infinity : 0;
   }
 
@@ -46,6 +48,7 @@ export class HeaderDigest {
       this.#forgetSum();
       this.regularBytes = 0;
     }
+    if (position === 0) this.firstChecksum = int32At(bytes, at + CRC_AT) & SUM_MASK;
     const isGap = baseOffsetAt(bytes, at) !== this.endOffset;
     if (this.regularBytes === Infinity && (isGap || isIrregular)) {
       this.regularBytes = position;
@@ -65,7 +68,7 @@ export class HeaderDigest {
     this.sizeBytes = sizeBytes;
     this.endOffset = endOffset;
     if (sizeBytes <= this.regularBytes) this.regularBytes = Infinity;
-    if (sizeBytes === 0) this.sum = 0;
+    if (sizeBytes === 0) [this.sum, this.firstChecksum] = [0, UNKNOWN];
   }
 
   /** The marks around the irregular batches of a range and the batch before them. */

@@ -208,6 +208,7 @@ export class LogSegment {
       sizeBytes: digest.sizeBytes,
       endOffset: digest.endOffset,
       headerSum: digest.sum,
+      firstChecksum: digest.firstChecksum,
       isRegular: digest.regularBytes === Infinity,
       maxTimestamp: greatest?.timestamp ?? -1,
       maxTimestampOffset: greatest?.offset ?? UNKNOWN,
@@ -554,8 +555,15 @@ export class LogSegment {
   async datasync(): Promise<void> {
     if (this.#isDeleted) return;
     const { truncations } = this.file;
-    const { sizeBytes, endOffset, headerSum, isRegular, maxTimestamp, maxTimestampOffset } =
-      this.summary();
+    const {
+      sizeBytes,
+      endOffset,
+      headerSum,
+      firstChecksum,
+      isRegular,
+      maxTimestamp,
+      maxTimestampOffset,
+    } = this.summary();
     await this.file.datasync();
     const before = this.synced ?? bareSummary(this.baseOffset);
     if (truncations !== this.file.truncations || sizeBytes < before.sizeBytes) return;
@@ -564,6 +572,7 @@ export class LogSegment {
       sizeBytes,
       endOffset,
       headerSum,
+      firstChecksum,
       isRegular,
       maxTimestamp,
       maxTimestampOffset,

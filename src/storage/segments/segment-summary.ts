@@ -23,6 +23,8 @@ export const segmentSummary = struct("SegmentSummary", {
   timeChecksum: int64("0+"),
   abortEntries: int32("0+"),
   abortChecksum: int64("0+"),
+  /** The lower 30 bits of the CRC of the first batch. They tell a truncated file from the shorter file of another log. */
+  firstChecksum: int64("0+", { tag: 0, taggedVersions: "0+", default: UNKNOWN }),
 });
 export type SegmentSummary = ValueOf<typeof segmentSummary>;
 
@@ -44,5 +46,6 @@ export function bareSummary(baseOffset: number, sizeBytes = 0): SegmentSummary {
     timeChecksum: UNKNOWN,
     abortEntries: 0,
     abortChecksum: UNKNOWN,
+    firstChecksum: UNKNOWN,
   };
 }
