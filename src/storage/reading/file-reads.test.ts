@@ -3,7 +3,14 @@ import { test } from "node:test";
 import { Semaphore } from "../../core/semaphore.ts";
 import { DiskError, writeFileAtomically } from "../../platform/disk.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
-import { COLD_READ_BYTES_MAX, fileAt, readCold, type FileReads } from "./file-reads.ts";
+import {
+  COLD_READ_BYTES_MAX,
+  fileAt,
+  readCold,
+  readNow,
+  withoutRepeats,
+  type FileReads,
+} from "./file-reads.ts";
 
 for (const [size, shares, atOnce] of [
   ["large", [0.5, 0.5, 3, 0.5], 2],
@@ -56,4 +63,31 @@ test("a file that is opened for one read is closed again, also after an error", 
   assert.throws(() => file.read(target, 0, 2, 0), DiskError);
   await assert.rejects(world.clock.wait(file.readAsync(target, 2, 0)), DiskError);
   assert.equal(disk.openFiles, 0);
+});
+
+test("only a read within the previous read of the same file is served without the disk", () => {
+  let diskReads = 0;
+  const [letters, digits] = ["abcdefgh", "01234567"].map((text) => ({
+    read(target: Uint8Array, at: number, length: number, position: number): number {
+      diskReads++;
+      return Buffer.from(text).copy(target, at, position, position + length);
+    },
+    readAsync: () => assert.fail("the reads block"),
+  }));
+  for (const [file, position, expected, readCount] of [
+    [letters, 2, "cd", 1],
+    [letters, 4, "ef", 1],
+    [letters, 1, "bc", 2],
+    [letters, 5, "fg", 2],
+    [digits, 2, "23", 2],
+  ] as const) {
+    function* twoReads(): FileReads<string> {
+      const target = Buffer.alloc(4);
+      yield { file: letters!, target, length: 4, position: 2 };
+      const count = yield { file: file!, target: target.fill(0), length: 2, position };
+      return target.toString("latin1", 0, count);
+    }
+    diskReads = 0;
+    assert.deepEqual([readNow(withoutRepeats(twoReads(), 4)), diskReads], [expected, readCount]);
+  }
 });

@@ -25,6 +25,26 @@ interface FileRead {
  */
 export type FileReads<T> = Generator<FileRead, T, number>;
 
+/** Serves a read from the previous one if that had all its bytes, and at most `bytesMax`. This saves a wait for the disk. */
+export function* withoutRepeats<T>(reads: FileReads<T>, bytesMax: number): FileReads<T> {
+  let last: FileRead | undefined;
+  let step = reads.next();
+  while (step.done !== true) {
+    const { file, target, length, position } = step.value;
+    const at = position - (last?.position ?? 0);
+    let count = length;
+    if (last?.file === file && at >= 0 && at + length <= last.length) {
+      target.set(last.target.subarray(at, at + length));
+    } else {
+      count = yield step.value;
+      if (count <= bytesMax)
+        last = { file, position, length: count, target: Buffer.from(target.subarray(0, count)) };
+    }
+    step = reads.next(count);
+  }
+  return step.value;
+}
+
 /** Does the reads on the event loop. */
 export function readNow<T>(reads: FileReads<T>): T {
   let step = reads.next();

@@ -4,8 +4,9 @@ import type { LogChecks } from "../damage/log-checks.ts";
 import type { LogDamage } from "../damage/log-damage.ts";
 import { formatLeaderEpochs, type LeaderEpochEntry } from "../leader-epoch-cache.ts";
 import { encodeProducerSnapshot } from "../producers/producer-snapshot.ts";
-import type { FileReads } from "../reading/file-reads.ts";
+import { withoutRepeats, type FileReads } from "../reading/file-reads.ts";
 import type { ReadVerifier } from "../reading/read-verifier.ts";
+import { HEADER_WINDOW_BYTES } from "../segments/batch-scan.ts";
 import type { FoundBatch, LogSegment } from "../segments/log-segment.ts";
 import { DamagedFileError, FlushRefusedError } from "../storage-error.ts";
 import type { PastProducers } from "./past-producers.ts";
@@ -68,7 +69,7 @@ export class PinnedSegment {
   readonly nextOffset: number;
   readonly #log: PinnedLog;
   readonly #options: PinOptions;
-  /** The results of searches, by offset. A search waits for the disk twice, and pinned records do not move. */
+  /** The results of searches, by offset. A search waits for the disk, and pinned records do not move. */
   readonly #positions = new Map<number, number>();
 
   constructor(log: PinnedLog, segment: LogSegment, options: PinOptions) {
@@ -152,7 +153,9 @@ export class PinnedSegment {
     const known = this.#positions.get(offset);
     if (known !== undefined) return known;
     const end = sizeBytes ?? this.segment.sizeBytes;
-    const batch = await this.#run(() => this.#search(Math.min(offset, this.nextOffset)));
+    const batch = await this.#run(() =>
+      withoutRepeats(this.#search(Math.min(offset, this.nextOffset)), HEADER_WINDOW_BYTES),
+    );
     const position = Math.min(batch?.position ?? end, end);
     this.#positions.set(offset, position);
     return position;
