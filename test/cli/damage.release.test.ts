@@ -74,12 +74,9 @@ test("a consumer gets a batch from another replica if the leader serves it corru
     .sendAll("orders", [{ value: "fifth".padEnd(100_000) }]);
   const [orders] = await kafka.cluster.metadataOf(["orders"]);
   flip(machines, orders!.partitions[0]!.leaderId, "second");
-  const records = await Array.fromAsync(
-    kafka.consume("orders", { from: "earliest", until: "end" }),
-  );
-  assert.equal(
-    records.map(({ value }) => String(value).trim()).join(),
-    "first,second,third,fourth,fifth",
-  );
+  const received: string[] = [];
+  for await (const { value } of kafka.consume("orders", { from: "earliest", until: "end" }))
+    received.push(String(value).trim());
+  assert.equal(received.join(), "first,second,third,fourth,fifth");
   assert.deepEqual(warnings, ["a batch is corrupt, and is fetched again"]);
 });

@@ -61,7 +61,7 @@ export interface LoadOptions {
   readonly isMetadataDirectory: boolean;
   readonly folderDeleteDelayMs: number;
   readonly add: (log: Log) => void;
-  /** A log ends before the offset up to which it had been flushed. */
+  /** A log may end before the offset up to which it had been flushed. */
   readonly onLostRecords: () => void;
   /** The log with this name was being moved into the directory. The copy is deleted, because it may lack records. */
   readonly onUnfinishedMove: (name: string) => void;
@@ -277,7 +277,14 @@ export class LogFolders {
       if (start !== entry.logStartOffset)
         this.#wrongCheckpoints.add(directory.logStartOffsets.path);
     }
-    if (log.logEndOffset < (recoveryPoint ?? 0) || log.damage.isDamaged)
+    // The clean stop does not vouch for a folder that was put here later. An incomplete copy would lead, and truncate the other replicas.
+    const isUnchecked =
+      wasClean && entry === undefined && this.#recoveryPoints?.has(name) === false;
+    if (isUnchecked)
+      this.#environment.logger.warn(
+        `${folder} was not listed at the last stop, so the node cannot check that it is complete`,
+      );
+    if (isUnchecked || log.logEndOffset < (recoveryPoint ?? 0) || log.damage.isDamaged)
       this.#options.onLostRecords();
     this.#options.add(log);
   }

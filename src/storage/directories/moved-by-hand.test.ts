@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DamageScene, FOLDER, PLACE } from "../damage/damaged-log.fixture.ts";
+import { writePartitionMetadata } from "../partition-metadata.ts";
 import { batchOf, TOPIC_ID } from "../storage.fixture.ts";
 
 const MOVED = "/other/orders-0";
@@ -101,4 +102,19 @@ test("the entry of a log that was deleted just before a crash does not count for
   scene.host.kill();
   await scene.start();
   assert.deepEqual([scene.log.folder, stateOf(scene)], [MOVED, [0, 0, false]]);
+});
+
+test("a folder from a directory that is no longer listed makes the stop count as unclean", async () => {
+  const scene = new DamageScene(1);
+  await scene.start();
+  await scene.stop();
+  await scene.start();
+  assert.equal(scene.manager.previousBrokerEpoch, 1);
+  await scene.stop();
+  const { disk } = scene.host;
+  disk.makeDirectory("/data/orders-1");
+  writePartitionMetadata(disk, "/data/orders-1", TOPIC_ID);
+  await scene.start();
+  assert.equal(scene.manager.previousBrokerEpoch, -1);
+  assert.match(scene.lines.join(), /orders-1 was not listed at the last stop/);
 });
