@@ -143,6 +143,7 @@ test("accepting a loss warns that groups may skip records, but only in their top
   for (const [topic, warning] of [
     ["__consumer_offsets", /groups may lose their offsets, and skip records. Stop their consumers/],
     ["__share_group_state", /skip waiting records. First set share.auto.offset.reset=earliest/],
+    ["__transaction_state", /may block consumers.*moldau txn hanging/],
     ["orders", /^(?!.*groups).*orders-0/s],
   ] as const) {
     await machines.ok(`topic create ${topic} -p 1`);

@@ -16,10 +16,14 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
 
 /** A group without its offsets starts again by its reset policy, and with `latest` it skips intact records. */
-const GROUP_WARNINGS: ReadonlyMap<string, string> = new Map([
+const COORDINATOR_WARNINGS: ReadonlyMap<string, string> = new Map([
   [
     "__consumer_offsets",
     "groups may lose their offsets, and skip records. Stop their consumers first, and reset their offsets afterwards",
+  ],
+  [
+    "__transaction_state",
+    'open transactions may block consumers. Afterwards list them with "moldau txn hanging --older-than 1s", and end each with "moldau txn abort"',
   ],
   [
     "__share_group_state",
@@ -64,7 +68,7 @@ export function run(
     const kept =
       `the damaged files of ${name} on ${brokersText(others)} may still have these records. ` +
       "They will be kept in -stray folders there, and moldau log dump reads them";
-    const warnings = [GROUP_WARNINGS.get(topic), others.length > 0 ? kept : undefined];
+    const warnings = [COORDINATOR_WARNINGS.get(topic), others.length > 0 ? kept : undefined];
     const loss = warnings.filter((warning) => warning !== undefined).join("; ");
     return carryOut(terminal, options, {
       changes: [
