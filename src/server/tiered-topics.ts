@@ -10,8 +10,7 @@ import { decodeClusterRecord } from "../metadata/record-codec.ts";
 import type { Disk } from "../platform/disk.ts";
 import { compareSnapshots, parseSnapshotFileName, readSnapshot } from "../raft/log/snapshot.ts";
 import { batchesIn, measureBatches } from "../records/record-batch.ts";
-import { METADATA_FOLDER } from "../storage/directories/log-folders.ts";
-import { parsePartitionFolder } from "../storage/file-names.ts";
+import { parsePartitionFolder, METADATA_FOLDER } from "../storage/file-names.ts";
 import { LogDirectoryError } from "../storage/storage-error.ts";
 import type { StorageSettings } from "../storage/storage-settings.ts";
 

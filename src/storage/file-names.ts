@@ -16,6 +16,8 @@ export const CLEANED_SUFFIX = ".cleaned";
 /** The suffix of files that compaction has finished, and is renaming. */
 export const SWAP_SUFFIX = ".swap";
 
+export const METADATA_FOLDER = "__cluster_metadata-0";
+
 /** Suffixes of folders that are no partitions any more, or not yet. */
 export const DELETE_FOLDER_SUFFIX = "-delete";
 export const STRAY_FOLDER_SUFFIX = "-stray";

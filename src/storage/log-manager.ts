@@ -20,6 +20,7 @@ import {
   DELETE_FOLDER_SUFFIX,
   FUTURE_FOLDER_SUFFIX,
   uniqueOf,
+  METADATA_FOLDER,
 } from "./file-names.ts";
 import { CHECKPOINTS } from "./directories/checkpoint-kinds.ts";
 import { LogCheckpoints } from "./directories/log-checkpoints.ts";
@@ -37,13 +38,12 @@ import { OpenFiles } from "./segments/open-files.ts";
 import { createLog, loadLog } from "./log-loader.ts";
 import {
   LogFolders,
-  METADATA_FOLDER,
   putAside,
   type ConfigLookup,
   type DirectoryLookup,
 } from "./directories/log-folders.ts";
-import { directoriesFor } from "./directories/log-placement.ts";
-import { createPlaceholder } from "./directories/lost-log.ts";
+import { directoriesFor, isDirectoryGone } from "./directories/log-placement.ts";
+import { createPlaceholder, isGivenUp, noteContinued } from "./directories/lost-log.ts";
 import { onDisk } from "./log-failures.ts";
 import { LogMaintenance } from "./log-maintenance.ts";
 import type { Log } from "./log.ts";
@@ -193,7 +193,10 @@ export class LogManager {
       damageCounts: this.damageEvents,
       onDamage: (name) => {
         const log = this.#logs.get(name);
-        if (log !== undefined) for (const listener of this.damageEvents.listeners) listener(log);
+        if (log === undefined) return;
+        const { metadata } = this.#directories;
+        onDisk(metadata, () => noteContinued(disk, metadata.path, log));
+        for (const listener of this.damageEvents.listeners) listener(log);
       },
       checkpointLogStarts: (directory) => this.#checkpoints.writeLogStarts(directory),
       onTruncated: (truncated) => {
@@ -354,7 +357,7 @@ export class LogManager {
           isContinued: this.#inventories.isContinued,
           inventory: this.#inventories.of(directory),
           wasClean,
-          isMetadataDirectory: directory === this.#directories.metadata,
+          hasLostDirectory: (place) => isDirectoryGone(this.directories(), directoryOf(place)),
           folderDeleteDelayMs: this.#options.settings.folderDeleteDelayMs,
           add: (log) => this.#add(log, directoryOf),
           onLostRecords: () => this.#cleanShutdowns.delete(directory),
@@ -706,12 +709,19 @@ export class LogManager {
   }
 
   #add(log: Log, directoryOf: DirectoryLookup): void {
+    const { disk } = this.#environment;
+    const isMisplaced = isDirectoryGone(this.directories(), directoryOf(log));
+    if (isMisplaced && isGivenUp(disk, this.metadataDirectory.path, log)) {
+      this.#release(log);
+      this.#inventories.of(log.directory).lower(log.name, undefined);
+      this.#inventories.forgetNow(log.directory, log.name);
+      return putAside(this.#environment, log, log, "is from before an accepted loss");
+    }
     const other = this.#logs.get(log.name);
     if (other === undefined) {
       this.#logs.set(log.name, log);
       return;
     }
-    const { disk } = this.#environment;
     const { kept, outdated, wasMoved } = chooseLog(disk, [log, other], directoryOf(log));
     this.#logs.set(log.name, kept);
     this.#release(outdated);

@@ -73,7 +73,8 @@ function finishSwap(disk: Disk, openFiles: OpenFiles, folder: string): void {
   }
 }
 
-function nextOffsetOf(disk: Disk, openFiles: OpenFiles, path: string, base: number): number {
+/** The offset after the whole batches of a segment file. */
+export function nextOffsetOf(disk: Disk, openFiles: OpenFiles, path: string, base: number): number {
   const file = new LogFile(disk, openFiles, path);
   try {
     const scan = new BatchScan(file, 0, file.size(), "headers");

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { UNKNOWN_LOG_END } from "../../src/storage/damage/damage-marker.ts";
 import { LOSSES, RECORDS, TwoDisks } from "./lost-directory.fixture.ts";
@@ -18,3 +19,52 @@ for (const [loss, lose] of Object.entries(LOSSES)) {
       await it.assertContinuesAt(UNKNOWN_LOG_END);
     }));
 }
+
+test("the old disk does not stand in for the new one after an accepted loss", () =>
+  TwoDisks.run("broker,controller", async (it) => {
+    LOSSES["is formatted again"](it);
+    await it.start();
+    await it.assertLost();
+    await it.accept();
+    await it.assertContinuesAt(UNKNOWN_LOG_END);
+    await it.node.close();
+    it.logDirs = ["/a", "/old"];
+    await it.start();
+    await it.assertLost();
+    await it.node.close();
+    it.logDirs = ["/a", "/old", "/b"];
+    await it.start();
+    await it.assertContinuesAt(UNKNOWN_LOG_END + RECORDS);
+  }));
+
+test("another order of log.dirs is refused before any folder changes", () =>
+  TwoDisks.run("broker,controller", async (it) => {
+    it.logDirs = ["/b", "/a"];
+    await assert.rejects(it.start(), { code: "METADATA_LOG_MISPLACED" });
+    it.logDirs = ["/a", "/b"];
+    await it.start();
+    await it.assertContinuesAt(RECORDS);
+  }));
+
+test("an incomplete copy on a new disk is damaged until the former disk returns", () =>
+  TwoDisks.run("broker,controller", async (it) => {
+    const { disk, cluster } = it;
+    LOSSES["is formatted again"](it);
+    disk.makeDirectory("/b/orders-0");
+    for (const name of disk.list("/old/orders-0")) {
+      const bytes = disk.readFile(`/old/orders-0/${name}`);
+      disk
+        .open(`/b/orders-0/${name}`, "create")
+        .write(bytes, 0, name.endsWith(".log") ? 20 : bytes.length, 0);
+    }
+    await it.start();
+    assert.deepEqual(
+      [it.replica().log.logEndOffset, it.replica().log.damage.isEndLost],
+      [RECORDS, true],
+    );
+    await it.node.close();
+    assert.match(cluster.errors.splice(0).join(), /orders-0 is damaged/);
+    it.logDirs.push("/old");
+    await it.start();
+    await it.assertContinuesAt(RECORDS);
+  }));

@@ -15,6 +15,7 @@ import {
 } from "./meta-properties.ts";
 import { keepSpare } from "./spare-copy.ts";
 import { LogDirectoryError } from "../storage-error.ts";
+import { METADATA_FOLDER } from "../file-names.ts";
 
 /** How empty directories are formatted. */
 export interface FormatOptions {
@@ -58,6 +59,7 @@ export function openDirectories(options: DirectoriesOptions): OpenedDirectories 
       directories.set(path, openOne(options, path));
     }
     const clusterId = identify(options, directories);
+    for (const directory of directories.values()) refuseMisplacedMetadata(options, directory);
     for (const directory of directories.values()) keepIdentity(options, directory);
     const directoryOf = (path: string): LogDirectory =>
       directories.get(path) ??
@@ -71,6 +73,19 @@ export function openDirectories(options: DirectoriesOptions): OpenedDirectories 
     for (const directory of directories.values()) directory.release(false);
     throw error;
   }
+}
+
+/** The node would begin an empty metadata log, and take all its partitions for stray folders. */
+function refuseMisplacedMetadata(
+  { platform, metadataLogDir }: DirectoriesOptions,
+  { path, isOffline }: LogDirectory,
+): void {
+  const folder = `${path}/${METADATA_FOLDER}`;
+  if (isOffline || path === metadataLogDir || platform.disk.status(folder) === undefined) return;
+  throw new LogDirectoryError(folder, "the metadata log is not in metadata.log.dir", {
+    code: "METADATA_LOG_MISPLACED",
+    remedy: `Set metadata.log.dir=${path}, or move the folder.`,
+  });
 }
 
 function keepIdentity(

@@ -1,3 +1,4 @@
+import { basename } from "node:path";
 import { messageOf } from "../../core/errors.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
@@ -6,6 +7,7 @@ import { yieldToEventLoop } from "../../platform/waiting.ts";
 import {
   asideFolderName,
   logNameOf,
+  METADATA_FOLDER,
   DELETE_FOLDER_SUFFIX,
   FUTURE_FOLDER_SUFFIX,
   isAsideFolder,
@@ -15,6 +17,7 @@ import {
 } from "../file-names.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import { dropReplacedPlaceholder } from "./lost-log.ts";
+import { entryOfIncompleteFolder, entryOfLostSegments } from "./unlisted-folder.ts";
 import type { LogEnvironment } from "../log-environment.ts";
 import { loadLog, type LogToLoad } from "../log-loader.ts";
 import type { Log } from "../log.ts";
@@ -29,7 +32,6 @@ import type { Inventory } from "../inventory/inventory.ts";
 import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import { bareSummary } from "../segments/segment-summary.ts";
 
-export const METADATA_FOLDER = "__cluster_metadata-0";
 /** Folders in a log directory that are no partitions and are ignored. */
 const OTHER_FOLDERS: ReadonlySet<string> = new Set(["remote-log-index-cache", "lost+found"]);
 /** Logs that are opened before other events are handled. */
@@ -58,7 +60,8 @@ export interface LoadOptions {
   readonly isContinued: boolean;
   /** The last process stopped cleanly. */
   readonly wasClean: boolean;
-  readonly isMetadataDirectory: boolean;
+  /** Whether the metadata place the replica in a directory that the node does not have. */
+  readonly hasLostDirectory: (partition: TopicPartition) => boolean;
   readonly folderDeleteDelayMs: number;
   readonly add: (log: Log) => void;
   /** A log may end before the offset up to which it had been flushed. */
@@ -79,8 +82,8 @@ export class LogFolders {
   readonly #names: ReadonlySet<string>;
   /** The names of the logs that have a deleted or stray folder among them. */
   readonly #renamed = new Set<string>();
-  /** The names of logs whose folders were renamed on purpose. */
-  readonly #removed = new Set<string>();
+  /** The names of logs that were found, or whose folders were renamed on purpose. */
+  readonly #explained = new Set<string>();
   readonly #wrongCheckpoints = new Set<string>();
 
   constructor(environment: LogEnvironment, directory: LogDirectory, options: LoadOptions) {
@@ -119,7 +122,7 @@ export class LogFolders {
         const why =
           topicId === undefined ? "has no readable topic id" : "is not assigned to this node";
         putAside(environment, { directory, folder }, topicPartition, why);
-        if (topicId !== undefined && entry === undefined) this.#removed.add(name);
+        if (topicId !== undefined && entry === undefined) this.#explained.add(name);
         continue;
       }
       this.#load(
@@ -135,7 +138,7 @@ export class LogFolders {
   loadMissing(isLoaded: (name: string) => boolean): void {
     const { inventory } = this.#options;
     for (const name of new Set([...inventory.names(), ...(this.#recoveryPoints?.keys() ?? [])])) {
-      if (isLoaded(name) || this.#removed.has(name)) continue;
+      if (isLoaded(name) || this.#explained.has(name)) continue;
       const topicPartition = parsePartitionFolder(name);
       const entry =
         topicPartition && (inventory.get(name) ?? this.#entryFromCheckpoints(topicPartition));
@@ -173,7 +176,8 @@ export class LogFolders {
   #noteDeleted(folder: string, name: string): void {
     const listed = this.#options.inventory.get(name)?.topicId;
     try {
-      if (readPartitionMetadata(this.#environment.disk, folder) === listed) this.#removed.add(name);
+      if (readPartitionMetadata(this.#environment.disk, folder) === listed)
+        this.#explained.add(name);
     } catch (error) {
       if (!indicatesDamage(error)) throw error;
     }
@@ -188,18 +192,16 @@ export class LogFolders {
     const hadRecords = Math.min(endOffset, this.#highWatermarks?.get(name) ?? 0) > 0;
     if (!this.#options.wasClean || topicId === undefined || !hadRecords) return undefined;
     const segments = [bareSummary(logStartOffset)];
-    return {
-      name,
-      topicId,
-      logStartOffset,
-      endOffset,
-      recoveryPoint: endOffset,
-      highWatermark: endOffset,
-      cleanedTo: 0,
-      epochs: [],
-      segments,
-      swaps: [],
-    };
+    return entryOfLostSegments({ name, topicId, logStartOffset, endOffset, segments });
+  }
+
+  /** Whether an operator has put a folder here. After a power loss, a log that the node has just created can look the same. */
+  #isFromElsewhere(place: TopicPartition): boolean {
+    const { wasClean, isContinued, inventory, hasLostDirectory } = this.#options;
+    const name = topicPartitionName(place.topic, place.partition);
+    if (!isContinued || this.#recoveryPoints?.has(name) !== false) return false;
+    const isNew = !this.#names.has(basename(this.#directory.recoveryPoints.path));
+    return wasClean || ((isNew || inventory.isSameBoot) && hasLostDirectory(place));
   }
 
   #configOf(topicPartition: TopicPartition, topicId: Uuid | undefined): LogConfig | undefined {
@@ -241,7 +243,7 @@ export class LogFolders {
       folder,
       config,
     }: Pick<LogToLoad, "topicPartition" | "topicId" | "folder" | "config">,
-    entry: InventoryEntry | undefined,
+    listed: InventoryEntry | undefined,
   ): void {
     const directory = this.#directory;
     const { wasClean } = this.#options;
@@ -249,7 +251,12 @@ export class LogFolders {
     const recoveryPoint = this.#recoveryPoints && (this.#recoveryPoints.get(name) ?? 0);
     const logStartOffset = this.#logStartOffsets?.get(name);
     // A directory with a placeholder never has a clean stop.
-    const isPutBack = !wasClean && dropReplacedPlaceholder(this.#environment.disk, folder, entry);
+    const isPutBack = !wasClean && dropReplacedPlaceholder(this.#environment.disk, folder, listed);
+    const isUnlisted = isPutBack || (listed === undefined && this.#isFromElsewhere(topicPartition));
+    const entry =
+      isUnlisted && topicId !== undefined
+        ? entryOfIncompleteFolder(this.#environment, { folder, config, topicId })
+        : listed;
     const log = loadLog(this.#environment, {
       topicPartition,
       topicId,
@@ -258,15 +265,15 @@ export class LogFolders {
       config,
       entry,
       isContinued: this.#options.isContinued,
-      wasClosed: wasClean,
+      // The last snapshot of an unlisted folder is taken for its end.
+      wasClosed: wasClean || (isUnlisted && entry !== undefined),
       recoveryPoint: entry?.recoveryPoint ?? recoveryPoint,
       logStartOffset: entry?.logStartOffset ?? logStartOffset ?? 0,
       highWatermark:
         (wasClean ? entry?.highWatermark : undefined) ?? this.#highWatermarks?.get(name) ?? 0,
       isSameBoot: this.#options.inventory.isSameBoot,
       ...(isPutBack && {
-        entry: undefined,
-        recoveryPoint: undefined,
+        recoveryPoint: entry?.recoveryPoint,
         highWatermark: 0,
         isSameBoot: false,
       }),
@@ -277,15 +284,15 @@ export class LogFolders {
       if (start !== entry.logStartOffset)
         this.#wrongCheckpoints.add(directory.logStartOffsets.path);
     }
-    // The clean stop does not vouch for a folder that was put here later. An incomplete copy would lead, and truncate the other replicas.
-    const isUnchecked =
-      wasClean && entry === undefined && this.#recoveryPoints?.has(name) === false;
-    if (isUnchecked)
+    if (isUnlisted)
       this.#environment.logger.warn(
-        `${folder} was not listed at the last stop, so the node cannot check that it is complete`,
+        `${folder} was not listed at the last stop, so the node cannot be sure that it is complete`,
       );
-    if (isUnchecked || log.logEndOffset < (recoveryPoint ?? 0) || log.damage.isDamaged)
+    // The clean stop does not vouch for such a folder. An incomplete copy would lead, and truncate the other replicas.
+    if (isUnlisted || log.logEndOffset < (recoveryPoint ?? 0) || log.damage.isDamaged)
       this.#options.onLostRecords();
+    // If the log is set aside, it is not missing.
+    this.#explained.add(name);
     this.#options.add(log);
   }
 }
@@ -298,13 +305,7 @@ function isNoPartition(
 ): boolean {
   if (OTHER_FOLDERS.has(name) || isAsideFolder(name, STRAY_FOLDER_SUFFIX)) return true;
   const folder = `${directory.path}/${name}`;
-  if (name === METADATA_FOLDER) {
-    if (options.isMetadataDirectory) return true;
-    throw new LogDirectoryError(folder, "the metadata log is not in metadata.log.dir", {
-      code: "METADATA_LOG_MISPLACED",
-      remedy: `Set metadata.log.dir=${directory.path}, or move the folder.`,
-    });
-  }
+  if (name === METADATA_FOLDER) return true;
   if (isAsideFolder(name, DELETE_FOLDER_SUFFIX)) {
     environment.unlinkLater(directory, [folder], options.folderDeleteDelayMs);
     return true;

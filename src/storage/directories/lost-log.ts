@@ -53,6 +53,24 @@ export function isPlaceholder({ logEndOffset, sizeBytes, damage }: Log): boolean
   return logEndOffset === UNKNOWN_LOG_END && sizeBytes === 0 && damage.isDamaged;
 }
 
+function continuedPath(metadataDirectory: string, { topicId, partition }: Log): string {
+  return `${metadataDirectory}/moldau-continued-${topicId}-${partition}`;
+}
+
+/** Notes that a log has continued after its placeholder, because the log's own disk may be swapped for the lost one. */
+export function noteContinued(disk: Disk, metadataDirectory: string, log: Log): void {
+  if (!log.damage.isDamaged && log.logEndOffset === UNKNOWN_LOG_END)
+    writeFileAtomically(disk, continuedPath(metadataDirectory, log), Buffer.alloc(0));
+}
+
+/** Whether a log is from before an accepted loss, and so lacks all records that were written since. */
+export function isGivenUp(disk: Disk, metadataDirectory: string, log: Log): boolean {
+  return (
+    log.logEndOffset < UNKNOWN_LOG_END &&
+    disk.status(continuedPath(metadataDirectory, log)) !== undefined
+  );
+}
+
 /**
  * If the operator has put the lost records into the folder of a placeholder, removes the rest of the placeholder and returns
  * true. Its entries in the inventory and the checkpoints must not count then, or recovery would truncate those records.

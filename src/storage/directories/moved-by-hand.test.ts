@@ -73,22 +73,38 @@ for (const leaderEpoch of [undefined, 50]) {
   });
 }
 
-for (const index of [0, 1, -1]) {
-  for (const fault of ["empty", "missing"]) {
-    test(`segment ${index} of a folder that was moved by hand is noticed if it is ${fault}`, async () => {
-      const scene = await stopped(
-        index === 0 ? ["/data", "/other"] : ["/other", "/data"],
-        fault === "missing",
-      );
-      const { disk } = scene.host;
-      const { segments, logEndOffset } = scene.log;
-      const { path } = segments.at(index)!.file;
-      if (fault === "empty") disk.open(path, "write").truncate(0);
-      else for (const one of disk.files()) if (one.startsWith(path.slice(0, -3))) disk.remove(one);
-      disk.rename(FOLDER, MOVED);
-      await scene.start();
-      assert.deepEqual(stateOf(scene), [1, logEndOffset, true]);
-    });
+for (const source of ["stopped", "killed", "gone"]) {
+  for (const index of [0, 1, -1]) {
+    for (const fault of ["empty", "torn", "missing", "whole"]) {
+      test(`segment ${index} of a folder that was moved from a ${source} directory is found ${fault}`, async () => {
+        const scene = await stopped(
+          index === 0 ? ["/data", "/other"] : ["/other", "/data"],
+          source === "killed",
+        );
+        const { disk } = scene.host;
+        const { segments, logEndOffset } = scene.log;
+        const {
+          file: { path },
+          sizeBytes,
+        } = segments.at(index)!;
+        if (fault === "empty") disk.open(path, "write").truncate(0);
+        if (fault === "torn") disk.open(path, "write").truncate(sizeBytes - 5);
+        if (fault === "missing")
+          for (const one of disk.files()) if (one.startsWith(path.slice(0, -3))) disk.remove(one);
+        disk.rename(FOLDER, MOVED);
+        if (source === "gone") scene.logDirs = ["/other"];
+        for (let start = 0; start < 2; start++) {
+          await scene.start();
+          const { log } = scene;
+          assert.deepEqual(
+            [log.logEndOffset, log.damage.isDamaged],
+            [logEndOffset, fault !== "whole"],
+          );
+          assert.ok(log.logStartOffset <= 1);
+          await scene.stop();
+        }
+      });
+    }
   }
 }
 
