@@ -26,6 +26,8 @@ const SEARCH_MS_MAX = 6 * 3_600_000;
 /** How long a request waits for the attempt that it has caused. */
 const REFRESH_MS_MAX = 5000;
 const REFRESH_POLL_MS = 50;
+/** The first attempt can share a check of the bucket's claim that began before the request. */
+const REFRESH_ATTEMPTS = 2;
 /** Each repair has about 10 MB in memory. */
 const REPAIRS_MAX = 2;
 const SCHEMAS_TOPIC = "_schemas";
@@ -123,10 +125,14 @@ export class LocalRepairs {
   async refresh(partition: Partition): Promise<void> {
     const repair = this.#repairs.get(partition);
     if (repair === undefined || repair.verdict !== undefined) return;
-    repair.pause?.abort();
+    let attempts = 0;
     for (let waitedMs = 0; waitedMs < REFRESH_MS_MAX; waitedMs += REFRESH_POLL_MS) {
+      if (repair.pause !== undefined) {
+        if (attempts++ === REFRESH_ATTEMPTS || repair.verdict !== undefined) return;
+        repair.pause.abort();
+      }
       await sleep(this.#broker.clock, REFRESH_POLL_MS);
-      if (repair.pause !== undefined || this.#repairs.get(partition) !== repair) return;
+      if (this.#repairs.get(partition) !== repair) return;
     }
   }
 

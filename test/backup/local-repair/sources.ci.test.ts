@@ -207,3 +207,20 @@ for (const isSaved of [true, false]) {
       tiered.bucket.heal();
     }));
 }
+
+test("a request to accept a loss is not refused for a call to the bucket that began before it", () =>
+  DamagedNode.run({ configs: UNTIERED }, async (node) => {
+    const { tiered, backup } = node;
+    await backup.write("damaged");
+    await backup.next();
+    const heal = tiered.bucket.plan({ times: Infinity });
+    await node.flip(0);
+    await tiered.logged("warnings", /orders-0 is damaged.*--without-bucket/);
+    const { claim } = tiered.node().broker.tiering!.ownership!;
+    await tiered.until("the claim has expired", () => assert.rejects(claim.check()));
+    await assert.rejects(node.accept(), { code: "LOSS_NOT_ACCEPTED" });
+    const earlier = assert.rejects(claim.renew());
+    heal();
+    assert.deepEqual((await node.accept()).lost, []);
+    await earlier;
+  }));
