@@ -29,6 +29,7 @@ import { indicatesDamage, LogDirectoryError, noValidBatch } from "./storage-erro
 import { settleTemporaryFiles } from "./temporary-files.ts";
 import { addEarlierEpochs, refuseLostEpochs } from "./tiered/tiered-epochs.ts";
 import { LoadAudit } from "./damage/load-audit.ts";
+import { setOutdatedAside } from "./damage/outdated-segments.ts";
 import type { InventoryEntry } from "./inventory/inventory-entry.ts";
 import { bareSummary, UNKNOWN } from "./segments/segment-summary.ts";
 
@@ -51,6 +52,8 @@ export interface LogToLoad {
   readonly entry?: InventoryEntry | undefined;
   /** No other program has used the folder since the last process that kept an inventory. */
   readonly isContinued?: boolean;
+  /** No inventory vouches for the folder, although one should. */
+  readonly isUnlisted?: boolean;
   /** The page cache has survived the last process, so that only its last write can be torn. */
   readonly isSameBoot?: boolean;
   /** The log ends before its first damaged batch. This is for the metadata log, whose owner looks for damage first. */
@@ -155,7 +158,8 @@ class Loading {
 
   load(): Log {
     const { disk, openFiles, logger } = this.#environment;
-    const names = settleTemporaryFiles(disk, openFiles, this.#log.folder);
+    const settled = settleTemporaryFiles(disk, openFiles, this.#log.folder);
+    const names = setOutdatedAside(this.#environment, this.#log, settled);
     const hasEpochs = this.epochs.load(logger);
     this.#producers.snapshots.load(names);
     this.#audit.openSegments(names, (base, createdMs) => this.segmentAt(base, createdMs));
@@ -439,6 +443,7 @@ class Loading {
         }),
       );
     }
+    if (this.#log.isUnlisted === true) this.#audit.addMissingAborts();
     this.#segments.at(-1)!.resumeAppends();
     return this.finish(this.#segments, logEndOffset, {
       // The names of files may not be on the disk after a process was killed.

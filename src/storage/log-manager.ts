@@ -357,6 +357,7 @@ export class LogManager {
           isContinued: this.#inventories.isContinued,
           inventory: this.#inventories.of(directory),
           wasClean,
+          wasUsed: this.#directories.generations.wasUsed(directory),
           hasLostDirectory: (place) => isDirectoryGone(this.directories(), directoryOf(place)),
           folderDeleteDelayMs: this.#options.settings.folderDeleteDelayMs,
           add: (log) => this.#add(log, directoryOf),
@@ -389,6 +390,7 @@ export class LogManager {
       });
     }
     this.#inventories.adoptLoaded();
+    this.#directories.generations.advance(this.logs());
     for (const log of this.#logs.values()) if (log.damage.isDamaged) log.damage.update();
     await this.#flushRecovered();
     // Before producers use up the remaining space.
@@ -684,6 +686,8 @@ export class LogManager {
       await this.#closeLogs();
       await this.#metadataLog?.close({ keepIndexSize: true });
       await this.checkpoint();
+      if (this.directories().some(({ isLoaded }) => isLoaded))
+        this.#directories.generations.advance(this.logs());
       for (const directory of this.#directories.logDirs) {
         if (!directory.isLoaded || directory.isOffline) continue;
         try {

@@ -655,6 +655,7 @@ export class Log implements TopicPartition {
         await active.datasyncAll();
       }
       await this.#flusher.flush();
+      this.damage.removeEmptyFiles();
     } catch (error) {
       if (
         indicatesDamage(error) ||

@@ -73,11 +73,17 @@ function finishSwap(disk: Disk, openFiles: OpenFiles, folder: string): void {
   }
 }
 
-/** The offset after the whole batches of a segment file. */
-export function nextOffsetOf(disk: Disk, openFiles: OpenFiles, path: string, base: number): number {
+/** The offset after the whole batches of a segment file from `position` on. */
+export function nextOffsetOf(
+  disk: Disk,
+  openFiles: OpenFiles,
+  path: string,
+  base: number,
+  position = 0,
+): number {
   const file = new LogFile(disk, openFiles, path);
   try {
-    const scan = new BatchScan(file, 0, file.size(), "headers");
+    const scan = new BatchScan(file, position, file.size(), "headers");
     let next = base;
     while (scan.next()) next = scan.lastOffset + 1;
     return next;

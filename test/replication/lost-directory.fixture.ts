@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Partition } from "../../src/broker/partition/partition.ts";
 import { ACKS_LEADER } from "../../src/broker/partition/waiting-appends.ts";
 import { formatStorage } from "../../src/controller/format.ts";
+import { writeFileAtomically } from "../../src/platform/disk.ts";
 import type { SimDisk } from "../../src/platform/simulated/disk.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import {
@@ -11,6 +12,7 @@ import {
 import type { RunningNode } from "../../src/server/node.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import { UNKNOWN_LOG_END } from "../../src/storage/damage/damage-marker.ts";
+import { makeDurableDirectory } from "../../src/storage/directories/log-directory.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
 
 export const RECORDS = 5;
@@ -151,6 +153,11 @@ export const LOSSES = {
   "is formatted again": (it) => {
     it.disk.rename("/b", "/old");
     it.format();
+  },
+  "is replaced by a copy of its id alone": ({ disk }) => {
+    disk.rename("/b", "/old");
+    makeDurableDirectory(disk, "/b");
+    writeFileAtomically(disk, "/b/meta.properties", disk.readFile("/old/meta.properties"));
   },
   "is removed from log.dirs": (it) => {
     it.disk.rename("/b", "/old");

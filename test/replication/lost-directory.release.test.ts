@@ -5,6 +5,8 @@ import { LOSSES, RECORDS, RETURNS, TwoDisks } from "./lost-directory.fixture.ts"
 for (const roles of ["broker,controller", "broker"]) {
   for (const [loss, lose] of Object.entries(LOSSES)) {
     for (const [remedy, putBack] of Object.entries(RETURNS)) {
+      // A node refuses two directories with the same id.
+      if (loss.includes("its id") && remedy.includes("another path")) continue;
       for (const when of ["before the start", "after a stop", "after a kill"]) {
         test(`${roles}: an only replica is whole if its directory ${loss}, and ${remedy} ${when}`, () =>
           TwoDisks.run(roles, async (it) => {

@@ -217,7 +217,7 @@ export class BrokerLifecycle {
     const { logManager, logger, heartbeats } = this.#options;
     if (!this.#hasReportedCleanStop || logManager.previousBrokerEpoch >= 0) return false;
     logger.warn(
-      "a log has lost records since the clean stop, so this broker registers as if it had crashed",
+      "a log may have lost records since the clean stop, so this broker registers as if it had crashed",
     );
     this.#incarnationId = randomUuid(random);
     // Otherwise a stop before the new registration would confirm the former one as clean.

@@ -16,6 +16,7 @@ import { REMOTE_LOG_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from "../metadata/
 import type { Partition } from "../partition/partition.ts";
 import type { BrokerTiering } from "../tiering/broker-tiering.ts";
 import { TaskLimit } from "../turns/task-limit.ts";
+import { adviseOnLoss } from "./loss-advice.ts";
 
 /** The pause after a failure doubles from the minimum to the maximum. */
 const RETRY_MS_MIN = 500;
@@ -101,7 +102,7 @@ export class LocalRepairs {
 
   stateOf(partition: Partition): { readonly isDownloading: boolean; readonly detail: string } {
     const { verdict, failure } = this.#repairs.get(partition) ?? {};
-    const remedy = `To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets.`;
+    const remedy = `${adviseOnLoss(this.#broker.logManager, partition.log)} To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets.`;
     if (partition.topic === REMOTE_LOG_METADATA_TOPIC)
       return {
         isDownloading: false,

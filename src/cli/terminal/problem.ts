@@ -56,6 +56,7 @@ const known: Readonly<Record<string, Known>> = {
   LOG_DIRECTORY_UNFORMATTED: { code: "MLD1012" },
   LOG_FOLDER_UNKNOWN: { code: "MLD1013" },
   LOG_FOLDER_TWICE: { code: "MLD1013" },
+  LOG_DIRECTORY_OUTDATED: { code: "MLD1013" },
   METADATA_LOG_MISPLACED: { code: "MLD1013" },
   QUORUM_NOT_SUPPORTED: { code: "MLD1014" },
   QUORUM_FORMED_ANEW: { code: "MLD1014" },

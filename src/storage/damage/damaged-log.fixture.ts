@@ -186,7 +186,7 @@ function damage(
 }
 
 /** Every answer is right or an error, and only lost batches cause errors. */
-class Model {
+export class Model {
   readonly batches: readonly StoredBatch[];
   readonly #scene: DamageScene;
   readonly #state: unknown;

@@ -33,7 +33,7 @@ import {
   type CheckedLog,
   type Findings,
 } from "./segment-check.ts";
-import { replayFrom } from "./transaction-replay.ts";
+import { replayFrom, TransactionReplay, usesTransactions } from "./transaction-replay.ts";
 import { HeaderDigest } from "../segments/header-digest.ts";
 
 /** What the inventory and the checkpoints say about a log. */
@@ -45,6 +45,7 @@ interface AuditedLog {
   readonly highWatermark: number;
   readonly entry?: InventoryEntry | undefined;
   readonly isContinued?: boolean;
+  readonly isUnlisted?: boolean;
   readonly isSameBoot?: boolean;
   readonly config: { readonly compact: boolean; readonly preallocate: boolean };
   readonly cutsAtDamage?: boolean;
@@ -111,6 +112,23 @@ export class LoadAudit {
     this.#check(
       segments.all.filter((segment, i) => isDue(segment, i) && !this.#hasUnknownEnd(segment)),
     );
+  }
+
+  /** A segment without aborts has no transaction index, so without an inventory only the records show that one is lost. */
+  addMissingAborts(): void {
+    const parts = this.#parts;
+    if (!usesTransactions(parts)) return;
+    let replay: TransactionReplay | undefined;
+    for (const segment of parts.segments.all) {
+      try {
+        replay ??= new TransactionReplay(parts, segment);
+        readNow(replay.completeIndexOf(segment));
+      } catch (error) {
+        // The first read of that segment finds the damage again.
+        if (!indicatesDamage(error)) throw error;
+        replay = undefined;
+      }
+    }
   }
 
   hasBadIndexes(segment: LogSegment): boolean {
@@ -379,7 +397,8 @@ export class LoadAudit {
       ...(synced ?? segment.summary()),
       endOffset: segment.digest.endOffset,
     };
-    segment.loss = { expected, areAbortsUnknown: marked?.areAbortsUnknown ?? false, reason: "" };
+    const areAbortsUnknown = marked?.areAbortsUnknown ?? this.#log.isUnlisted === true;
+    segment.loss = { expected, areAbortsUnknown, reason: "" };
     const found = readNow(inspectRecords(this.#parts, segment));
     // Recovery would take the rest of a longer file for records, or truncate it and so remove the evidence.
     if (found.isOtherFile && synced !== undefined) segment.loadFile(synced.sizeBytes, synced);

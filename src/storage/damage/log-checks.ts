@@ -8,6 +8,7 @@ import {
 } from "../partition-metadata.ts";
 import { readNow, readWhile, type FileReads, type ReadableFile } from "../reading/file-reads.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
+import { UNKNOWN } from "../segments/segment-summary.ts";
 import { DamagedFileError, indicatesDamage } from "../storage-error.ts";
 import type { TieredLog } from "../tiered/tiered-log.ts";
 import { reportRebuilt } from "./damage-events.ts";
@@ -19,6 +20,7 @@ import {
   segmentOfError,
   type CheckedLog,
 } from "./segment-check.ts";
+import { TransactionReplay, usesTransactions } from "./transaction-replay.ts";
 
 interface VerifiedLog extends TieredLog {
   readonly topicId: Uuid | undefined;
@@ -157,6 +159,7 @@ export class LogChecks {
   /** Returns false for lost records of a log that keeps no losses. */
   *#check(segment: LogSegment, file: ReadableFile): FileReads<boolean> {
     const log = this.#log;
+    const isFirstCheck = segment.digest.sum === UNKNOWN;
     const findings = yield* inspectRecords(this.#parts, segment, file);
     if (findings.holes.length > 0 && !this.#keepsLosses) return false;
     const isHealed = segment.loss !== undefined && findings.holes.length === 0;
@@ -166,6 +169,9 @@ export class LogChecks {
       if (this.#keepsLosses && segment === log.segments.at(-1)) this.#restoreSmallFiles();
       if (yield* repairIndexes(this.#parts, segment, { mustRebuild: false }))
         this.#parts.invalidateReads();
+      // The index of a segment that another program has written may have been lost before the inventory listed it.
+      if (isFirstCheck && !log.damage.isDamaged && usesTransactions(this.#parts))
+        yield* new TransactionReplay(this.#parts, segment).completeIndexOf(segment);
       if (log.damage.isDamaged) log.damage.update();
     }
     if (isHealed) void log.damage.mended();

@@ -150,7 +150,7 @@ for (const [state, spoil] of [
     const scene = await filled(1);
     await scene.stop();
     spoil(scene);
-    remove(scene, /orders-0\/0{20}\./);
+    if (state === "outdated by another program") remove(scene, /orders-0\/0{20}\./);
     await scene.start();
     assert.equal(scene.log.damage.isDamaged, false);
     const { path } = scene.log.segments[0]!.file;

@@ -5,6 +5,7 @@ import { guarded } from "../log-failures.ts";
 import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { readWhile, type FileReads } from "../reading/file-reads.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
+import { UNKNOWN } from "../segments/segment-summary.ts";
 import type { TieredLog } from "../tiered/tiered-log.ts";
 import {
   isUnknownLog,
@@ -160,6 +161,21 @@ export class LogDamage {
     if (hasChanged) environment.onDamage(this.#log.name);
   }
 
+  /**
+   * Removes the empty files that stand for missing segments, because the log is closed. An operator who finishes an interrupted move
+   * of the folder would overwrite the real segments with them.
+   */
+  removeEmptyFiles(): void {
+    if (this.#ranges.length === 0 || !this.#isSaved) return;
+    const { disk } = this.#parts.environment;
+    for (const { loss, file } of this.#log.segments) {
+      if ((loss?.expected.sizeBytes ?? 0) === 0 || disk.status(file.path)?.sizeBytes !== 0)
+        continue;
+      file.close();
+      disk.remove(file.path);
+    }
+  }
+
   /** Writes the marker if the disk has refused it before. */
   saveAgain(): void {
     if (!this.#isSaved) this.#save(this.#marker);
@@ -213,7 +229,7 @@ export class LogDamage {
     return this.#ranges.length === 0;
   }
 
-  /** Ends the repair of a log that has caught up with its leader. With `keepsFiles` the old segments stay. False if it is still damaged. */
+  /** Ends the repair of a log that has caught up with its leader. False if it is still damaged. */
   async refetched(): Promise<boolean> {
     const log = this.#log;
     const { environment } = this.#parts;
@@ -221,7 +237,7 @@ export class LogDamage {
     if (marker === undefined) return true;
     if (!(await this.#sync()) || this.#ranges.length > 0 || this.#marker !== marker)
       return !this.isDamaged;
-    if (log.recoveryPoint < marker.refetchTo) this.keepSetAside();
+    if (log.recoveryPoint < marker.refetchTo || this.#hasGap) this.keepSetAside();
     const folders = this.#foldersSetAside;
     this.#save(undefined);
     if (folders.length > 0) environment.unlinkLater(log.directory, folders, 0);
@@ -238,6 +254,15 @@ export class LogDamage {
         `Its old segments may have records that the leader lacks, so they are kept in ${folders.join(", ")}`,
     );
     this.#save({ ...this.#marker, keptFolders: [] });
+  }
+
+  /** Whether offsets are missing that compaction does not explain. The leader may have lost them without noticing. */
+  get #hasGap(): boolean {
+    const { config, segments } = this.#log;
+    const isBroken = ({ digest }: LogSegment, i: number): boolean =>
+      digest.sum !== UNKNOWN &&
+      (digest.regularBytes < Infinity || digest.endOffset < (segments[i + 1]?.baseOffset ?? 0));
+    return !config.compact && segments.some(isBroken);
   }
 
   get #foldersSetAside(): string[] {

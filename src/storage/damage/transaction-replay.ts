@@ -39,6 +39,21 @@ export class TransactionReplay {
     segment.transactionIndex.replaceAll(yield* this.#replay(segment));
   }
 
+  /** Like {@link rebuildIndexOf}, but keeps the entries of the index, which may know records that the log no longer has. */
+  *completeIndexOf(segment: LogSegment): FileReads<void> {
+    for (const earlier of this.#earlier.splice(0)) yield* this.#replay(earlier);
+    const aborted = yield* this.#replay(segment);
+    const { transactionIndex } = segment;
+    const entries = transactionIndex.entries();
+    const markers = new Set(entries.map(({ lastOffset }) => lastOffset));
+    const missing = aborted.filter(({ lastOffset }) => !markers.has(lastOffset));
+    if (missing.length === 0) return;
+    transactionIndex.replaceAll(
+      [...entries, ...missing].sort((a, b) => a.lastOffset - b.lastOffset),
+    );
+    segment.renewSynced();
+  }
+
   *#replay(segment: LogSegment): FileReads<AbortedTransaction[]> {
     const aborted: AbortedTransaction[] = [];
     if (segment.loss !== undefined) this.crossed.push(segment);

@@ -5,6 +5,7 @@ import { diskProblemOf } from "../../platform/disk-problem.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { randomUuid } from "../../platform/random.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { DirectoryGenerations } from "./directory-generations.ts";
 import { LogDirectory, type DirectoryFailureListener } from "./log-directory.ts";
 import {
   META_PROPERTIES_FILE,
@@ -43,6 +44,7 @@ export interface OpenedDirectories {
   /** The directories of `log.dirs`. */
   readonly logDirs: readonly LogDirectory[];
   readonly metadata: LogDirectory;
+  readonly generations: DirectoryGenerations;
 }
 
 /**
@@ -68,6 +70,7 @@ export function openDirectories(options: DirectoriesOptions): OpenedDirectories 
       clusterId,
       logDirs: [...new Set(options.logDirs)].map(directoryOf),
       metadata: directoryOf(options.metadataLogDir),
+      generations: new DirectoryGenerations(platform.disk, [...directories.values()]),
     };
   } catch (error) {
     for (const directory of directories.values()) directory.release(false);

@@ -45,6 +45,8 @@ export class LogDirectory {
    * one.
    */
   isLoaded = false;
+  /** It has had logs, but at this start nothing in it says which ones. */
+  wasEmptied = false;
   /** Called for every operation that failed for a temporary reason. */
   onShortage: ((error: unknown) => void) | undefined;
   /** Has the file of a log checked that an error is about. Returns false if the error does not point to such a file. */

@@ -60,6 +60,8 @@ export interface LoadOptions {
   readonly isContinued: boolean;
   /** The last process stopped cleanly. */
   readonly wasClean: boolean;
+  /** Another directory shows that the node has loaded this one before. */
+  readonly wasUsed: boolean;
   /** Whether the metadata place the replica in a directory that the node does not have. */
   readonly hasLostDirectory: (partition: TopicPartition) => boolean;
   readonly folderDeleteDelayMs: number;
@@ -85,12 +87,13 @@ export class LogFolders {
   /** The names of logs that were found, or whose folders were renamed on purpose. */
   readonly #explained = new Set<string>();
   readonly #wrongCheckpoints = new Set<string>();
+  readonly #hasLostInventory: boolean;
+  #compacted: ReadonlyMap<string, number> | undefined;
 
   constructor(environment: LogEnvironment, directory: LogDirectory, options: LoadOptions) {
     this.#environment = environment;
     this.#directory = directory;
     this.#options = options;
-    if (options.isContinued) options.inventory.load();
     this.#names = new Set(environment.disk.list(directory.path));
     for (const name of this.#names)
       if (RENAMED_SUFFIXES.some((suffix) => isAsideFolder(name, suffix)))
@@ -98,6 +101,26 @@ export class LogFolders {
     this.#recoveryPoints = directory.readCheckpoint(directory.recoveryPoints);
     this.#logStartOffsets = directory.readCheckpoint(directory.logStartOffsets);
     this.#highWatermarks = directory.readCheckpoint(directory.highWatermarks);
+    const { wasClean, wasUsed, isContinued, inventory } = options;
+    const isListed =
+      isContinued && inventory.load((entry) => wasClean && this.#isBehindCheckpoints(entry));
+    const hasCheckpoint = this.#names.has(basename(directory.recoveryPoints.path));
+    directory.wasEmptied = (wasClean || wasUsed) && !isListed && !hasCheckpoint;
+    this.#hasLostInventory = (isContinued && wasClean && !isListed) || directory.wasEmptied;
+    if (!this.#hasLostInventory) return;
+    environment.logger.warn(
+      `${directory.path} lacks the inventory of its last stop, so the node cannot be sure that it is complete`,
+    );
+    // Otherwise an incomplete copy of the directory would lead, and truncate the other replicas.
+    options.onLostRecords();
+  }
+
+  /** A clean stop writes the inventory after the checkpoints. Two of them must agree, because they have no checksums. */
+  #isBehindCheckpoints({ name, endOffset }: InventoryEntry): boolean {
+    return (
+      Math.min(this.#recoveryPoints?.get(name) ?? 0, this.#highWatermarks?.get(name) ?? 0) >
+      endOffset
+    );
   }
 
   /** Opens the partition folders, and renames stray ones. `all` has the folders of each directory of the node. */
@@ -204,6 +227,11 @@ export class LogFolders {
     return wasClean || ((isNew || inventory.isSameBoot) && hasLostDirectory(place));
   }
 
+  #wasCompacted(name: string): boolean {
+    this.#compacted ??= this.#directory.readCheckpoint(this.#directory.cleanerOffsets) ?? new Map();
+    return this.#compacted.has(name);
+  }
+
   #configOf(topicPartition: TopicPartition, topicId: Uuid | undefined): LogConfig | undefined {
     if (topicId === undefined) return undefined;
     return this.#options.lookup({ ...topicPartition, topicId, directory: this.#directory });
@@ -252,10 +280,17 @@ export class LogFolders {
     const logStartOffset = this.#logStartOffsets?.get(name);
     // A directory with a placeholder never has a clean stop.
     const isPutBack = !wasClean && dropReplacedPlaceholder(this.#environment.disk, folder, listed);
-    const isUnlisted = isPutBack || (listed === undefined && this.#isFromElsewhere(topicPartition));
+    const isForeign = isPutBack || (listed === undefined && this.#isFromElsewhere(topicPartition));
+    const isUnlisted = isForeign || (listed === undefined && this.#hasLostInventory);
     const entry =
       isUnlisted && topicId !== undefined
-        ? entryOfIncompleteFolder(this.#environment, { folder, config, topicId })
+        ? entryOfIncompleteFolder(this.#environment, {
+            folder,
+            topicId,
+            isTiered: config.tiered,
+            mayHaveGaps: config.compact || this.#wasCompacted(name),
+            startMin: isForeign ? 0 : (logStartOffset ?? 0),
+          })
         : listed;
     const log = loadLog(this.#environment, {
       topicPartition,
@@ -264,6 +299,7 @@ export class LogFolders {
       folder,
       config,
       entry,
+      isUnlisted,
       isContinued: this.#options.isContinued,
       // The last snapshot of an unlisted folder is taken for its end.
       wasClosed: wasClean || (isUnlisted && entry !== undefined),
@@ -284,7 +320,7 @@ export class LogFolders {
       if (start !== entry.logStartOffset)
         this.#wrongCheckpoints.add(directory.logStartOffsets.path);
     }
-    if (isUnlisted)
+    if (isForeign)
       this.#environment.logger.warn(
         `${folder} was not listed at the last stop, so the node cannot be sure that it is complete`,
       );

@@ -31,8 +31,10 @@ export function directoriesFor(
   );
 }
 
-/** Whether the metadata place a replica in a directory that the node does not have, or say that it is lost. */
+/** Whether the metadata place a replica in a directory that the node does not have or that was emptied, or say that it is lost. */
 export function isDirectoryGone(logDirs: readonly LogDirectory[], id: Uuid | undefined): boolean {
   if (id === undefined || isReservedUuid(id)) return id === DIRECTORY_LOST;
-  return !logDirs.some((directory) => directory.id === id || directory.id === fullDirectoryId(id));
+  return !logDirs.some(
+    (one) => !one.wasEmptied && (one.id === id || one.id === fullDirectoryId(id)),
+  );
 }

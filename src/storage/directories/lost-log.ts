@@ -60,7 +60,7 @@ function continuedPath(metadataDirectory: string, { topicId, partition }: Log): 
 /** Notes that a log has continued after its placeholder, because the log's own disk may be swapped for the lost one. */
 export function noteContinued(disk: Disk, metadataDirectory: string, log: Log): void {
   if (!log.damage.isDamaged && log.logEndOffset === UNKNOWN_LOG_END)
-    writeFileAtomically(disk, continuedPath(metadataDirectory, log), Buffer.alloc(0));
+    writeFileAtomically(disk, continuedPath(metadataDirectory, log), Buffer.from(`${log.name}\n`));
 }
 
 /** Whether a log is from before an accepted loss, and so lacks all records that were written since. */

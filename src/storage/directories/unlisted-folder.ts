@@ -1,13 +1,25 @@
-/** Looks for losses in a folder that has come from another disk without its inventory. */
+/** Looks for losses in a folder whose inventory is lost, or has stayed on another disk. */
 import { basename } from "node:path";
 import type { Uuid } from "../../core/uuid.ts";
+import type { Disk } from "../../platform/disk.ts";
 import { offsetOfFileName, segmentFileName, SegmentSuffix } from "../file-names.ts";
 import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogEnvironment } from "../log-environment.ts";
-import type { LogToLoad } from "../log-loader.ts";
 import { bareSummary, type SegmentSummary } from "../segments/segment-summary.ts";
 import { nextOffsetOf } from "../temporary-files.ts";
+import { readUnlessLost } from "./sealed-json.ts";
+
+const INDEX_ENTRY_BYTES = 8;
+
+interface UnlistedFolder {
+  readonly folder: string;
+  readonly topicId: Uuid;
+  readonly isTiered: boolean;
+  readonly mayHaveGaps: boolean;
+  /** The log start of the checkpoint. */
+  readonly startMin: number;
+}
 
 /**
  * The epoch file shows where the log began, and the newest producer snapshot how far it had got. Without compaction each segment
@@ -15,7 +27,7 @@ import { nextOffsetOf } from "../temporary-files.ts";
  */
 export function entryOfIncompleteFolder(
   { disk, openFiles, logger }: LogEnvironment,
-  { folder, config, topicId }: Pick<LogToLoad, "folder" | "config"> & { readonly topicId: Uuid },
+  { folder, topicId, isTiered, mayHaveGaps, startMin }: UnlistedFolder,
 ): InventoryEntry | undefined {
   const names = disk.list(folder);
   const offsetsOf = (suffix: string): number[] =>
@@ -23,16 +35,23 @@ export function entryOfIncompleteFolder(
   const bases = offsetsOf(SegmentSuffix.log);
   const epochs = new LeaderEpochCache(disk, folder);
   epochs.load(logger);
-  const logStartOffset = epochs.entries[0]?.startOffset ?? bases[0] ?? 0;
+  const logStartOffset = Math.max(startMin, epochs.entries[0]?.startOffset ?? bases[0] ?? 0);
   let endOffset = Math.max(logStartOffset, offsetsOf(SegmentSuffix.producerSnapshot).at(-1) ?? 0);
   const segments: SegmentSummary[] = [];
-  if (!config.tiered && logStartOffset < (bases[0] ?? endOffset))
+  if (!isTiered && logStartOffset < (bases[0] ?? endOffset))
     segments.push(bareSummary(logStartOffset));
   for (const [i, base] of bases.entries()) {
     const next = bases[i + 1];
-    if (config.compact && next !== undefined) continue;
+    if (mayHaveGaps && next !== undefined) continue;
     const path = `${folder}/${segmentFileName(base, SegmentSuffix.log)}`;
-    const reached = nextOffsetOf(disk, openFiles, path, base);
+    let reached = nextOffsetOf(
+      disk,
+      openFiles,
+      path,
+      base,
+      lastIndexedPosition(disk, folder, base),
+    );
+    if (reached !== (next ?? endOffset)) reached = nextOffsetOf(disk, openFiles, path, base);
     endOffset = Math.max(endOffset, reached);
     if (reached >= (next ?? endOffset)) continue;
     // A file without a whole batch must have had more bytes. After other files, the lost offsets get a segment of their own.
@@ -46,6 +65,17 @@ export function entryOfIncompleteFolder(
     endOffset,
     segments,
   });
+}
+
+/** Spares the start a scan of each whole segment. The index may be wrong, so the position is only a hint. */
+function lastIndexedPosition(disk: Disk, folder: string, base: number): number {
+  const index = readUnlessLost(
+    disk,
+    `${folder}/${segmentFileName(base, SegmentSuffix.offsetIndex)}`,
+  );
+  return index === undefined || index.length < INDEX_ENTRY_BYTES
+    ? 0
+    : index.readUInt32BE(index.length - 4);
 }
 
 /** An entry for a log that no inventory lists, and of which these segments are missing or too short. */

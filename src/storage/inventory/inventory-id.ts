@@ -7,6 +7,8 @@ import { CLEANED_SUFFIX, segmentFileName } from "../file-names.ts";
 import { crc32c } from "../../core/crc32c.ts";
 
 const PREFIX = segmentFileName(0, ".moldau-");
+/** The file has a content only because scripts that tidy up a disk delete empty files. */
+const NOTE = Buffer.from("Moldau needs this file to notice lost records.\n");
 
 export function isInventoryIdFile(name: string): boolean {
   return name.startsWith(PREFIX) && name.endsWith(CLEANED_SUFFIX);
@@ -37,6 +39,11 @@ export function newInventoryId(disk: Disk, metadataFolder: string, nowMs: number
 export function writeInventoryId(disk: Disk, metadataFolder: string, id: string): boolean {
   const path = `${metadataFolder}/${PREFIX}${id}${CLEANED_SUFFIX}`;
   if (disk.status(path) !== undefined || disk.status(metadataFolder) === undefined) return false;
-  disk.open(path, "write").close();
+  const file = disk.open(path, "write");
+  try {
+    file.write(NOTE, 0, NOTE.length, 0);
+  } finally {
+    file.close();
+  }
   return true;
 }

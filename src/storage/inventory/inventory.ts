@@ -44,22 +44,27 @@ export class Inventory {
     this.#writes = new GroupCommit(environment.clock, () => (this.#writing = this.#write()));
   }
 
-  /** Reads the file. If it is missing, damaged or outdated, the inventory is empty and condemns nothing. */
-  load(): void {
+  /** Reads the file. If it is missing, damaged or outdated, the inventory is empty and condemns nothing, and the result is false. */
+  load(isOutdated: (entry: InventoryEntry) => boolean): boolean {
     const bytes = readCheckedFile(this.#environment.disk, this.#path);
     if (bytes === "damaged") reportRebuilt(this.#environment, this.#path);
     // A later version must not trust its file after this version has changed the logs.
     if (bytes === "damaged" || bytes === "newer") this.#remove();
-    if (typeof bytes === "string") return;
+    if (typeof bytes === "string") return false;
     const reader = new Reader(bytes);
     const { id, bootId } = codecOf(inventoryHeader, FORMAT_VERSION).decode(reader);
-    if (id !== this.#id) return;
+    if (id !== this.#id) return false;
     this.isSameBoot = bootId !== "" && bootId === this.#environment.disk.bootId?.();
     while (reader.remaining > 0) {
       const start = reader.offset;
       const entry = codecOf(inventoryEntry, FORMAT_VERSION).decode(reader);
       this.#entries.set(entry.name, { entry, bytes: bytes.subarray(start, reader.offset) });
+      if (!isOutdated(entry)) continue;
+      this.#entries.clear();
+      this.#remove();
+      return false;
     }
+    return true;
   }
 
   get(name: string): InventoryEntry | undefined {
