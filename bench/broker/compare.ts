@@ -9,11 +9,12 @@ import type { Contestant } from "./contestant.ts";
 import { LoadGenerator } from "./load-generator.ts";
 import type { Load, LoadContext, PreparedLoad } from "./load.ts";
 import { Nodes } from "./nodes.ts";
+import { occupyMemory } from "./occupied-memory.ts";
 import { parseOptions, type Options } from "./options.ts";
 import { rangeTable, storedRows, storeRows } from "./runs.ts";
 import { Samples } from "./samples.ts";
 import type { Suite } from "./suites.ts";
-import { untilCompiled, type WarmUpRound } from "./warm-up.ts";
+import { COMPILER_SHARE_MAX, untilCompiled, type WarmUpRound } from "./warm-up.ts";
 
 const QUICK_FACTOR = 0.25;
 
@@ -77,7 +78,7 @@ async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<voi
   for (const nodes of all.filter(({ contestant }) => takesPart(contestant, load))) {
     const turn = { load, nodes, prepared: await load.prepare(nodes, context) };
     turns.push(turn);
-    if (options.quick || load.isCold === true) continue;
+    if (options.quick || load.isCold === true || load.isLong === true) continue;
     if (
       !(await warmUp(turn, {
         kafkaMsMax: options.warmUpMsMax * LOAD_WARM_UP_SHARE,
@@ -90,7 +91,10 @@ async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<voi
     for (const turn of turns) {
       const { name } = turn.nodes.contestant;
       if (round > 0 && load.singleRoundFor?.includes(name) === true) continue;
-      samples.add(name, load.metrics, (await runRound(turn)).values);
+      const { values, compilerShare } = await runRound(turn);
+      samples.add(name, load.metrics, values);
+      if (load.isLong === true && compilerShare > COMPILER_SHARE_MAX)
+        for (const metric of load.metrics) samples.markCompiling(metric);
     }
     // The order alternates, so that a drift of the machine affects all contestants equally.
     turns.reverse();
@@ -159,7 +163,8 @@ export async function compareBrokers(suite: Suite, args: readonly string[]): Pro
   printConditions(`, build ${build}`);
   if (options.keep) console.log(`# kept: ${folder}`);
   else process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const { contestants, sustainedBytes } = options;
+  const { contestants, sustainedBytes, memoryBytes } = options;
+  using _occupied = memoryBytes === undefined ? undefined : await occupyMemory(memoryBytes);
   const samples = new Samples();
   const context: LoadContext = {
     generator: await LoadGenerator.start(),

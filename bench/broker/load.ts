@@ -49,6 +49,8 @@ export interface Load {
   readonly metrics: readonly Metric[];
   /** The load runs without a warm-up. */
   readonly isCold?: boolean;
+  /** Only the warm-up of the suite precedes it, because its round is long. That round shows whether Apache Kafka was warm. */
+  readonly isLong?: boolean;
   /** A round takes so long for these contestants that a run has only one. */
   readonly singleRoundFor?: readonly ContestantName[];
   /** The load runs only if the command names it. */

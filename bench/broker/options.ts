@@ -22,6 +22,8 @@ export interface Options {
   /** The limit of the first warm-up, for each node of Apache Kafka. */
   readonly warmUpMsMax: number;
   readonly sustainedBytes: number;
+  /** The memory that the run may use; `undefined` for all. */
+  readonly memoryBytes: number | undefined;
   readonly isChosen: (load: Load) => boolean;
   /** Apache Kafka comes first, so that its long warm-up also warms the load generator. */
   readonly contestants: readonly Contestant[];
@@ -34,6 +36,7 @@ const FLAGS = {
   rounds: { type: "string" },
   "warm-up": { type: "string" },
   gigabytes: { type: "string" },
+  memory: { type: "string" },
   target: { type: "string", default: "both" },
   baseline: { type: "string" },
   "baseline-on": { type: "string" },
@@ -45,18 +48,20 @@ function only(names: string | undefined): Pick<Contestant, "loadNames"> {
   return names === undefined ? {} : { loadNames: names.split(",") };
 }
 
-export function parseOptions(suite: Suite, args: readonly string[]): Options {
-  const names = new Set(suite.loads.flatMap((load) => load.names));
-  function usage(problem: string): never {
-    console.error(`${problem}
+function refuse(problem: string, names: ReadonlySet<string>): never {
+  console.error(`${problem}
 usage: npm run bench [-- [cluster|everyday|partitions|sustained|sustained-cluster] [OPTION…] [NAME…]]
 options: ${Object.keys(FLAGS)
-      .map((flag) => `--${flag}`)
-      .join(" ")}
+    .map((flag) => `--${flag}`)
+    .join(" ")}
 names: ${[...names].join(" ")}
 bench/README.md describes them, and the other benchmarks.`);
-    process.exit(2);
-  }
+  process.exit(2);
+}
+
+export function parseOptions(suite: Suite, args: readonly string[]): Options {
+  const names = new Set(suite.loads.flatMap((load) => load.names));
+  const usage: (problem: string) => never = (problem) => refuse(problem, names);
   const { values, positionals } = parseArgs({
     args: [...args],
     allowPositionals: true,
@@ -67,11 +72,12 @@ bench/README.md describes them, and the other benchmarks.`);
   if (!Number.isInteger(rounds) || rounds < 1) usage(`--rounds ${values.rounds} is not a count`);
   const warmUpMsMax = Number(values["warm-up"] ?? (save ? Infinity : WARM_UP_SECONDS)) * 1000;
   if (!(warmUpMsMax > 0)) usage(`--warm-up ${values["warm-up"]} is not a number of seconds`);
+  const memoryBytes = values.memory === undefined ? undefined : Number(values.memory) * 1e9;
   const sustainedBytes =
     gigabytes === undefined
-      ? (totalmem() * SUSTAINED_MEMORY_FACTOR) / suite.nodeCount
+      ? ((memoryBytes ?? totalmem()) * SUSTAINED_MEMORY_FACTOR) / suite.nodeCount
       : Number(gigabytes) * 1e9;
-  if (!(sustainedBytes > 0)) usage(`--gigabytes ${gigabytes} is not a size`);
+  if (!(sustainedBytes > 0)) usage(`${gigabytes ?? values.memory} is not a number of gigabytes`);
   if (target !== "kafka" && target !== "moldau" && target !== "both")
     usage(`there is no target ${target}`);
   const products = target === "both" ? (["kafka", "moldau"] as const) : ([target] as const);
@@ -93,14 +99,26 @@ bench/README.md describes them, and the other benchmarks.`);
   const named = [...positionals, ...contestants.flatMap(({ loadNames }) => loadNames ?? [])];
   const unknown = named.find((name) => !names.has(name));
   if (unknown !== undefined) usage(`there is no load ${unknown}`);
-  const counts = !quick && rounds >= ROUNDS && target === "both" && gigabytes === undefined;
+  const counts =
+    !quick && rounds >= ROUNDS && target === "both" && (gigabytes ?? memoryBytes) === undefined;
   if (save && !counts)
     usage(
-      `--save needs both products and ${ROUNDS} rounds or more, without --quick or --gigabytes`,
+      `--save needs both products and ${ROUNDS} rounds or more, without --quick, --gigabytes or --memory`,
     );
   const isChosen = (load: Load): boolean =>
     positionals.length === 0
       ? load.isOptional !== true
       : load.names.some((name) => positionals.includes(name));
-  return { rounds, quick, keep, counts, save, warmUpMsMax, sustainedBytes, isChosen, contestants };
+  return {
+    rounds,
+    quick,
+    keep,
+    counts,
+    save,
+    warmUpMsMax,
+    sustainedBytes,
+    memoryBytes,
+    isChosen,
+    contestants,
+  };
 }

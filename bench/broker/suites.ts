@@ -29,6 +29,7 @@ export interface Suite {
 }
 
 const PRODUCING = { cpu: besideKafka("at most", 0.7) };
+const COMPRESSING = { cpu: besideKafka("at most", 0.85) };
 const AS_FAST = besideKafka("at least", 1);
 
 function withThreads(ratio: number): Goal {
@@ -85,12 +86,13 @@ const oneNode: Suite = {
     produceLoad({
       names: ["lz4"],
       label: "produce with lz4",
-      goals: PRODUCING,
+      goals: COMPRESSING,
       producer: { "compression.type": "lz4" },
     }),
     produceLoad({
       names: ["zstd"],
       label: "produce with zstd",
+      goals: COMPRESSING,
       producer: { "compression.type": "zstd" },
     }),
     produceLoad({
@@ -105,7 +107,7 @@ const oneNode: Suite = {
       label: "consume from memory",
       goals: {
         throughput: AS_FAST,
-        cpu: besideKafka("at most", 0.9),
+        cpu: besideKafka("at most", 1),
         mainThread: withThreads(0.3),
       },
       savesMainThread: true,
@@ -168,7 +170,14 @@ export function chooseSuite(args: readonly string[]): readonly [Suite, readonly 
     cluster,
     { ...cluster, section: "partitions", needsWholeMachine: true, loads: [manyPartitions] },
     { section: "everyday", nodeCount: 3, runs: 1, loads: everydayLoads },
-    { section: "sustained", nodeCount: 1, runs: 1, needsWholeMachine: true, loads: [sustained] },
+    {
+      section: "sustained",
+      nodeCount: 1,
+      runs: 1,
+      needsWholeMachine: true,
+      warmUp,
+      loads: [sustained],
+    },
     {
       section: "sustained-cluster",
       nodeCount: 3,

@@ -1,5 +1,5 @@
 /** The load that writes more than the machine has memory. */
-import type { Load } from "./load.ts";
+import { besideKafka, type Load } from "./load.ts";
 import { PARTITIONS } from "./nodes.ts";
 import { PRODUCER } from "./record-loads.ts";
 
@@ -16,13 +16,13 @@ export const sustained: Load = {
   names: [],
   metrics: [
     { name: "written", unit: "GB" },
-    { name: "throughput of the producers", unit: "MB/s" },
-    { name: "acknowledgement: p50", unit: "ms" },
-    { name: "acknowledgement: p99", unit: "ms" },
+    { name: "throughput of the producers", unit: "MB/s", goal: besideKafka("at least", 1.1) },
+    { name: "acknowledgement: p50", unit: "ms", goal: besideKafka("at most", 1) },
+    { name: "acknowledgement: p99", unit: "ms", goal: besideKafka("at most", 0.7) },
     { name: "the consumer, until it has caught up", unit: "MB/s" },
-    { name: "CPU for writing and reading", unit: "CPU-s/GB" },
+    { name: "CPU for writing and reading", unit: "CPU-s/GB", goal: besideKafka("at most", 0.8) },
   ],
-  isCold: true,
+  isLong: true,
   singleRoundFor: ["kafka", "moldau", "baseline", "threads"],
   prepare: (nodes, { generator, sustainedBytes }) => ({
     async round() {

@@ -1,5 +1,5 @@
 /** A JVM is warm when its JIT compilers take at most this share of its CPU time. */
-const COMPILER_SHARE_MAX = 0.1;
+export const COMPILER_SHARE_MAX = 0.1;
 /** One calm round can be a pause between two waves of compilations. */
 const CALM_ROUNDS = 2;
 
