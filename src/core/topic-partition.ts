@@ -9,7 +9,23 @@ export function topicPartitionName(topic: string, partition: number): string {
   return `${topic}-${partition}`;
 }
 
+/** V8 has to flatten, hash and compare a new string for each lookup in a map, but not a string that it has seen there. */
+const recentKeys = new Map<string, string[]>();
+/** These bounds keep the keys below 5 MB, whatever clients ask for. */
+const KEPT_TOPICS_MAX = 512;
+const KEPT_PARTITIONS = 64;
+const KEPT_TOPIC_LENGTH_MAX = 48;
+
 /** A key for maps. `topic` is a name or an id; different partitions never have the same key. */
 export function partitionKey(topic: string, partition: number): string {
-  return `${topic}:${partition}`;
+  const known = recentKeys.get(topic)?.[partition];
+  if (known !== undefined) return known;
+  const key = `${topic}:${partition}`;
+  if (topic.length > KEPT_TOPIC_LENGTH_MAX || !(partition >= 0 && partition < KEPT_PARTITIONS))
+    return key;
+  if (recentKeys.size === KEPT_TOPICS_MAX) recentKeys.clear();
+  const keys = recentKeys.get(topic) ?? [];
+  keys[partition] = key;
+  recentKeys.set(topic, keys);
+  return key;
 }

@@ -23,6 +23,26 @@ export function readUuid(bytes: Buffer, offset: number): Uuid {
   return bytes.toString("base64url", offset, offset + UUID_BYTES);
 }
 
+/** The value of each character of base64url by its code, and −1 for all others. */
+const DIGITS = Int8Array.from({ length: 128 }, (_, code) =>
+  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".indexOf(
+    String.fromCharCode(code),
+  ),
+);
+
+/** Writes the bytes of 22 characters, without the native call of `Buffer.write`. Returns false if the text is invalid. */
+export function writeUuid(uuid: Uuid, bytes: Buffer, offset: number): boolean {
+  for (let i = 0, at = offset, value = 0, bits = 0; i < uuid.length; i++) {
+    const digit = DIGITS[uuid.charCodeAt(i)] ?? -1;
+    // Node also accepts the alphabet of standard base64.
+    if (digit < 0) return bytes.write(uuid, offset, UUID_BYTES, "base64url") === UUID_BYTES;
+    value = (value << 6) | digit;
+    bits += 6;
+    if (bits >= 8) bytes[at++] = value >> (bits -= 8);
+  }
+  return true;
+}
+
 /** The 16 bytes of a uuid, or `undefined` if the text is invalid. */
 export function uuidBytes(uuid: Uuid): Buffer | undefined {
   if (uuid.length !== 22) return undefined;

@@ -1,3 +1,4 @@
+import { writeUuid } from "../core/uuid.ts";
 import { ARRAY_LENGTH_MAX, ProtocolError, STRING_BYTES_MAX } from "./protocol-error.ts";
 import type { ProtocolErrorCode } from "./protocol-error.ts";
 
@@ -149,7 +150,7 @@ export class Writer {
   /** Writes a uuid at the offset of reserved bytes. */
   putUuid(value: string, at: number): void {
     if (typeof value !== "string" || value.length !== 22) this.failType("a uuid", value);
-    if (this.bytes.write(value, at, 16, "base64url") !== 16) this.failType("a uuid", value);
+    if (!writeUuid(value, this.bytes, at)) this.failType("a uuid", value);
   }
 
   /** Writes up to 5 bytes, for a value from 0 to 2^32 - 1. */

@@ -227,7 +227,10 @@ export function stampMaxTimestamp(
   const before = int16At(bytes, at + ATTRIBUTES);
   const wanted = type === "LogAppendTime" ? BatchAttribute.logAppendTime : 0;
   const hasType = (before & BatchAttribute.logAppendTime) === wanted;
-  if (hasType && bigInt64At(bytes, at + MAX_TIMESTAMP) === BigInt(maxTimestamp)) return;
+  // Unlike `int64At` this does not throw for a value beyond 2^53, which is then replaced.
+  const stored =
+    int32At(bytes, at + MAX_TIMESTAMP) * 2 ** 32 + uint32At(bytes, at + MAX_TIMESTAMP + 4);
+  if (hasType && stored === maxTimestamp && Number.isSafeInteger(stored)) return;
   // As in Kafka a change clears unknown bits.
   const after = (before & BatchAttribute.known & ~BatchAttribute.logAppendTime) | wanted;
   putInt16(bytes, at + ATTRIBUTES, after);

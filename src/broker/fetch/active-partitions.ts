@@ -7,10 +7,24 @@ import type { FetchSource, PendingFetch } from "./wait.ts";
 /** A request of a session, as far as it concerns the partitions that it does not name. */
 export interface SessionRequest {
   readonly atMs: number;
-  /** While its result stays the same, a partition that has not changed gives the same answer. */
-  readonly terms: () => string;
+  /** While the following fields stay the same, a partition that has not changed gives the same answer. */
+  readonly apiVersion: number;
+  readonly follower: { readonly brokerId: number; readonly brokerEpoch: number } | undefined;
+  readonly rack: string | undefined;
   /** `undefined` if the client may read all topics. */
-  readonly mayRead: ((topic: string) => boolean) | undefined;
+  readonly accessScope: string | undefined;
+  /** The epoch of the follower's registration in the present metadata. */
+  readonly registeredEpoch: () => number;
+}
+
+function hasSameTerms(one: SessionRequest, other: SessionRequest | undefined): boolean {
+  return (
+    one.apiVersion === other?.apiVersion &&
+    one.follower?.brokerId === other.follower?.brokerId &&
+    one.follower?.brokerEpoch === other.follower?.brokerEpoch &&
+    one.rack === other.rack &&
+    one.accessScope === other.accessScope
+  );
 }
 
 class Watch implements RepeatedFetch {
@@ -52,7 +66,7 @@ export class ActivePartitions implements FetchSource {
   readonly #waiting = new Set<PendingFetch>();
   /** The newest request; `undefined` before the first incremental one, and after the end of the session. */
   #request: SessionRequest | undefined;
-  #terms: string | undefined;
+  #registeredEpoch = -1;
 
   get size(): number {
     return this.#active.size;
@@ -68,7 +82,13 @@ export class ActivePartitions implements FetchSource {
 
   /** In the order in which they are read. */
   list(): FetchPartition[] {
-    return [...this.#active].sort((a, b) => a.order - b.order);
+    const list: FetchPartition[] = [];
+    let isSorted = true;
+    for (const wanted of this.#active) {
+      isSorted &&= list.length === 0 || list[list.length - 1]!.order < wanted.order;
+      list.push(wanted);
+    }
+    return isSorted ? list : list.sort((a, b) => a.order - b.order);
   }
 
   *idle(): IterableIterator<FetchPartition> {
@@ -80,20 +100,17 @@ export class ActivePartitions implements FetchSource {
    * follower must neither stay in sync nor renew the lease of a coordinator.
    */
   begin(request: SessionRequest): void {
-    const { mayRead } = request;
     this.checkIdle(request);
-    if (mayRead !== undefined) {
-      for (const wanted of this.#watches.keys()) if (!mayRead(wanted.topic)) this.activate(wanted);
-    }
     for (const wanted of this.#active) if (this.#watches.has(wanted)) this.#active.delete(wanted);
     this.#request = request;
   }
 
   /** Makes all partitions active after a change that none of them reports. */
   checkIdle(request: SessionRequest): void {
-    const terms = request.terms();
-    if (terms !== this.#terms) this.#activateAll();
-    this.#terms = terms;
+    const epoch = request.registeredEpoch();
+    if (epoch !== this.#registeredEpoch || !hasSameTerms(request, this.#request))
+      this.#activateAll();
+    this.#registeredEpoch = epoch;
     for (const { isOffline } of this.#directories) if (isOffline) this.#activateAll();
   }
 

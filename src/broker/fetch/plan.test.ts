@@ -1,8 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ZERO_UUID } from "../../core/uuid.ts";
+import {
+  AclOperation,
+  AclPermissionType,
+  PatternType,
+  ResourceType,
+} from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import type { Access } from "../../security/authorizer/access.ts";
+import { Access } from "../../security/authorizer/access.ts";
+import { ADA, authorizerWith } from "../../security/authorizer/rights.fixture.ts";
 import { TOPIC_ID } from "../../storage/storage.fixture.ts";
 import { OTHER_TOPIC_ID } from "../partition/replica-host.fixture.ts";
 import { FetchScene, FOLLOWER } from "./fetch-scene.fixture.ts";
@@ -102,3 +109,38 @@ test("a session that is closed stops watching its idle partitions", async () => 
   scene.sessions.remove(sessionId);
   assert.deepEqual([active.hasIdle, active.size, active.requestedMs], [false, 1, -Infinity]);
 });
+
+for (const change of ["a new ACL", "a deleted ACL", "another user", "another address"]) {
+  test(`idle partitions are not authorized for each fetch, but are refused after ${change}`, async () => {
+    const scene = await FetchScene.open();
+    const authorizer = authorizerWith([]);
+    const acl = {
+      resourceType: ResourceType.TOPIC,
+      resourceName: "orders",
+      patternType: PatternType.LITERAL,
+      principal: `User:${ADA.principal.name}`,
+      host: ADA.clientAddress,
+      operation: AclOperation.READ,
+      permissionType: AclPermissionType.ALLOW,
+    };
+    authorizer.setAcl("allow", acl);
+    let access = new Access(authorizer, ADA);
+    const first = { access, partitions: [{ fetchOffset: 4 }], sessionEpoch: INITIAL_EPOCH };
+    const { sessionId = 0 } = (await scene.respond(first)).response;
+    const fetch = (sessionEpoch: number) =>
+      scene.respond({ access, sessionId, sessionEpoch, partitions: [] });
+    await fetch(1);
+    const { allowedCount } = authorizer;
+    await fetch(2);
+    assert.equal(authorizer.allowedCount, allowedCount);
+    if (change === "a new ACL")
+      authorizer.setAcl("deny", { ...acl, permissionType: AclPermissionType.DENY });
+    if (change === "a deleted ACL") authorizer.removeAcl("allow");
+    if (change === "another user")
+      access = new Access(authorizer, { ...ADA, principal: { type: "User", name: "other" } });
+    if (change === "another address")
+      access = new Access(authorizer, { ...ADA, clientAddress: "192.0.2.9" });
+    const { responses } = (await fetch(3)).response;
+    assert.equal(responses?.[0]?.partitions?.[0]?.errorCode, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  });
+}

@@ -94,16 +94,21 @@ export function* planFetch(
   } else {
     const found = fetchSessions.find(sessionId, sessionEpoch, usesTopicIds);
     if (found.kind === "error") return found.errorCode;
-    const forgotten = forgottenKeys(request, usesTopicIds);
+    const forgotten =
+      request.forgottenTopicsData.length === 0 ? [] : forgottenKeys(request, usesTopicIds);
     incremental = fetchSessions.update(found.session, wanted, forgotten, nowMs);
     if (incremental) session = found.session;
   }
   const partitions = session?.partitions ?? wanted;
-  const mayRead = mayReplicate ? undefined : readRightsOf(access, follower, partitions);
+  const checked = mayReplicate ? undefined : access;
+  const registeredEpoch = (): number =>
+    (follower && metadata.image.brokers.get(follower.brokerId)?.epoch) ?? -1;
   const sessionRequest = incremental
-    ? { atMs: nowMs, terms: () => termsOf(apiVersion, follower, rack, metadata), mayRead }
+    ? { atMs: nowMs, apiVersion, follower, rack, accessScope: checked?.scope, registeredEpoch }
     : undefined;
   if (sessionRequest !== undefined) session?.active.begin(sessionRequest);
+  const mayRead =
+    checked && readRightsOf(checked, follower, session?.active.list() ?? wanted.values());
   return {
     session,
     incremental,
@@ -120,32 +125,18 @@ export function* planFetch(
   };
 }
 
-/** Besides the client's rights, these decide how a partition answers a fetch at its log end. */
-function termsOf(
-  apiVersion: number,
-  follower: Follower | undefined,
-  rack: string | undefined,
-  { image }: MetadataView,
-): string {
-  if (follower === undefined) return `consumer ${apiVersion} ${rack ?? ""}`;
-  const { brokerId, brokerEpoch } = follower;
-  const registeredEpoch = image.brokers.get(brokerId)?.epoch ?? -1;
-  return `follower ${apiVersion} ${brokerId} ${brokerEpoch} ${registeredEpoch}`;
-}
-
 /** The rights of a client that does not replicate, or may not. */
 function readRightsOf(
-  access: Access | undefined,
+  access: Access,
   follower: Follower | undefined,
-  partitions: ReadonlyMap<string, FetchPartition>,
+  partitions: Iterable<FetchPartition>,
 ): FetchPlan["mayRead"] {
-  if (access === undefined) return undefined;
   if (follower !== undefined) return () => false;
   const { READ } = AclOperation;
-  const names = [...partitions.values()].map(({ topic }) => topic).filter((name) => name !== "");
+  const names = [...partitions].map(({ topic }) => topic).filter((name) => name !== "");
   const known = new Set(names);
   const readable = access.topicsFor(READ, names);
-  // The name of a topic id may become known while the partitions are read.
+  // An idle partition may become active during the fetch, and the name of a topic id may become known.
   return (topic) => (known.has(topic) ? readable.has(topic) : access.toTopic(READ, topic));
 }
 

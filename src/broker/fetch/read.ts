@@ -110,7 +110,7 @@ export function* readAll(
     failed: false,
     lacksMemory: false,
     bucket: undefined,
-    ...options,
+    isRepeated: options.isRepeated,
   };
   const active = plan.session?.active;
   if (reading.isRepeated && plan.sessionRequest !== undefined) {
@@ -348,7 +348,8 @@ function readRecords(
   if (!isAtEnd && reading.memoryBytes === 0) reading.lacksMemory = true;
   if (!isAtEnd && left <= 0) reading.isFull = true;
   if (isAtEnd || (left <= 0 && !minOneBatch)) {
-    return committed ? { ...answer, abortedTransactions: [] } : answer;
+    if (committed) answer.abortedTransactions = [];
+    return answer;
   }
   const { fetchOffset } = wanted;
   const options = {
@@ -368,9 +369,9 @@ function readRecords(
     const chunks = takeRecords(plan, reading, result);
     if (isThrottled) quota.record(result.sizeBytes);
     if (result.nextOffset < upToOffset && left <= wanted.partitionMaxBytes) reading.isFull = true;
-    const records = result.sizeBytes === 0 ? {} : { records: chunks };
-    if (!committed) return { ...answer, ...records };
-    return { ...answer, ...records, abortedTransactions: result.aborted ?? [] };
+    if (result.sizeBytes > 0) answer.records = chunks;
+    if (committed) answer.abortedTransactions = result.aborted ?? [];
+    return answer;
   };
   return read instanceof Promise
     ? { ...seen, fetchOffset, result: read, answerWith }
@@ -422,7 +423,9 @@ function endFor({ follower, isolationLevel }: FetchPlan, partition: Partition): 
 }
 
 /** An answer without records. */
-function offsetsOf(partition: Partition): PartitionAnswer {
+function offsetsOf(partition: Partition): {
+  -readonly [Key in keyof PartitionAnswer]: PartitionAnswer[Key];
+} {
   return {
     partitionIndex: partition.partition,
     errorCode: ErrorCode.NONE,

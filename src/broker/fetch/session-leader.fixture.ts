@@ -80,6 +80,7 @@ export class SessionLeader extends ManagedReplicas {
     response: Promise<FetchResponseInput>;
   } {
     const access: Partial<Access> = {
+      scope: String(this.isAllowed),
       toCluster: () => this.isAllowed,
       topicsFor: (_, names) => new Set(this.isAllowed ? names : []),
     };

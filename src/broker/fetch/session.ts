@@ -1,3 +1,4 @@
+import { partitionKey } from "../../core/topic-partition.ts";
 import type { Random } from "../../platform/random.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { ActivePartitions } from "./active-partitions.ts";
@@ -79,7 +80,7 @@ export function nextSessionEpoch(epoch: number): number {
 
 /** Key of a partition within a session or a request. */
 export function fetchPartitionKey(topicOrId: string, partition: number): string {
-  return `${topicOrId}:${partition}`;
+  return partitionKey(topicOrId, partition);
 }
 
 export type SessionLookup =

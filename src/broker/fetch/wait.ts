@@ -11,7 +11,7 @@ export interface FetchSource {
  * deadline, or until one of its partitions is gone. The partitions wake it; nothing polls.
  */
 export class PendingFetch {
-  readonly #partitions: FetchSource[];
+  #partitions: FetchSource[];
   readonly #queue: ReadyFetches;
   /**
    * Dropped after use. The discarded tables of a long-lived `Set` refer to this fetch until the next full garbage
@@ -29,7 +29,7 @@ export class PendingFetch {
     readonly bytesMissing: number;
     readonly finish: () => void;
   }) {
-    this.#partitions = [...options.partitions];
+    this.#partitions = options.partitions.slice();
     this.#queue = options.queue;
     this.#bytesMissing = options.bytesMissing;
     this.#finish = options.finish;
@@ -86,7 +86,7 @@ export class PendingFetch {
     this.#timer?.cancel();
     for (const partition of this.#partitions) partition.removeWaiting(this);
     this.#timer = undefined;
-    this.#partitions.length = 0;
+    this.#partitions = [];
   }
 }
 

@@ -1,3 +1,4 @@
+import { shortLived } from "../../core/short-lived.ts";
 import { partitionKey } from "../../core/topic-partition.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -266,7 +267,9 @@ async function untilAvailable(
 }
 
 function sourcesOf(shared: readonly SharePartition[]): FetchSource[] {
-  return shared.flatMap((one): FetchSource[] => [one, one.partition]);
+  const sources: FetchSource[] = [];
+  for (const one of shared) sources.push(one, one.partition);
+  return sources;
 }
 
 /** Waits until there may be more records, or until the time is over. Resolves with false when the client is gone. */
@@ -283,10 +286,10 @@ function grown(
       bytesMissing: bytes,
       finish: () => resolve(true),
     });
-    context.onClosed = () => {
+    context.onClosed = shortLived(() => {
       waiting.cancel();
       resolve(false);
-    };
+    });
     const waitMs = Math.max(0, untilMs - clock.monotonicMs());
     waiting.park(clock.setTimer(waitMs, () => waiting.expire()));
   });

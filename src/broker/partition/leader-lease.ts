@@ -32,7 +32,7 @@ export class LeaderLease implements CoordinatorLease {
 
   isValid(partition: number): boolean {
     const { clock, replicas, topic, hasMetadataOf } = this.#options;
-    const sinceMs = clock.monotonicMs() - this.#durationMs;
+    const sinceMs = clock.monotonicMs() - this.#durationMs();
     if (hasMetadataOf(sinceMs)) return true;
     return replicas.partitionOf(topic, partition)?.isFollowedSince(sinceMs) === true;
   }
@@ -42,10 +42,10 @@ export class LeaderLease implements CoordinatorLease {
     const replica = replicas.partitionOf(topic, partition);
     if (replica === undefined || replica.leaderEpoch === 0) return 0;
     if (replica.state.replicas.length === 1) return 0;
-    return Math.max(0, replica.electedAtMs + this.#durationMs - clock.monotonicMs());
+    return Math.max(0, replica.electedAtMs + this.#durationMs() - clock.monotonicMs());
   }
 
-  get #durationMs(): number {
+  #durationMs(): number {
     const { config } = this.#options;
     const heartbeatMs = config.get("broker.heartbeat.interval.ms");
     const intervalMs = Math.max(heartbeatMs, config.get("replica.fetch.wait.max.ms"));

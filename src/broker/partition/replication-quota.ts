@@ -40,6 +40,7 @@ export class ReplicationQuota {
 
   /** Whether the replicas that are throttled have to wait. */
   get isExceeded(): boolean {
+    if (this.#windows.length === 0) return false;
     const { config, role, clock } = this.#options;
     const bytesPerSecond =
       role === "leader"

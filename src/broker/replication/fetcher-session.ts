@@ -43,28 +43,26 @@ export class FetcherSession {
     partitions: ReadonlyMap<string, { readonly partition: Partition }>,
     leftOut: readonly string[] = [],
   ): SessionFields {
-    const topics = new Map<Uuid, RequestedPartition[]>();
+    const topics = new ByTopic<RequestedPartition>();
     for (const [key, { partition }] of partitions) {
       const request = this.#requestFor(partition);
       const before = this.#sent.get(key)?.request;
       if (before !== undefined && isSame(before, request)) continue;
       this.#sent.set(key, { topicId: partition.topicId, request });
-      add(topics, partition.topicId, request);
+      topics.add(partition.topicId, request);
     }
-    const forgotten = new Map<Uuid, number[]>();
+    const forgotten = new ByTopic<number>();
     for (const key of leftOut) {
       const sent = this.#sent.get(key);
       if (sent === undefined) continue;
       this.#sent.delete(key);
-      add(forgotten, sent.topicId, sent.request.partition ?? 0);
+      forgotten.add(sent.topicId, sent.request.partition ?? 0);
     }
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
-      topics: Array.from(topics, ([topicId, requests]) => ({ topicId, partitions: requests })),
-      forgottenTopicsData: Array.from(forgotten, ([topicId, indexes]) => {
-        return { topicId, partitions: indexes };
-      }),
+      topics: topics.list,
+      forgottenTopicsData: forgotten.list,
     };
   }
 
@@ -103,10 +101,19 @@ export function keyOf({ topicId, partition }: Partition): string {
   return fetchPartitionKey(topicId, partition);
 }
 
-function add<T>(lists: Map<Uuid, T[]>, topicId: Uuid, item: T): void {
-  const list = lists.get(topicId);
-  if (list === undefined) lists.set(topicId, [item]);
-  else list.push(item);
+/** Groups partitions as a request lists them. Most requests name one topic or none, and need no map. */
+class ByTopic<T> {
+  readonly list: { readonly topicId: Uuid; readonly partitions: T[] }[] = [];
+  #later: Map<Uuid, T[]> | undefined;
+
+  add(topicId: Uuid, item: T): void {
+    const first = this.list[0];
+    const known = first?.topicId === topicId ? first.partitions : this.#later?.get(topicId);
+    if (known !== undefined) return void known.push(item);
+    const partitions = [item];
+    this.list.push({ topicId, partitions });
+    if (first !== undefined) (this.#later ??= new Map()).set(topicId, partitions);
+  }
 }
 
 function isSame(a: RequestedPartition, b: RequestedPartition): boolean {

@@ -99,8 +99,9 @@ export class FollowedPartitions {
     due: ReadonlyMap<string, Followed>,
     staysActive: (partition: Partition) => boolean,
   ): string[] {
-    const leftOut = [...this.#removed].filter((key) => !due.has(key));
-    this.#removed.clear();
+    const leftOut: string[] = [];
+    for (const key of this.#removed) if (!due.has(key)) leftOut.push(key);
+    if (this.#removed.size > 0) this.#removed.clear();
     for (const followed of this.#active.values()) {
       const { key, partition } = followed;
       followed.isAsked = due.has(key);

@@ -13,7 +13,7 @@ import type { ConnectionSecurity } from "../../wire/authentication.ts";
 import { backoffMs } from "../../wire/backoff.ts";
 import { BrokerConnection } from "../../wire/connection.ts";
 import { WireError } from "../../wire/wire-error.ts";
-import { NO_SESSION, fetchPartitionKey } from "../fetch/session.ts";
+import { FINAL_EPOCH, NO_SESSION, fetchPartitionKey } from "../fetch/session.ts";
 import type { Partition } from "../partition/partition.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
@@ -374,7 +374,12 @@ export class LeaderFetcher {
 
   #request(
     connection: BrokerConnection,
-    fields: SessionFields,
+    {
+      sessionId = NO_SESSION,
+      sessionEpoch = FINAL_EPOCH,
+      topics = [],
+      forgottenTopicsData = [],
+    }: SessionFields,
     maxWaitMs: number,
   ): Promise<FetchResponse> {
     const { config, nodeId, brokerEpochOf } = this.#options;
@@ -387,7 +392,10 @@ export class LeaderFetcher {
         maxWaitMs,
         minBytes: config.get("replica.fetch.min.bytes"),
         maxBytes: config.get("replica.fetch.response.max.bytes"),
-        ...fields,
+        sessionId,
+        sessionEpoch,
+        topics,
+        forgottenTopicsData,
       },
       { timeoutMs: config.get("replica.socket.timeout.ms") },
     );

@@ -28,6 +28,10 @@ export class ShareGroups {
   readonly #options: ShareGroupsOptions;
   readonly #deadLetters: DeadLetters;
   #pruning: Timer | undefined;
+  /** One request needs the settings of its group several times. */
+  #last:
+    | { readonly groupId: string; readonly image: object; readonly settings: ShareSettings }
+    | undefined;
   readonly #partitions = new Map<string, SharePartition | Promise<SharePartition | ErrorCode>>();
   /** Partitions of groups without members, until their dead letters are written. */
   readonly #dropping = new WeakMap<SharePartition, Promise<void>>();
@@ -35,9 +39,17 @@ export class ShareGroups {
   constructor(options: ShareGroupsOptions) {
     this.#options = options;
     this.#deadLetters = new DeadLetters(options);
+    options.config.onChange(() => (this.#last = undefined));
   }
 
   settings(groupId: string): ShareSettings {
+    const { image } = this.#options.metadata;
+    if (this.#last?.groupId !== groupId || this.#last.image !== image)
+      this.#last = { groupId, image, settings: this.#parseSettings(groupId) };
+    return this.#last.settings;
+  }
+
+  #parseSettings(groupId: string): ShareSettings {
     const { config } = this.#options;
     const overrides = this.#overrides(groupId);
     return {

@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import { copyBytes } from "../../core/bytes.ts";
 import { hasNoRegion, isRegion, type Chunk, type FileRegion } from "../file-region.ts";
 import { WriteQueue, type QueuedWrite } from "../write-queue.ts";
+import { writeDirectly, type WrittenSocket } from "./direct-writes.ts";
 import { readThreads } from "./disk-threads.ts";
 import { warnOfFallback } from "./fallback.ts";
 import { sendfile, type Sendfile } from "./sendfile.ts";
@@ -17,12 +18,7 @@ const FREE_PIECES_MAX = 8;
 const freePieces: Buffer[] = [];
 
 const NO_BYTES = new Uint8Array(0);
-
-interface WrittenSocket extends Socket {
-  readonly encrypted?: boolean;
-  /** Missing in Node's types. */
-  readonly _handle?: { readonly fd?: number } | null;
-}
+const RESOLVED = Promise.resolve();
 
 /**
  * Sends bytes and regions of files to a socket, in order, on the thread that owns the socket. Regions go through `sendfile` if possible.
@@ -92,7 +88,7 @@ export class SocketWriter {
 
   #finish({ done }: QueuedWrite): void {
     this.#queue.shift();
-    if (done !== undefined) process.nextTick(done);
+    callSoon(done);
   }
 
   /** Sends the next chunk without a copy, or begins a piece. */
@@ -193,9 +189,22 @@ export class SocketWriter {
 
 function writeBytes(socket: Socket, chunks: readonly Uint8Array[], done?: () => void): void {
   const last = chunks.length - 1;
-  if (last > 0) socket.cork();
+  if (last === 0) return writeOne(socket, chunks[0]!, done);
+  socket.cork();
   for (let i = 0; i <= last; i++) socket.write(chunks[i]!, i === last ? done : undefined);
-  if (last > 0) socket.uncork();
+  socket.uncork();
+}
+
+function writeOne(socket: Socket, bytes: Uint8Array, done?: () => void): void {
+  const sent = writeDirectly(socket, bytes);
+  if (sent === 0) socket.write(bytes, done);
+  else if (sent < bytes.length) socket.write(bytes.subarray(sent), done);
+  else callSoon(done);
+}
+
+/** A promise costs less than `process.nextTick` or `queueMicrotask`, which each allocate a resource for async hooks. */
+function callSoon(run: (() => void) | undefined): void {
+  if (run !== undefined) void RESOLVED.then(run);
 }
 
 function takePiece(): Buffer {

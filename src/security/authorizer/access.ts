@@ -40,6 +40,11 @@ export class Access {
     return `${type}:${name}`;
   }
 
+  /** Two requests to a node that have the same scope have the same permissions. */
+  get scope(): string {
+    return `${this.#authorizer.version} ${this.#requester.clientAddress} ${this.principal}`;
+  }
+
   toCluster(operation: AclOperation, logged: Logged = {}): boolean {
     return this.#allows(operation, ResourceType.CLUSTER, CLUSTER_NAME, logged);
   }

@@ -57,11 +57,17 @@ export class StandardAuthorizer {
   readonly #options: AuthorizerOptions;
   readonly #acls = new AclIndex();
   #isReady = false;
+  #version = 0;
   #allowedCount = 0;
   #deniedCount = 0;
 
   constructor(options: AuthorizerOptions) {
     this.#options = options;
+  }
+
+  /** Changes with the ACLs. */
+  get version(): number {
+    return this.#version;
   }
 
   get aclCount(): number {
@@ -79,10 +85,12 @@ export class StandardAuthorizer {
 
   setAcl(id: string, acl: Acl): void {
     this.#acls.set(id, acl);
+    this.#version++;
   }
 
   removeAcl(id: string): void {
     this.#acls.delete(id);
+    this.#version++;
   }
 
   /** All ACLs are loaded. Before that only super users are served. */

@@ -47,7 +47,7 @@ export class DirectoryGenerations {
     for (const { directory } of all) waiting.delete(directory);
     for (const { directory } of all.filter(isPlaceholder)) waiting.add(directory);
     const directories = this.#online.filter((directory) => !waiting.has(directory));
-    const next = Math.max(0, ...Object.values(this.#known)) + 1;
+    const next = Object.values(this.#known).reduce((most, one) => Math.max(most, one), 0) + 1;
     for (const directory of directories)
       if (this.#write(directory, { ...this.#known, [directory.id!]: next }))
         this.#known[directory.id!] = next;

@@ -20,15 +20,15 @@ export class LogSpace {
   }
 
   get isFull(): boolean {
-    return this.#directory.isFull && !this.#isOnReserve;
+    return this.#directory.isFull && !this.#isOnReserve();
   }
 
   /** Frees space for a write if the log needs it. Call the result in the same turn, before producers use up the rest. */
   borrow(): (() => void) | undefined {
-    return this.#isOnReserve ? this.#reserves.release(this.#directory) : undefined;
+    return this.#isOnReserve() ? this.#reserves.release(this.#directory) : undefined;
   }
 
-  get #isOnReserve(): boolean {
+  #isOnReserve(): boolean {
     return this.usesReserve && this.#directory.isFull && this.#reserves.hasSpare(this.#directory);
   }
 }

@@ -14,7 +14,7 @@ import { addHeader } from "../segments/header-digest.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import { UNKNOWN } from "../segments/segment-summary.ts";
 import { noValidBatch } from "../storage-error.ts";
-import type { FileReads } from "./file-reads.ts";
+import { readNow, type FileReads } from "./file-reads.ts";
 import type { ReadBuffers } from "./read-buffers.ts";
 
 /** A client that asks for the same offset after this time may have refused the last response. */
@@ -70,12 +70,28 @@ export class ReadVerifier {
     if (isDue) yield* this.#finish(start, endPosition);
   }
 
+  /** Verifies batches whose pages are cached. Handing those reads to another thread would cost more than the reads. */
+  *verifyCached(start: ReadStart, endPosition: number): FileReads<void> {
+    readNow(this.#scan(start, endPosition, Infinity));
+    yield* this.#finish(start, endPosition);
+  }
+
   /** Reads batches and verifies them. It stops after the first batch that reaches `timestamp`, and returns that. */
   *verifyFile(
     start: ReadStart,
     endPosition: number,
     timestamp = Infinity,
   ): FileReads<Buffer | undefined> {
+    const { found, reached } = yield* this.#scan(start, endPosition, timestamp);
+    yield* this.#finish(start, reached);
+    return found;
+  }
+
+  *#scan(
+    start: ReadStart,
+    endPosition: number,
+    timestamp: number,
+  ): FileReads<{ found: Buffer | undefined; reached: number }> {
     const { segment } = start;
     const windowBytes = timestamp === Infinity ? WHOLE_WINDOW_BYTES : SEARCH_WINDOW_BYTES;
     const buffer = this.#buffers.take(Math.min(windowBytes, endPosition - start.position));
@@ -90,8 +106,7 @@ export class ReadVerifier {
     this.#buffers.give(buffer);
     if (found === undefined && scan.scanEnd !== "whole")
       throw noValidBatch(segment.file.path, scan.position);
-    yield* this.#finish(start, scan.position + scan.sizeBytes);
-    return found;
+    return { found, reached: scan.position + scan.sizeBytes };
   }
 
   #isRepeated(offset: number, nowMs: number): boolean {

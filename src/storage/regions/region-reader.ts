@@ -10,6 +10,8 @@ export const LOAD_BYTES_MAX = 8 * 1024 * 1024;
 
 const NO_BYTES = new Uint8Array(0);
 const lastByte = new Uint8Array(1);
+/** The scans never wait, so they can share one buffer. */
+const headers = Buffer.allocUnsafeSlow(HEADER_WINDOW_BYTES);
 
 /** The start of the batch with an offset, or the end of a segment. */
 export interface Boundary {
@@ -124,6 +126,6 @@ export class RegionReader {
   }
 
   #headersFrom({ position }: Boundary): BatchScan {
-    return new BatchScan(this.#segment.file, position, this.#segment.sizeBytes, "headers");
+    return new BatchScan(this.#segment.file, position, this.#segment.sizeBytes, "headers", headers);
   }
 }

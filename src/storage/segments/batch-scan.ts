@@ -80,7 +80,7 @@ export class BatchScan {
 
   /** Moves to the next batch. False at the end, and at a cut or damaged batch: see {@link scanEnd}. */
   next(): boolean {
-    this.position = this.#nextPosition;
+    this.position = this.#nextPosition();
     this.sizeBytes = 0;
     const left = this.#end - this.position;
     if (left === 0) return this.#stop("whole");
@@ -100,7 +100,7 @@ export class BatchScan {
 
   /** Like {@link next} in `headers` mode, but yields its read. */
   *nextHeader(): FileReads<boolean> {
-    const position = this.#nextPosition;
+    const position = this.#nextPosition();
     const length = Math.min(this.#end - position, BATCH_HEADER_BYTES);
     if (length > 0 && !this.#has(position, length)) yield* this.#load(position, length);
     return this.next();
@@ -110,13 +110,13 @@ export class BatchScan {
   *nextWhole(): FileReads<boolean> {
     // The first read gives the size of the batch.
     for (let reads = 0; reads < 2 && !this.isNextLoaded; reads++)
-      yield* this.#load(this.#nextPosition, this.#neededBytes(this.#nextPosition));
+      yield* this.#load(this.#nextPosition(), this.#neededBytes(this.#nextPosition()));
     return this.next();
   }
 
   /** Whether {@link next} needs no read. That spares a loop over small batches a generator for each. */
   get isNextLoaded(): boolean {
-    const position = this.#nextPosition;
+    const position = this.#nextPosition();
     return position >= this.#end || this.#has(position, this.#neededBytes(position));
   }
 
@@ -128,7 +128,7 @@ export class BatchScan {
     return size > left ? header : Math.max(size, header);
   }
 
-  get #nextPosition(): number {
+  #nextPosition(): number {
     let position = this.position + this.sizeBytes;
     const { holes } = this.#source;
     if (holes === undefined || holes.length === 0) return position;

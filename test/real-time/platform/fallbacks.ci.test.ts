@@ -1,5 +1,6 @@
 /** A path that relies on Node's internals or on native calls falls back with one warning if it does not work. */
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import { test, type TestContext } from "node:test";
@@ -116,4 +117,19 @@ test("each reason for not using sendfile is named", () => {
     "sendfile is used only with Node",
     "the optional package @koromix/koffi-linux-arm64 is not installed or does not load",
   ]);
+});
+
+test("bytes are not written to a descriptor that is no socket", (t) => {
+  const program = `
+    import { openSync } from "node:fs";
+    import { writeDirectly } from ${JSON.stringify(import.meta.resolve("../../../src/platform/node/direct-writes.ts"))};
+    const socket = { writable: true, writableLength: 0, _handle: { fd: openSync("/dev/null", "w") } };
+    console.log([1, 2].map((bytes) => writeDirectly(socket, Buffer.alloc(bytes))).join());`;
+  const options = { encoding: "utf8", signal: t.signal } as const;
+  const { stdout, stderr } = spawnSync(
+    process.execPath,
+    ["--input-type=module", "-e", program],
+    options,
+  );
+  assert.deepEqual([stdout, stderr.match(/MoldauWarning/g)?.length], ["0,0\n", 1]);
 });
