@@ -12,9 +12,9 @@ export interface SessionRequest {
   readonly follower: { readonly brokerId: number; readonly brokerEpoch: number } | undefined;
   readonly rack: string | undefined;
   /** `undefined` if the client may read all topics. */
-  readonly accessScope: string | undefined;
-  /** The epoch of the follower's registration in the present metadata. */
-  readonly registeredEpoch: () => number;
+  readonly identity: string | undefined;
+  /** The present epoch of a follower's registration, or the present version of a consumer's ACLs. */
+  readonly termsEpoch: () => number;
 }
 
 function hasSameTerms(one: SessionRequest, other: SessionRequest | undefined): boolean {
@@ -23,7 +23,7 @@ function hasSameTerms(one: SessionRequest, other: SessionRequest | undefined): b
     one.follower?.brokerId === other.follower?.brokerId &&
     one.follower?.brokerEpoch === other.follower?.brokerEpoch &&
     one.rack === other.rack &&
-    one.accessScope === other.accessScope
+    one.identity === other.identity
   );
 }
 
@@ -66,7 +66,7 @@ export class ActivePartitions implements FetchSource {
   readonly #waiting = new Set<PendingFetch>();
   /** The newest request; `undefined` before the first incremental one, and after the end of the session. */
   #request: SessionRequest | undefined;
-  #registeredEpoch = -1;
+  #termsEpoch = -1;
 
   get size(): number {
     return this.#active.size;
@@ -107,10 +107,9 @@ export class ActivePartitions implements FetchSource {
 
   /** Makes all partitions active after a change that none of them reports. */
   checkIdle(request: SessionRequest): void {
-    const epoch = request.registeredEpoch();
-    if (epoch !== this.#registeredEpoch || !hasSameTerms(request, this.#request))
-      this.#activateAll();
-    this.#registeredEpoch = epoch;
+    const epoch = request.termsEpoch();
+    if (epoch !== this.#termsEpoch || !hasSameTerms(request, this.#request)) this.#activateAll();
+    this.#termsEpoch = epoch;
     for (const { isOffline } of this.#directories) if (isOffline) this.#activateAll();
   }
 

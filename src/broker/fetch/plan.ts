@@ -101,10 +101,12 @@ export function* planFetch(
   }
   const partitions = session?.partitions ?? wanted;
   const checked = mayReplicate ? undefined : access;
-  const registeredEpoch = (): number =>
-    (follower && metadata.image.brokers.get(follower.brokerId)?.epoch) ?? -1;
+  const termsEpoch = (): number =>
+    (follower === undefined
+      ? checked?.aclVersion
+      : metadata.image.brokers.get(follower.brokerId)?.epoch) ?? -1;
   const sessionRequest = incremental
-    ? { atMs: nowMs, apiVersion, follower, rack, accessScope: checked?.scope, registeredEpoch }
+    ? { atMs: nowMs, apiVersion, follower, rack, identity: checked?.identity, termsEpoch }
     : undefined;
   if (sessionRequest !== undefined) session?.active.begin(sessionRequest);
   const mayRead =
@@ -136,8 +138,12 @@ function readRightsOf(
   const names = [...partitions].map(({ topic }) => topic).filter((name) => name !== "");
   const known = new Set(names);
   const readable = access.topicsFor(READ, names);
-  // An idle partition may become active during the fetch, and the name of a topic id may become known.
-  return (topic) => (known.has(topic) ? readable.has(topic) : access.toTopic(READ, topic));
+  const { aclVersion } = access;
+  // During the fetch the ACLs may change, an idle partition may become active, and the name of a topic id may become known.
+  return (topic) =>
+    known.has(topic) && access.aclVersion === aclVersion
+      ? readable.has(topic)
+      : access.toTopic(READ, topic);
 }
 
 /** Brokers send their id; clients −1, or −2 to read from any replica. */

@@ -79,8 +79,13 @@ export class SessionLeader extends ManagedReplicas {
     context: RequestContext;
     response: Promise<FetchResponseInput>;
   } {
+    const aclVersion = (): number => Number(this.isAllowed);
     const access: Partial<Access> = {
-      scope: String(this.isAllowed),
+      identity: "client",
+      get aclVersion() {
+        return aclVersion();
+      },
+      toTopic: () => this.isAllowed,
       toCluster: () => this.isAllowed,
       topicsFor: (_, names) => new Set(this.isAllowed ? names : []),
     };

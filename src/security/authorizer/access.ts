@@ -40,9 +40,13 @@ export class Access {
     return `${type}:${name}`;
   }
 
-  /** Two requests to a node that have the same scope have the same permissions. */
-  get scope(): string {
-    return `${this.#authorizer.version} ${this.#requester.clientAddress} ${this.principal}`;
+  /** Requests with the same identity have the same permissions, until {@link aclVersion} changes. */
+  get identity(): string {
+    return `${this.#requester.clientAddress} ${this.principal}`;
+  }
+
+  get aclVersion(): number {
+    return this.#authorizer.version;
   }
 
   toCluster(operation: AclOperation, logged: Logged = {}): boolean {
