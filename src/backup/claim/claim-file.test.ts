@@ -52,3 +52,15 @@ test("a damaged file has no note", () => {
     assert.deepEqual(open().note, text === TEXT ? NOTE : undefined);
   }
 });
+
+test("the sample with a checksum is read, and has no note after a flip of any bit", async () => {
+  const { clock, disk, open } = arrange();
+  const sample = Buffer.from(`3814600704\n${TEXT}`);
+  await clock.wait(open().save(NOTE));
+  assert.deepEqual([disk.readFile("/data/bucket-claim"), open().note], [sample, NOTE]);
+  for (let bit = 0; bit < 8 * sample.length; bit++) {
+    const flipped = sample.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit % 8)) : byte));
+    writeFileAtomically(disk, "/data/bucket-claim", flipped);
+    assert.equal(open().note, undefined);
+  }
+});

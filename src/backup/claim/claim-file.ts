@@ -1,3 +1,4 @@
+import { crc32c } from "../../core/crc32c.ts";
 import { DiskError, writeFileAtomicallyAsync, type Disk } from "../../platform/disk.ts";
 import { formatBinding, parseBinding, type Binding } from "./binding.ts";
 
@@ -45,10 +46,17 @@ export class ClaimFile {
 }
 
 function formatNote({ state, sequence, binding, url }: ClaimNote): string {
-  return `${state} ${sequence}\n${formatBinding(binding)}\n${url}\n`;
+  return withChecksum(`${state} ${sequence}\n${formatBinding(binding)}\n${url}\n`);
 }
 
-function parseNote(text: string): ClaimNote | undefined {
+function withChecksum(text: string): string {
+  return `${crc32c(Buffer.from(text))}\n${text}`;
+}
+
+/** Earlier versions wrote no checksum. */
+function parseNote(content: string): ClaimNote | undefined {
+  const text = content.replace(/^\d+\n/, "");
+  if (text !== content && withChecksum(text) !== content) return undefined;
   const [, name, sequence, bindingText, url = ""] = /^(\w+) (\d+)\n(.+)\n(.+)\n$/.exec(text) ?? [];
   const state = STATES.find((known) => known === name);
   const binding = parseBinding(bindingText);

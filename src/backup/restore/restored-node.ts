@@ -7,8 +7,10 @@ import { ConfigResourceType } from "../../metadata/image.ts";
 import { encodeClusterRecord } from "../../metadata/record-codec.ts";
 import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
+import { QuorumCheckpoint, storedElection } from "../../raft/damage/quorum-checkpoint.ts";
 import { MetadataDirectory } from "../../raft/log/metadata-directory.ts";
 import { LOCK_FILE, makeDurableDirectory } from "../../storage/directories/log-directory.ts";
+import { writeInventoryId } from "../../storage/inventory/inventory-id.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import { storageSettingsOf } from "../../storage/storage-settings.ts";
 import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
@@ -27,6 +29,7 @@ import { inheritProtection } from "../../controller/protection-file.ts";
 
 /** Broker epochs are offsets, so the log continues above the one in the snapshot. */
 const SNAPSHOT_ID = { offset: RESTORED_BROKER_EPOCH + 1, epoch: 1 };
+const ELECTION = { epoch: SNAPSHOT_ID.epoch, leaderId: undefined, voted: undefined };
 /**
  * Maximum number of logs downloaded concurrently, because a small log mostly waits for the bucket. Each holds
  * one copy in memory.
@@ -153,6 +156,10 @@ export async function writeNode(node: RestoreNode, source: NodeSource): Promise<
     }
     inheritProtection(platform.disk, manager.metadataDirectory.path, plan);
     await writeLogs(manager, config, source);
+    makeDurableDirectory(platform.disk, manager.metadataFolder);
+    // Otherwise the first start would ignore the inventories, and a replica that has lost a segment could lead.
+    writeInventoryId(platform.disk, manager.metadataFolder, manager.inventoryId);
+    platform.disk.syncDirectory(manager.metadataFolder);
     if (quorum !== undefined) {
       const kraftVersion = quorum.kind === "static" ? 0 : 1;
       const voters = votersOf(quorum, {
@@ -165,17 +172,13 @@ export async function writeNode(node: RestoreNode, source: NodeSource): Promise<
         kraftVersion,
         voters,
       };
-      makeDurableDirectory(platform.disk, manager.metadataFolder);
       const directory = new MetadataDirectory(platform, manager.metadataFolder);
-      directory.writeElection(
-        { epoch: SNAPSHOT_ID.epoch, leaderId: undefined, voted: undefined },
-        kraftVersion,
-        [],
-      );
+      directory.writeElection(ELECTION, kraftVersion, []);
       await directory.write(
         header,
         Array.from(restoredRecords(plan.image, cluster), (record) => encodeClusterRecord(record)),
       );
+      await noteSnapshot(manager, voters?.ids ?? []);
     }
     await manager.close({ brokerEpoch: RESTORED_BROKER_EPOCH });
   } finally {
@@ -185,6 +188,21 @@ export async function writeNode(node: RestoreNode, source: NodeSource): Promise<
     .directories()
     .find(({ isOffline, isLoaded, isFull }) => isOffline || isFull || !isLoaded);
   if (failed !== undefined) throw unwritable(failed.path);
+}
+
+/** Lets the first start notice that the snapshot is lost, instead of beginning an empty cluster. */
+function noteSnapshot(manager: LogManager, voterIds: readonly number[]): Promise<void> {
+  return new QuorumCheckpoint(manager.disk, manager.metadataFolder).write({
+    inventoryId: manager.inventoryId,
+    directoryId: manager.metadataDirectory.id ?? ZERO_UUID,
+    end: SNAPSHOT_ID,
+    committed: SNAPSHOT_ID.offset,
+    snapshot: SNAPSHOT_ID,
+    sums: [],
+    voterIds,
+    elections: [storedElection(ELECTION)],
+    marker: undefined,
+  });
 }
 
 /** After a failure no further log is started, and running downloads finish before the files are closed. */

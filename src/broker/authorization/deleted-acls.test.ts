@@ -86,12 +86,15 @@ for (const [kind, open, right, refusal] of [
         await controller.send(deleteAcls, {
           filters: [{ ...any, resourceNameFilter: resourceName, operation }],
         });
-        await node.pause(30_000);
+        if (kind === "share") await node.pause(30_000);
         assert.equal(
           await node.produce("t", buildBatch([{ timestamp: 0, key: null, value: null }])),
           0,
         );
-        assert.deepEqual((await waiting).responses, []);
+        assert.deepEqual(
+          (await waiting).responses.map(({ partitions }) => errorName(partitions[0]!.errorCode)),
+          kind === "share" ? [] : [refusal],
+        );
         const last = await next(2);
         assert.equal(
           errorName(last.responses[0]?.partitions[0]?.errorCode ?? last.errorCode),

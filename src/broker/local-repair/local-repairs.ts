@@ -117,7 +117,7 @@ export class LocalRepairs {
       };
     const detail =
       failure === undefined
-        ? "The records are being downloaded from the bucket."
+        ? "The records are being downloaded from the bucket. After a crash, the broker first waits until it knows that no clone uses the bucket."
         : `The repair from the bucket fails, and is retried: ${failure.message}. ${waitingRemedy(partition)}`;
     return { isDownloading: true, detail };
   }

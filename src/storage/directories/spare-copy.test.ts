@@ -39,6 +39,7 @@ test("a directory keeps its identity after any damage to meta.properties", () =>
   for (let at = 0; at < sound.length; at++) {
     harms.push(
       () => disk.flipBits(PATH, at, 1 << (at % 8)),
+      () => disk.flipBits(PATH, at, 0xa7),
       () => write(sound.slice(0, at)),
       () => write(sound.slice(0, at).padEnd(sound.length, "\0")),
     );

@@ -2,6 +2,7 @@
  * A checksummed copy of a small text file that has no checksum itself. Operators and other programs may rewrite the file,
  * so only a difference that is typical of a disk counts as damage. After any other change the copy is renewed.
  */
+import { isUtf8 } from "node:buffer";
 import { basename } from "node:path";
 import type { Logger } from "../../logging/logger.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
@@ -73,6 +74,7 @@ function damageOf(bytes: Buffer | undefined, copy: Buffer): string | undefined {
     return "it is shorter than it was";
   if (bytes.length !== copy.length || bytes.equals(copy)) return undefined;
   if (bytes.every((byte, at) => byte === 0 || byte === copy[at])) return "a part of it is zeroed";
+  if (!isUtf8(bytes) && isUtf8(copy)) return "a part of it is no longer text";
   const [mask = 0, ...others] = bytes.map((byte, at) => byte ^ copy[at]!).filter(Boolean);
   return others.length === 0 && (mask & (mask - 1)) === 0 ? "one bit has changed" : undefined;
 }

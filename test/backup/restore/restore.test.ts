@@ -107,6 +107,7 @@ test("machines that restore by themselves form one cluster, in which a forgotten
     const { disk } = host.start().platform;
     disk.removeTree("/data/orders-0");
     disk.remove("/data/.kafka_cleanshutdown");
+    disk.remove("/data/moldau-inventory");
     host.kill();
     await tiered.cluster.start(CONTROLLER);
     for (const id of tiered.brokerIds) await tiered.start(id);
