@@ -60,11 +60,9 @@ export async function acceptLoss(mender: LogMender, options: LossOptions): Promi
       log.extendLostEnd(unusedFrom);
       plan = await planLoss(mender);
     }
-    if (plan.unplaced.some(({ next }) => next === undefined)) {
+    if (plan.addedOffsets > 0) {
       // The markers get new offsets. The log takes no appends until they are written.
-      log.extendLostEnd(
-        log.logEndOffset + plan.unplaced.filter(({ next }) => next === undefined).length,
-      );
+      log.extendLostEnd(log.logEndOffset + plan.addedOffsets);
       plan = await planLoss(mender);
     }
     await options.beforeLoss?.(plan);

@@ -12,6 +12,8 @@ export interface LossPlan {
   readonly abortedTransactions: number;
   /** The markers for which the gaps have too few offsets. */
   readonly unplaced: readonly NeededMarker[];
+  /** The offsets that the log needs after its end for further markers. */
+  readonly addedOffsets: number;
   /** Whether the producer state shows the effects of the lost batches. */
   readonly knowsProducers: boolean;
 }
@@ -54,7 +56,22 @@ export async function planLoss(mender: LogMender): Promise<LossPlan> {
       const within = { fromOffset: needed.lastOffset + 1, toOffset: needed.beforeOffset };
       return !fillers.place(markerBatch(needed, needed.isAbort), within);
     });
-  return { gaps, fillers, abortedTransactions: markers.unknownCount, unplaced, knowsProducers };
+  const atEnd = unplaced.filter(({ next }) => next === undefined).length;
+  // The added offsets are a gap themselves, so the transactions that are open before them are aborted too.
+  const further = atEnd > 0 ? markers.openAfterGaps() : [];
+  const counted = new Set(
+    markers.needed.flatMap(({ next, producerId }) => (next ? [] : producerId)),
+  );
+  const abortedTransactions =
+    markers.unknownCount + further.filter(({ producerId }) => !counted.has(producerId)).length;
+  return {
+    gaps,
+    fillers,
+    abortedTransactions,
+    unplaced,
+    addedOffsets: atEnd + further.length,
+    knowsProducers,
+  };
 }
 
 /**

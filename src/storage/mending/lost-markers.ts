@@ -67,6 +67,11 @@ export class LostMarkers {
     );
   }
 
+  /** The open transactions that have a batch after the last gap. */
+  openAfterGaps(): OpenTransaction[] {
+    return [...this.#open.values()].filter(({ lastOffset }) => lastOffset > this.#lastGapOffset);
+  }
+
   openOf(producerId: number): OpenTransaction | undefined {
     return this.#open.get(producerId);
   }

@@ -90,3 +90,25 @@ test("a full disk leaves the log as it was, and the loss can be accepted later",
   model.endAll();
   await model.check(loss);
 });
+
+for (const later of [0, 1, 3]) {
+  test(`no transaction hangs if its marker needs a new offset while ${later} later ones are open`, async () => {
+    const model = new MendingModel(1, 0);
+    const { scene } = model;
+    const { disk } = scene.host;
+    await scene.start();
+    for (const producerId of [2, 3, 4]) model.produce(producerId, 1);
+    scene.log.roll();
+    model.end(4, "aborted");
+    scene.log.roll();
+    model.produce(0, 1);
+    for (const producerId of [5, 6, 7].slice(0, later)) model.produce(producerId, 1);
+    await scene.stop();
+    for (const path of disk.files()) if (/0003\.|snapshot$/.test(path)) disk.remove(path);
+    await model.start();
+    const loss = await scene.clock.wait(model.accept(false));
+    assert.equal(loss.abortedTransactions, 3 + later);
+    scene.log.advanceHighWatermark(scene.log.logEndOffset);
+    await model.check(loss);
+  });
+}
