@@ -18,7 +18,6 @@ const FREE_PIECES_MAX = 8;
 const freePieces: Buffer[] = [];
 
 const NO_BYTES = new Uint8Array(0);
-const RESOLVED = Promise.resolve();
 
 /**
  * Sends bytes and regions of files to a socket, in order, on the thread that owns the socket. Regions go through `sendfile` if possible.
@@ -202,9 +201,9 @@ function writeOne(socket: Socket, bytes: Uint8Array, done?: () => void): void {
   else callSoon(done);
 }
 
-/** A promise costs less than `process.nextTick` or `queueMicrotask`, which each allocate a resource for async hooks. */
-function callSoon(run: (() => void) | undefined): void {
-  if (run !== undefined) void RESOLVED.then(run);
+/** The socket's own callbacks use the same queue. A promise would be cheaper, but could overtake them. */
+function callSoon(done: (() => void) | undefined): void {
+  if (done !== undefined) process.nextTick(done);
 }
 
 function takePiece(): Buffer {
