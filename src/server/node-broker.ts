@@ -41,7 +41,9 @@ export interface NodeBrokerOptions {
 /** Puts the broker of a node together with its coordinators, tiered storage and backup. */
 export function makeBroker(options: NodeBrokerOptions): Broker {
   const { config, platform, logger, logManager, listeners, routes, security, tiering } = options;
-  const { incarnationId, quorum, channel, brokerWatches } = options.roles;
+  const { quorum, channel, brokerWatches } = options.roles;
+  // With another id than that of its registration, the broker would take itself for a clone.
+  const incarnationId = (): string => (options.roles.lifecycle ?? options.roles).incarnationId;
   return new Broker({
     nodeId: config.nodeId,
     clusterId: logManager.clusterId,

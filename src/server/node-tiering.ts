@@ -32,7 +32,10 @@ export function tieringMakerOf(
     quorum,
     incarnationId,
     security,
-  }: Pick<NodeRoles, "quorum" | "incarnationId"> & { readonly security: NodeSecurity },
+  }: Pick<NodeRoles, "quorum"> & {
+    readonly incarnationId: () => string;
+    readonly security: NodeSecurity;
+  },
 ): BrokerOptions["makeTiering"] {
   const settings = tieringConfigOf(config);
   if (settings === undefined || !config.get("process.roles").includes("broker")) return undefined;

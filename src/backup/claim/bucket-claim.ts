@@ -37,7 +37,8 @@ export interface BucketClaimOptions extends Pick<
   "store" | "clock" | "logger" | "brokerId"
 > {
   readonly clusterId: string;
-  readonly incarnationId: Uuid;
+  /** That of the present registration. A broker registers again if loading shows that it has lost records. */
+  readonly incarnationId: () => Uuid;
   readonly cluster: ClaimingCluster;
   readonly file: ClaimFile;
   readonly heartbeatMs: number;
@@ -220,7 +221,11 @@ export class BucketClaim {
     const note = this.#note;
     const isOnlyBroker = cluster.members().length === 1;
     const facts = { url, binding, note, heartbeats, isOnlyBroker, startedAtMs: this.#startedAtMs };
-    const admission = decideAdmission({ ...this.#options, ...facts });
+    const admission = decideAdmission({
+      ...this.#options,
+      ...facts,
+      incarnationId: this.#options.incarnationId(),
+    });
     if (admission.kind === "copied-disk") {
       await this.#saveState("copy", binding);
       throw copiedDisk(url);
@@ -259,7 +264,7 @@ export class BucketClaim {
       isStopped: this.#abort.signal.aborted,
       sequence: this.#note?.sequence ?? baseSequence,
       binding: formatBinding(binding),
-      incarnationId,
+      incarnationId: incarnationId(),
       members: cluster.members(),
     };
     await store.put(
@@ -286,7 +291,7 @@ export class BucketClaim {
     const found = await unlessLost(readObject(store, heartbeatSchema, key));
     return (
       found !== undefined &&
-      found.incarnationId !== incarnationId &&
+      found.incarnationId !== incarnationId() &&
       found.sequence > baseSequence &&
       found.timeMs >= this.#startedAtMs
     );

@@ -70,7 +70,7 @@ export class ClaimWorld extends SimWorld {
       logger: silentLogger,
       brokerId,
       clusterId: "old",
-      incarnationId,
+      incarnationId: () => incarnationId,
       cluster,
       file: new ClaimFile(disk, ""),
       heartbeatMs: HEARTBEAT_MS,

@@ -98,6 +98,11 @@ export class BrokerLifecycle {
     return this.#brokerEpoch;
   }
 
+  /** {@link withdrawCleanStop} changes it. */
+  get incarnationId(): Uuid {
+    return this.#incarnationId;
+  }
+
   /** Sends the registration. {@link unfence} waits for the response. */
   register(): void {
     const { nodeId, controller } = this.#options;

@@ -113,7 +113,7 @@ export class LocalRepairs {
     if (verdict !== undefined)
       return {
         isDownloading: false,
-        detail: `The bucket has no usable copy of the offsets ${formatSpans(verdict.lacking)}. ${remedy}`,
+        detail: `The bucket has no usable copy of the offsets ${formatSpans(verdict.lacking)}. If this topic was restored since the last recovery point, its source still has them: restore it again under another name. ${remedy}`,
       };
     const detail =
       failure === undefined

@@ -221,6 +221,7 @@ export class ReplicaManager {
     }
     const wasLeader = known.isLeader;
     const epochBefore = known.leaderEpoch;
+    this.#syncIfReliedOn(known, state);
     known.update(state);
     // A deleted file stays readable while it is open.
     if (this.checksFiles && known.isLeader && !wasLeader) known.log.checks.checkFiles();
@@ -231,6 +232,23 @@ export class ReplicaManager {
     } else if (wasLeader && !known.isLeader) {
       changes.resigned.push(known);
     }
+  }
+
+  /**
+   * Syncs a new replica that has caught up, and one that remains when another is removed. The removed one may have had the only synced
+   * copy of old records, and damage to unsynced ones would look like the torn end of a crash.
+   */
+  #syncIfReliedOn({ log, state, folderState }: Partition, next: Partition["state"]): void {
+    const { nodeId } = this.#options;
+    const hasCaughtUp =
+      folderState !== "found" && !state.isr.includes(nodeId) && next.isr.includes(nodeId);
+    if (!hasCaughtUp && state.replicas.every((id) => next.replicas.includes(id))) return;
+    // The log directory handles a failure.
+    if (log.unflushedBytes > 0)
+      void log.flush().then(
+        () => log.listing.record(),
+        () => undefined,
+      );
   }
 
   #openSoon({ id, name }: TopicImage, index: number, { mayWait } = { mayWait: true }): void {

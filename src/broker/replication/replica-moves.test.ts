@@ -309,3 +309,15 @@ test("a move that is taken back at any moment reports no failure", async () => {
     assert.deepEqual([setting.lines, setting.folders], [[], ["/a/orders-0"]], `step ${steps}`);
   }
 });
+
+test("the inventory of the new directory lists a moved log before the old one is deleted", async (t) => {
+  const it = new Setting();
+  let listedTo: number | undefined;
+  t.mock.method(it.logs, "deleteReplaced", () => {
+    const { listing, name } = it.first.log;
+    if (listing.inventory?.isSaved === true) listedTo = listing.inventory.get(name)?.endOffset;
+  });
+  await it.begin(it.first);
+  await it.finish();
+  assert.equal(listedTo, RECORDS.length);
+});

@@ -213,6 +213,7 @@ export class ReplicaMoves {
       throw error;
     }
     if (moved.logStartOffset > 0) await moved.savedStart.save();
+    await moved.listing.record();
     logManager.deleteReplaced(log, moved);
   }
 

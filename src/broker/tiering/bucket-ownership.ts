@@ -24,7 +24,7 @@ export interface BucketOwnershipOptions extends TaskGroupOptions, BrokerClusterO
   readonly settings: TieringConfig;
   readonly disk: Disk;
   readonly clusterId: string;
-  readonly incarnationId: Uuid;
+  readonly incarnationId: () => Uuid;
 }
 
 /** Maintains the claim of a broker that may change its bucket, with or without backups. */

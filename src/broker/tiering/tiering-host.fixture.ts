@@ -67,7 +67,7 @@ export class TieringHost extends ManagedReplicas {
       ...this.platform,
       nodeId: NODE,
       clusterId: "cluster",
-      incarnationId: TOPIC_ID,
+      incarnationId: () => TOPIC_ID,
       listenerName: "PLAINTEXT",
       config: this.config,
       settings: tieringConfigOf(this.config),

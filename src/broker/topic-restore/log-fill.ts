@@ -78,6 +78,7 @@ export class LogFill {
     log.advanceHighWatermark(log.logEndOffset);
     log.advanceLogStartOffset(logStartOffset);
     await log.flush({ complete: true });
+    await log.listing.record();
   }
 
   /** Whether the log ends with a record that was written after the saved ones. */
