@@ -50,7 +50,9 @@ export class SocketWriter {
    * descriptors of the regions after that. A write after the end sends nothing.
    */
   write(chunks: readonly Chunk[], done?: () => void): void {
-    if (this.#queue.isEmpty && !this.#isEnding && chunks.length > 0 && hasNoRegion(chunks)) {
+    // TLS finishes an empty write late, and nothing shows that it is pending, so later writes would be done before it.
+    const endsWithBytes = (chunks.at(-1)?.length ?? 0) > 0;
+    if (this.#queue.isEmpty && !this.#isEnding && endsWithBytes && hasNoRegion(chunks)) {
       writeBytes(this.#socket, chunks, done);
       return;
     }
