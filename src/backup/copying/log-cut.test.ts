@@ -94,3 +94,20 @@ test("records are lost if the log is shorter or has another epoch, unless they w
     );
   }
 });
+
+test("a compacted log has lost nothing if it has a later record of the saved epoch", async () => {
+  const scene = await TieredScene.filled();
+  const { log } = scene;
+  const cut = await open(scene, []);
+  for (const compact of [false, true]) {
+    log.config = { ...log.config, compact };
+    const verdicts = [1, 2, 3, 4].map((epoch) => {
+      const leaderEpochs = [{ epoch, startOffset: 0 }];
+      return cut.hasLost(
+        savedLogOf({ ...empty, logStartOffset: 0, endOffset: 6, leaderEpochs }),
+        8,
+      );
+    });
+    assert.deepEqual(verdicts, [true, false, !compact, true]);
+  }
+});

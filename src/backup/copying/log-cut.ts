@@ -81,7 +81,13 @@ export class LogCut {
   /** Whether this log, up to `endOffset`, lacks records that were committed before and were not deleted. */
   hasLost(saved: SavedLog, endOffset: number): boolean {
     if (saved.isEmpty || saved.endOffset <= this.logStartOffset) return false;
-    return endOffset < saved.endOffset || this.epochOf(saved.endOffset - 1) !== saved.lastEpoch;
+    if (endOffset < saved.endOffset) return true;
+    // A replica that was copied after a compaction may lack the start of an epoch. A later record of that epoch proves the same history.
+    const hasLaterRecord = this.leaderEpochs.some(
+      ({ epoch, startOffset }) => epoch === saved.lastEpoch && startOffset >= saved.endOffset,
+    );
+    if (this.log.config.compact && hasLaterRecord) return false;
+    return this.epochOf(saved.endOffset - 1) !== saved.lastEpoch;
   }
 
   release(): void {
