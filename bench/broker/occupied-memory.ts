@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { totalmem } from "node:os";
 
-/** Fills its memory, says so, and exits with its parent. Huge pages make that several times faster. */
+/** Fills its memory, says so, and exits with its parent. */
 const PROGRAM = `
 globalThis.parts = Array.from({ length: Number(process.argv[1]) / 1e8 }, () => Buffer.alloc(1e8, 1));
 console.log("full");
@@ -13,6 +13,7 @@ process.stdin.resume();
 export async function occupyMemory(leftBytes: number): Promise<Disposable> {
   const child = spawn(process.execPath, ["-e", PROGRAM, String(totalmem() - leftBytes)], {
     stdio: ["pipe", "pipe", "inherit"],
+    // Huge pages need fewer page faults.
     env: { ...process.env, GLIBC_TUNABLES: "glibc.malloc.hugetlb=1" },
   });
   await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
