@@ -86,11 +86,15 @@ const parts: ReadonlyMap<string, Part> = new Map(
       tests: ["test/real-time/connections"],
     },
     chaos: {
-      about: "kills and damaged files of three nodes, with every connection on a network thread",
-      commands: (seed) => [
-        ["chaos", "--nodes", "3", "--cycles", "10", "--transactions"],
-        ["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`],
-      ],
+      about: "kills of three nodes, with every connection on a network thread",
+      commands: () => [["chaos", "--nodes", "3", "--cycles", "10", "--transactions"]],
+      env: ALL_ON_THREADS,
+      debian: CLIENT_PROGRAMS,
+    },
+    // Both runs limit the time of a start, so they must not share the processor.
+    repairs: {
+      about: "damaged files of three nodes, with every connection on a network thread",
+      commands: (seed) => [["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`]],
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
