@@ -2,7 +2,7 @@
 import { fstatSync, writeSync } from "node:fs";
 import type { Socket } from "node:net";
 import process from "node:process";
-import { warnOfFallback } from "./fallback.ts";
+import { warnOfFallback } from "../../core/fallback.ts";
 import { READS_IN_PLACE } from "./receiving.ts";
 
 export interface WrittenSocket extends Socket {

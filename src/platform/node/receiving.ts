@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { copyBytes } from "../../core/bytes.ts";
 import { notifyPeerEnd, type Connection, type Receiver } from "../network.ts";
-import { warnOfFallback } from "./fallback.ts";
+import { warnOfFallback } from "../../core/fallback.ts";
 
 /**
  * Whether sockets can read into the receiver's buffers. That needs private parts of Node's sockets, which Bun and Deno

@@ -2,7 +2,7 @@ import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import { messageOf } from "../../core/errors.ts";
 import { nativeModule } from "../../core/native-module.ts";
 import type { FileRegion } from "../file-region.ts";
-import { warnOfFallback } from "./fallback.ts";
+import { warnOfFallback } from "../../core/fallback.ts";
 import {
   KOFFI_PACKAGES,
   SYSTEM_CALLS,

@@ -5,10 +5,13 @@ import { hasNoRegion, isRegion, type Chunk, type FileRegion } from "../file-regi
 import { WriteQueue, type QueuedWrite } from "../write-queue.ts";
 import { writeDirectly, type WrittenSocket } from "./direct-writes.ts";
 import { readThreads } from "./disk-threads.ts";
-import { warnOfFallback } from "./fallback.ts";
+import { warnOfFallback } from "../../core/fallback.ts";
 import { sendfile, type Sendfile } from "./sendfile.ts";
-import { PIECE_BYTES } from "./tls-writes.ts";
 
+/** A piece and its copies fit into the cache of a processor. */
+export const PIECE_BYTES = 256 * 1024;
+/** For a chunk of this size, a write of its own costs less than a copy into a piece. */
+const LARGE_CHUNK_BYTES = 64 * 1024;
 /** Node cannot wait for room in a socket without bytes to write, so it gets this much of a region when the socket is full. */
 const WAITING_PIECE_BYTES = 4096;
 /** The pages of a region are cached when it is written. After this time they may have been evicted. */
@@ -27,7 +30,7 @@ const NO_BYTES = new Uint8Array(0);
  */
 export class SocketWriter {
   readonly #socket: WrittenSocket;
-  /** Writes with regions, and the writes behind them. All others go to the socket at once. */
+  /** Writes with regions, large writes with TLS, and the writes behind them. All others go to the socket at once. */
   readonly #queue = new WriteQueue();
   /** The piece that is being filled or sent, and the number of its bytes that the socket has not been given. */
   #piece: Buffer | undefined;
@@ -52,7 +55,8 @@ export class SocketWriter {
   write(chunks: readonly Chunk[], done?: () => void): void {
     // TLS finishes an empty write late, and nothing shows that it is pending, so later writes would be done before it.
     const endsWithBytes = (chunks.at(-1)?.length ?? 0) > 0;
-    if (this.#queue.isEmpty && !this.#isEnding && endsWithBytes && hasNoRegion(chunks)) {
+    const isNext = this.#queue.isEmpty && !this.#isEnding;
+    if (isNext && endsWithBytes && hasNoRegion(chunks) && !this.#needsPieces(chunks)) {
       writeBytes(this.#socket, chunks, done);
       return;
     }
@@ -64,6 +68,12 @@ export class SocketWriter {
   end(): void {
     this.#isEnding = true;
     this.#sendAll();
+  }
+
+  /** Node would encrypt a large write in one turn of the event loop, and keep the result in memory until the peer has read it. */
+  #needsPieces(chunks: readonly Uint8Array[]): boolean {
+    if (this.#socket.encrypted !== true) return false;
+    return chunks.reduce((sum, { length }) => sum + length, 0) > PIECE_BYTES;
   }
 
   #resume(): void {
@@ -96,7 +106,7 @@ export class SocketWriter {
   #sendNext(write: QueuedWrite): void {
     const calls = this.#socket.encrypted === true ? undefined : sendfile();
     if (typeof calls !== "object") {
-      this.#piece = takePiece();
+      this.#sendThroughSocket(write);
       return;
     }
     // The number is never kept, because it belongs to another connection or file once the socket is closed.
@@ -109,6 +119,17 @@ export class SocketWriter {
       "large fetches copy their records, because sockets do not show their descriptors",
     );
     this.#piece = takePiece();
+  }
+
+  #sendThroughSocket(write: QueuedWrite): void {
+    const rest = write.rest();
+    if (!isLarge(rest)) {
+      this.#piece = takePiece();
+      return;
+    }
+    const part = rest.subarray(0, PIECE_BYTES);
+    write.advance(part.length);
+    this.#writeAndWait(part);
   }
 
   #sendDirectly(write: QueuedWrite, calls: Sendfile, descriptor: number): void {
@@ -129,7 +150,8 @@ export class SocketWriter {
   /** Small chunks share a piece with the regions around them, so that they need no TLS record and no system call of their own. */
   #fillOrSend(write: QueuedWrite, piece: Buffer): void {
     const filledBytes = this.#filledBytes;
-    if (filledBytes === piece.length || write.leftBytes === 0) {
+    const isFull = filledBytes === piece.length || write.leftBytes === 0;
+    if (isFull || (filledBytes > 0 && isLarge(write.chunk))) {
       this.#filledBytes = 0;
       this.#writeAndWait(piece.subarray(0, filledBytes));
       return;
@@ -206,6 +228,10 @@ function writeOne(socket: Socket, bytes: Uint8Array, done?: () => void): void {
 /** The socket's own callbacks use the same queue. A promise would be cheaper, but could overtake them. */
 function callSoon(done: (() => void) | undefined): void {
   if (done !== undefined) process.nextTick(done);
+}
+
+function isLarge(chunk: Chunk): chunk is Uint8Array {
+  return !isRegion(chunk) && chunk.length >= LARGE_CHUNK_BYTES;
 }
 
 function takePiece(): Buffer {

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import * as stream from "node:stream";
 import * as tls from "node:tls";
 import { messageOf } from "../../core/errors.ts";
-import { warnOfFallback } from "./fallback.ts";
+import { warnOfFallback } from "../../core/fallback.ts";
 import { READS_IN_PLACE } from "./receiving.ts";
 import { RECORD_BYTES } from "./tls.ts";
 

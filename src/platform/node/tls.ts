@@ -15,7 +15,6 @@ import { networkError } from "./network-error.ts";
 import { handOn, noteCopiedRead, passPeerEnd, READS_IN_PLACE } from "./receiving.ts";
 import { setSocketOptions } from "./socket-options.ts";
 import { SocketWriter } from "./socket-writer.ts";
-import { encryptInPieces } from "./tls-writes.ts";
 import { tlsErrorOf, tlsInterrupted, tlsOptionsError } from "./tls-error.ts";
 
 /** Maximal size of a TLS record, which is the most that Node delivers at once. */
@@ -93,7 +92,6 @@ export class TlsConnection implements Connection {
     this.#socket = socket;
     this.#writer = new SocketWriter(socket);
     this.#inbox = inbox;
-    encryptInPieces(socket);
     this.remoteAddress = plainAddress(socket.remoteAddress);
     this.remotePort = socket.remotePort ?? 0;
     this.localAddress = plainAddress(socket.localAddress);

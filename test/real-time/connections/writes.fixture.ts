@@ -11,7 +11,7 @@ import fc from "fast-check";
 import { isRegion, type Chunk } from "../../../src/platform/file-region.ts";
 import type { FrameReceiver } from "../../../src/platform/network-threads.ts";
 import type { Connection } from "../../../src/platform/network.ts";
-import { PIECE_BYTES } from "../../../src/platform/node/tls-writes.ts";
+import { PIECE_BYTES } from "../../../src/platform/node/socket-writer.ts";
 import {
   assertPrefix,
   content,

@@ -11,6 +11,7 @@ import { SYSTEM_CALLS, type Koffi, type NativeLibrary } from "../../../src/platf
 import { loadSendfile, sendfile, Sendfile } from "../../../src/platform/node/sendfile.ts";
 import { proveReuse } from "../../../src/platform/node/tls-reads.ts";
 import { WriteQueue } from "../../../src/platform/write-queue.ts";
+import { decodeInto, proveDecoder } from "../../../src/records/zstd-decoder.ts";
 import { openPath } from "../connections/paths.fixture.ts";
 import { checkRequests, endsDuringPauses } from "../connections/requests.fixture.ts";
 import { checkWrites, writeCases } from "../connections/writes.fixture.ts";
@@ -48,6 +49,18 @@ test("TLS sockets reuse their memory only if the right bytes arrive that way", a
     (socket) => socket.prependListener("data", (bytes: Buffer) => bytes.fill(0)),
   ];
   assert.deepEqual(await Promise.all(changes.map(proveReuse)), [true, false, false, false]);
+  assert.equal(warnings.length, 3);
+});
+
+test("a zstd decoder is reused only if it gives the right bytes and refuses damage", (t) => {
+  const warnings = warningsOf(t);
+  const decoders: (typeof decodeInto)[] = [
+    decodeInto,
+    () => assert.fail("a method is missing"),
+    (frame, output) => decodeInto(frame, output.subarray(1)),
+    (frame, output) => decodeInto(frame, output) ?? 5,
+  ];
+  assert.deepEqual(decoders.map(proveDecoder), [true, false, false, false]);
   assert.equal(warnings.length, 3);
 });
 
