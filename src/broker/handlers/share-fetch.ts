@@ -181,7 +181,8 @@ async function fetchAll(
   // waited for the state of another partition, it would use up their deliveries without seeing them.
   const found = [];
   for (const [key, where] of inTurn(session)) {
-    found.push({ key, where, partition: await finder.find(where) });
+    const finding = finder.find(where);
+    found.push({ key, where, partition: finding instanceof Promise ? await finding : finding });
   }
   for (const { key, where, partition } of found) {
     if (partition instanceof PendingRead) {
@@ -200,7 +201,7 @@ async function fetchAll(
     const isStillWanted = (): boolean =>
       broker.shareGroups.sessions.isOpen(session) && session.partitions.has(key);
     if (recordsLeft <= 0 || bytesLeft <= 0) continue;
-    const acquired = await partition.acquire({
+    const acquiring = partition.acquire({
       isStillWanted,
       memberId: session.memberId,
       maxBytes: Math.min(bytesLeft, PARTITION_BYTES_MAX),
@@ -209,6 +210,7 @@ async function fetchAll(
       batchSize: request.batchSize,
       mayDownload: bucket.mayDownload,
     });
+    const acquired = acquiring instanceof Promise ? await acquiring : acquiring;
     if (acquired.pending === undefined) idle.push(partition);
     else bucket.add(where, acquired.pending);
     if (acquired.errorCode !== ErrorCode.NONE)

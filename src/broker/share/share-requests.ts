@@ -33,15 +33,18 @@ export function checkShareMember(
   return { groupId, memberId, mayRead: readRightsOf(context, broker) };
 }
 
-/** Checks each topic of a request once. */
+/** Checks each topic of a request once, and again if the ACLs change while the request waits. */
 function readRightsOf(
   { access }: RequestContext,
   { metadata }: Uses<"metadata">,
 ): ShareMember["mayRead"] {
   const checked = new Map<Uuid, boolean>();
+  let aclVersion = access?.aclVersion;
   return (topicId) => {
     const topic = access === undefined ? undefined : metadata.topicName(topicId);
     if (access === undefined || topic === undefined) return true;
+    if (access.aclVersion !== aclVersion) checked.clear();
+    aclVersion = access.aclVersion;
     const isAllowed = checked.get(topicId) ?? access.toTopic(AclOperation.READ, topic);
     checked.set(topicId, isAllowed);
     return isAllowed;
@@ -69,7 +72,9 @@ export async function acknowledgePartition(
 ): Promise<ErrorCode> {
   if (!areValid(batches, isRenewal)) return ErrorCode.INVALID_REQUEST;
   if (!mayRead(where.topicId)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-  const partition = await shareGroups.find(groupId, where);
+  const found = shareGroups.find(groupId, where);
+  // Without a wait, the acknowledgements of a ShareFetch are applied before it locks more records.
+  const partition = found instanceof Promise ? await found : found;
   return partition instanceof SharePartition ? partition.acknowledge(memberId, batches) : partition;
 }
 
