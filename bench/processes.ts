@@ -15,12 +15,20 @@ export function mainThreadCpuSeconds(pid: number): number {
 
 /** The part of {@link cpuSeconds} that the JIT compilers of a JVM have used. For other processes it is 0. */
 export function compilerCpuSeconds(pid: number): number {
+  return threadCpuSeconds(pid, /^C\d Compiler/);
+}
+
+/** The same for the threads in which V8 compiles. They also help to collect garbage. */
+export function v8WorkerCpuSeconds(pid: number): number {
+  return threadCpuSeconds(pid, /^V8Worker/);
+}
+
+function threadCpuSeconds(pid: number, name: RegExp): number {
   let seconds = 0;
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
     const path = `/proc/${pid}/task/${thread}`;
     try {
-      if (/^C\d Compiler/.test(readFileSync(`${path}/comm`, "utf8")))
-        seconds += cpuSecondsIn(`${path}/stat`);
+      if (name.test(readFileSync(`${path}/comm`, "utf8"))) seconds += cpuSecondsIn(`${path}/stat`);
     } catch {
       // The thread has exited since it was listed.
     }

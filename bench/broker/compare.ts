@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { root } from "../../test/interop/cache.ts";
-import { compilerCpuSeconds, cpuSeconds } from "../processes.ts";
+import { compilerCpuSeconds, cpuSeconds, v8WorkerCpuSeconds } from "../processes.ts";
 import { printConditions, saveTable, valueText } from "../report.ts";
 import type { Contestant } from "./contestant.ts";
 import { LoadGenerator } from "./load-generator.ts";
@@ -18,11 +18,8 @@ import { COMPILER_SHARE_MAX, untilCompiled, type WarmUpRound } from "./warm-up.t
 
 const QUICK_FACTOR = 0.25;
 
-/** Nodes that share the cores compile more slowly, so each further node adds Kafka's time, and one round for Moldau. */
-interface WarmUp {
-  readonly kafkaMsMax: number;
-  readonly moldauRounds: number;
-}
+/** For each node. Moldau needs a limit even for saved figures, because the garbage collector may keep V8's threads busy. */
+const MOLDAU_WARM_UP_MS_MAX = 20_000;
 
 /** The warm-up of each load gets this share of the time of the suite's warm-up. */
 const LOAD_WARM_UP_SHARE = 0.2;
@@ -50,10 +47,11 @@ async function runRound({
   nodes,
   prepared,
 }: Turn): Promise<WarmUpRound & { readonly values: readonly number[] }> {
-  const [cpu, compiler] = [nodes.sum(cpuSeconds), nodes.sum(compilerCpuSeconds)];
+  const compilers = nodes.contestant.product === "kafka" ? compilerCpuSeconds : v8WorkerCpuSeconds;
+  const [cpu, compiler] = [nodes.sum(cpuSeconds), nodes.sum(compilers)];
   const startMs = performance.now();
   const values = await prepared.round();
-  const compilerShare = (nodes.sum(compilerCpuSeconds) - compiler) / (nodes.sum(cpuSeconds) - cpu);
+  const compilerShare = (nodes.sum(compilers) - compiler) / (nodes.sum(cpuSeconds) - cpu);
   const seconds = String(Math.round(process.uptime())).padStart(4);
   const compiling = compilerShare > 0 ? `  (compilers ${Math.round(compilerShare * 100)} %)` : "";
   const text = values.map(valueText).join("  ");
@@ -63,13 +61,12 @@ async function runRound({
   return { values, compilerShare, tookMs: performance.now() - startMs };
 }
 
-/** Resolves with `false` if Apache Kafka is still compiling at the limit. */
-async function warmUp(turn: Turn, { kafkaMsMax, moldauRounds }: WarmUp): Promise<boolean> {
+/** Resolves with `false` if Apache Kafka is still compiling at the limit. Nodes that share the cores compile more slowly. */
+async function warmUp(turn: Turn, kafkaMsMax: number): Promise<boolean> {
   const { contestant, brokers } = turn.nodes;
-  if (contestant.product === "kafka")
-    return untilCompiled(() => runRound(turn), kafkaMsMax * brokers.length);
-  for (let round = 0; round < moldauRounds + brokers.length - 1; round++) await runRound(turn);
-  return true;
+  const isKafka = contestant.product === "kafka";
+  const limitMs = (isKafka ? kafkaMsMax : MOLDAU_WARM_UP_MS_MAX) * brokers.length;
+  return (await untilCompiled(() => runRound(turn), limitMs)) || !isKafka;
 }
 
 async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<void> {
@@ -79,12 +76,7 @@ async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<voi
     const turn = { load, nodes, prepared: await load.prepare(nodes, context) };
     turns.push(turn);
     if (options.quick || load.isCold === true || load.isLong === true) continue;
-    if (
-      !(await warmUp(turn, {
-        kafkaMsMax: options.warmUpMsMax * LOAD_WARM_UP_SHARE,
-        moldauRounds: 1,
-      }))
-    )
+    if (!(await warmUp(turn, options.warmUpMsMax * LOAD_WARM_UP_SHARE)))
       for (const metric of load.metrics) samples.markCompiling(metric);
   }
   for (let round = 0; round < options.rounds; round++) {
@@ -93,7 +85,7 @@ async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<voi
       if (round > 0 && load.singleRoundFor?.includes(name) === true) continue;
       const { values, compilerShare } = await runRound(turn);
       samples.add(name, load.metrics, values);
-      if (load.isLong === true && compilerShare > COMPILER_SHARE_MAX)
+      if (load.isLong === true && name === "kafka" && compilerShare > COMPILER_SHARE_MAX)
         for (const metric of load.metrics) samples.markCompiling(metric);
     }
     // The order alternates, so that a drift of the machine affects all contestants equally.
@@ -116,10 +108,7 @@ async function measureTogether(
     if (firstLoad !== undefined && load.isCold !== true) {
       for (const nodes of all) {
         const prepared = await firstLoad.prepare(nodes, context);
-        await warmUp(
-          { load: firstLoad, nodes, prepared },
-          { kafkaMsMax: options.warmUpMsMax, moldauRounds: 2 },
-        );
+        await warmUp({ load: firstLoad, nodes, prepared }, options.warmUpMsMax);
       }
       firstLoad = undefined;
     }
@@ -181,5 +170,5 @@ export async function compareBrokers(suite: Suite, args: readonly string[]): Pro
     samples.print(contestants.map(({ name }) => name));
   }
   if (options.counts) storeRows(file, samples.medians(build));
-  if (options.save) save(suite, file, build);
+  if (options.save) save({ ...suite, runs: options.runs }, file, build);
 }

@@ -13,6 +13,8 @@ const SUSTAINED_MEMORY_FACTOR = 1.15;
 
 export interface Options {
   readonly rounds: number;
+  /** The number of separate runs whose range is saved. */
+  readonly runs: number;
   readonly quick: boolean;
   readonly keep: boolean;
   /** Whether the run is complete enough to count for a saved table. */
@@ -34,6 +36,7 @@ const FLAGS = {
   keep: { type: "boolean", default: false },
   save: { type: "boolean", default: false },
   rounds: { type: "string" },
+  runs: { type: "string" },
   "warm-up": { type: "string" },
   gigabytes: { type: "string" },
   memory: { type: "string" },
@@ -59,6 +62,11 @@ bench/README.md describes them, and the other benchmarks.`);
   process.exit(2);
 }
 
+function countOf(given: string | number, usage: (problem: string) => never): number {
+  const count = Number(given);
+  return Number.isInteger(count) && count >= 1 ? count : usage(`${given} is not a count`);
+}
+
 export function parseOptions(suite: Suite, args: readonly string[]): Options {
   const names = new Set(suite.loads.flatMap((load) => load.names));
   const usage: (problem: string) => never = (problem) => refuse(problem, names);
@@ -68,8 +76,7 @@ export function parseOptions(suite: Suite, args: readonly string[]): Options {
     options: FLAGS,
   });
   const { quick, keep, save, target, baseline, threads, gigabytes } = values;
-  const rounds = Number(values.rounds ?? (quick ? 1 : ROUNDS));
-  if (!Number.isInteger(rounds) || rounds < 1) usage(`--rounds ${values.rounds} is not a count`);
+  const rounds = countOf(values.rounds ?? (quick ? 1 : ROUNDS), usage);
   const warmUpMsMax = Number(values["warm-up"] ?? (save ? Infinity : WARM_UP_SECONDS)) * 1000;
   if (!(warmUpMsMax > 0)) usage(`--warm-up ${values["warm-up"]} is not a number of seconds`);
   const memoryBytes = values.memory === undefined ? undefined : Number(values.memory) * 1e9;
@@ -111,6 +118,7 @@ export function parseOptions(suite: Suite, args: readonly string[]): Options {
       : load.names.some((name) => positionals.includes(name));
   return {
     rounds,
+    runs: countOf(values.runs ?? suite.runs, usage),
     quick,
     keep,
     counts,

@@ -2,6 +2,7 @@ import { residentMegabytes } from "../processes.ts";
 import { createPartitions, failover, manyPartitions } from "./cluster-loads.ts";
 import { everydayLoads } from "./everyday-loads.ts";
 import { besideKafka, type Goal, type Load } from "./load.ts";
+import { producerPerformance } from "./producer-performance.ts";
 import {
   consumeLoad,
   latency,
@@ -33,7 +34,7 @@ const COMPRESSING = { cpu: besideKafka("at most", 0.85) };
 const AS_FAST = besideKafka("at least", 1);
 
 function withThreads(ratio: number): Goal {
-  return { of: "threads", beside: "baseline", is: "at most", ratio };
+  return { of: "threads", beside: "moldau", is: "at most", ratio };
 }
 
 /** A JVM compiles code after a number of calls, and small batches make many calls in a short time. */
@@ -57,6 +58,20 @@ const produceSingle = produceLoad({
   label: "produce 200 B, one record per batch",
   recordBytes: 200,
   producer: { "batch.size": 0, "linger.ms": 0, "buffer.memory": 1024 * 1024 },
+});
+
+/** The kind of connection that a network thread makes slower. */
+const smallWithTls = produceLoad({
+  names: ["tls-small"],
+  label: "produce 500 B with TLS, one request at a time",
+  usesTls: true,
+  recordBytes: 500,
+  producer: {
+    "batch.size": 0,
+    "linger.ms": 0,
+    "buffer.memory": 65_536,
+    "max.in.flight.requests.per.connection": 1,
+  },
 });
 
 const oneNode: Suite = {
@@ -83,6 +98,7 @@ const oneNode: Suite = {
       producer: { "batch.size": 16_384 },
     }),
     { ...produceSingle, isOptional: true },
+    { ...smallWithTls, isOptional: true },
     produceLoad({
       names: ["lz4"],
       label: "produce with lz4",
@@ -153,11 +169,8 @@ const cluster: Suite = {
   warmUp,
   loads: [
     failover,
-    produceLoad({
-      names: ["produce-1k"],
-      label: "produce 1 KB",
-      goals: { throughput: besideKafka("at least", 1.5), cpu: besideKafka("at most", 0.42) },
-    }),
+    producerPerformance,
+    produceLoad({ names: ["produce-1k"], label: "produce 1 KB" }),
     produceAndConsume,
     latency,
     createPartitions,

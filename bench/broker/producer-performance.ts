@@ -1,0 +1,40 @@
+/** The load of `kafka-producer-perf-test`, with the default settings of its producer. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { javaToolsClassPath } from "../../test/interop/cache.ts";
+import { besideKafka, type Load } from "./load.ts";
+import type { Nodes } from "./nodes.ts";
+
+const RECORD_BYTES = 1000;
+const WARM_UP_RECORDS = 6_000_000;
+/** Each round starts a cold JVM, so it must be long. */
+const ROUND_RECORDS = 1_000_000;
+
+async function produce(nodes: Nodes, topic: string, records: number): Promise<number[]> {
+  const client = { ...nodes.clientSettings(), acks: "all" };
+  const tool = ["-cp", await javaToolsClassPath(), "org.apache.kafka.tools.ProducerPerformance"];
+  const load = `--topic ${topic} --num-records ${records} --record-size ${RECORD_BYTES} --throughput -1`;
+  const settings = Object.entries(client).map((entry) => entry.join("="));
+  const args = ["-Xmx512M", ...tool, ...load.split(" "), "--producer-props", ...settings];
+  const cpuBefore = nodes.cpuSeconds;
+  const { stdout } = await promisify(execFile)("java", args);
+  const perSecond = new RegExp(`^${records} records sent, (\\d+)`, "m").exec(stdout)?.[1];
+  if (perSecond === undefined) throw new Error(`not all records were sent:\n${stdout}`);
+  const gigabytes = (records * RECORD_BYTES) / 1e9;
+  return [(Number(perSecond) * RECORD_BYTES) / 1e6, (nodes.cpuSeconds - cpuBefore) / gigabytes];
+}
+
+export const producerPerformance: Load = {
+  names: ["perf-test"],
+  metrics: [
+    { name: "kafka-producer-perf-test", unit: "MB/s", goal: besideKafka("at least", 1.5) },
+    { name: "kafka-producer-perf-test: CPU", unit: "CPU-s/GB", goal: besideKafka("at most", 0.42) },
+  ],
+  isLong: true,
+  async prepare(nodes, { factor }) {
+    const run = (records: number): Promise<number[]> =>
+      nodes.withTopic((topic) => produce(nodes, topic, records * factor));
+    await run(WARM_UP_RECORDS);
+    return { round: () => run(ROUND_RECORDS) };
+  },
+};
