@@ -28,7 +28,7 @@ export interface Handover {
 
 /** The network threads of one node. A thread starts when a connection needs it, and exits when it has been without one for a while. */
 export interface NetworkThreadPool {
-  /** Like {@link Network.listen}, but TLS connections go to a thread before their handshake, because they cannot move later. */
+  /** Like {@link Network.listen}, but a TLS connection may go to a thread before its handshake, because it cannot move later. */
   readonly listen: Network["listen"];
   /**
    * Gives a started connection to a thread, which collects its large frames from then on. The connection must not be paused, and
@@ -47,6 +47,8 @@ export interface NetworkThreadPoolOptions {
   /** Returns the module of a thread, which calls `serveConnections` with a {@link FrameInspector}. */
   readonly entry: () => URL;
   readonly threadsMax: number;
+  /** Whether a new TLS connection from this address goes to a thread. */
+  readonly takesHandshake: (address: string) => boolean;
   /** A thread is ready for connections. */
   readonly onStarted: () => void;
   /** A thread has crashed, which closed its connections, or it could not start. */

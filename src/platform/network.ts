@@ -108,6 +108,8 @@ export interface Connection {
   readonly sendsRegions?: boolean;
   /** Whether a network thread reads the regions to encrypt them, instead of using `sendfile`. */
   readonly encryptsRegions?: boolean;
+  /** Whether this thread encrypts for the connection, which therefore cannot move to a network thread. */
+  readonly encryptsHere?: boolean;
   /** Why `sendsRegions` is false, as a clause for the log. */
   readonly whyNoRegions?: string | undefined;
   /** Begins receiving; called once. */

@@ -45,7 +45,7 @@ function findingsOf({ topicData }: ProduceRequest, frame: Buffer): Float64Array 
       for (const number of findingsOfBatch({ at, length }, scan)) findings.push(number);
     }
   }
-  return Float64Array.from(findings);
+  return new Float64Array(findings);
 }
 
 function isOneSoundBatch(records: Buffer): boolean {

@@ -80,6 +80,7 @@ export interface Incoming {
 
 /** A TLS connection after its handshake. */
 export class TlsConnection implements Connection {
+  readonly encryptsHere = true;
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly localAddress: string;

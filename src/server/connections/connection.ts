@@ -195,7 +195,7 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
     this.#connection = connection;
     this.#host = host;
     this.#frames = new IncomingFrames(host.buffers, host.loginFrameBytesMax ?? host.frameBytesMax);
-    if (host.loginFrameBytesMax === undefined) this.#load = host.placement?.newLoad();
+    if (host.loginFrameBytesMax === undefined) this.#load = host.placement?.newLoad(connection);
     this.remoteAddress = connection.remoteAddress;
     this.remotePort = connection.remotePort;
     this.principal = ANONYMOUS;
@@ -212,7 +212,7 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
     this.principal = principal;
     this.#host.onLoggedIn?.(this);
     this.#frames.frameBytesMax = this.#host.frameBytesMax;
-    this.#load ??= this.#host.placement?.newLoad();
+    this.#load ??= this.#host.placement?.newLoad(this.#connection);
   }
 
   /** Whether a response may contain regions of files. */
@@ -420,7 +420,7 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
 
   /** Offers a busy connection to the network threads, in a turn in which its socket is not being read. */
   #moveIfBusy(): void {
-    if (this.#threadState !== "main" || this.#load?.isBusy !== true) return;
+    if (this.#threadState !== "main" || this.#load?.shouldMove !== true) return;
     this.#threadState = "moving";
     this.#host.clock.defer(() => {
       const { missingBytes } = this.#frames;

@@ -23,6 +23,11 @@ const LOAD_WINDOW_MS = 1000;
 const REQUEST_BYTES_MIN = 32 * 1024;
 /** A connection is busy when its recent requests have moved this many bytes beyond that minimum. */
 const BUSY_BYTES = 1024 * 1024;
+/** For so long after an address had a busy TLS connection, its new TLS connections go to threads. */
+const BUSY_ADDRESS_MS = 10 * 60_000;
+const BUSY_ADDRESSES_MAX = 1000;
+
+type Peer = Pick<Connection, "remoteAddress" | "encryptsHere" | "encryptsRegions">;
 
 export interface ThreadPlacementOptions {
   readonly threads: NetworkThreads;
@@ -37,6 +42,10 @@ export class ThreadPlacement {
   readonly #options: ThreadPlacementOptions;
   readonly #pool: NetworkThreadPool;
   readonly #stopFollowing: () => void;
+  /** When each address last had a busy TLS connection. */
+  readonly #busyAddresses = new Map<string, number>();
+  readonly #logger: Logger;
+  #hasAdvised = false;
   #threadsMax: number;
   #windowStartMs = -Infinity;
   #windowBytes = 0;
@@ -45,10 +54,16 @@ export class ThreadPlacement {
     const { config, threads } = options;
     const logger = options.logger.child({ module: "server" });
     this.#options = options;
+    this.#logger = logger;
     this.#threadsMax = threadsMaxOf(options);
     this.#pool = threads.createPool({
       entry: programUrl,
       threadsMax: this.#threadsMax,
+      // Most connections make small requests, which cost more on a thread, and the load is unknown before the handshake.
+      takesHandshake: (address) =>
+        threads.takesEveryConnection ||
+        config.isExplicit(SETTING) ||
+        this.#busyAddresses.has(address),
       onStarted: () =>
         logger.info("a network thread has started", { threadsMax: this.#threadsMax }),
       onFailed: (error, connections) =>
@@ -89,12 +104,26 @@ export class ThreadPlacement {
     if (nowMs - this.#windowStartMs >= LOAD_WINDOW_MS) {
       this.#windowStartMs = nowMs;
       this.#windowBytes = 0;
+      for (const [address, atMs] of this.#busyAddresses)
+        if (nowMs - atMs >= BUSY_ADDRESS_MS) this.#busyAddresses.delete(address);
     }
     this.#windowBytes += bytes;
   }
 
-  newLoad(): ConnectionLoad {
-    return new ConnectionLoad(this);
+  noteBusyTls({ remoteAddress, encryptsHere }: Peer, nowMs: number): void {
+    const addresses = this.#busyAddresses;
+    if (addresses.size < BUSY_ADDRESSES_MAX || addresses.has(remoteAddress))
+      addresses.set(remoteAddress, nowMs);
+    if (encryptsHere !== true || this.#hasAdvised || this.#options.config.isExplicit(SETTING))
+      return;
+    this.#hasAdvised = true;
+    this.#logger.info(
+      `the main thread serves a busy TLS connection of ${remoteAddress} until that client reconnects; with ${SETTING}=3, all new TLS connections go to network threads`,
+    );
+  }
+
+  newLoad(peer: Peer): ConnectionLoad {
+    return new ConnectionLoad(this, peer);
   }
 
   take(connection: Connection, handover: Handover): Connection | undefined {
@@ -116,29 +145,36 @@ export class ThreadPlacement {
 /** Measures whether one connection is busy with large requests or responses. */
 export class ConnectionLoad {
   readonly #placement: ThreadPlacement;
+  readonly #peer: Peer;
+  readonly #usesTls: boolean;
   #surplusBytes = 0;
 
-  constructor(placement: ThreadPlacement) {
+  constructor(placement: ThreadPlacement, peer: Peer) {
     this.#placement = placement;
+    this.#peer = peer;
+    this.#usesTls = peer.encryptsHere === true || peer.encryptsRegions === true;
   }
 
-  get isBusy(): boolean {
-    return this.#placement.wants(this.#surplusBytes);
+  get shouldMove(): boolean {
+    return this.#placement.wants(this.#surplusBytes) && this.#peer.encryptsHere !== true;
   }
 
+  /** Without TLS, the size of a request does not count: a thread would save the main thread little, and add much CPU time. */
   requested(bytes: number, nowMs: number): void {
-    this.#add(bytes - REQUEST_BYTES_MIN);
     this.#placement.count(bytes, nowMs);
+    this.#add((this.#usesTls ? bytes : 0) - REQUEST_BYTES_MIN, nowMs);
   }
 
   responded(bytes: number, nowMs: number): void {
-    this.#add(bytes);
     this.#placement.count(bytes, nowMs);
+    this.#add(bytes, nowMs);
   }
 
   /** The upper bound lets a connection stop being busy soon after its requests have become small. */
-  #add(bytes: number): void {
+  #add(bytes: number, nowMs: number): void {
     this.#surplusBytes = Math.min(Math.max(0, this.#surplusBytes + bytes), 2 * BUSY_BYTES);
+    if (this.#usesTls && this.#placement.wants(this.#surplusBytes))
+      this.#placement.noteBusyTls(this.#peer, nowMs);
   }
 }
 

@@ -92,6 +92,7 @@ async function listen(t: TestContext, isTls: boolean, entry = PROGRAM) {
   const pool = nodeNetworkThreads.createPool({
     entry: () => entry,
     threadsMax: 2,
+    takesHandshake: () => true,
     onStarted: () => undefined,
     onFailed: (error, connectionCount) => failures.push(`${error.message} (${connectionCount})`),
     onUnavailable: (reason) => failures.push(reason),

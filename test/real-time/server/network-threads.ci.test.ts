@@ -50,6 +50,11 @@ async function fetchBatch(client: RawClient, fetchOffset: number, maxWaitMs = 0)
   return response.responses[0]!.partitions[0]!.records!;
 }
 
+/** Only its responses make a connection without TLS move. */
+async function produceAndFetch(client: RawClient): Promise<void> {
+  await fetchBatch(client, (await produce(client, batchOf(0))).baseOffset);
+}
+
 /**
  * Starts a node on a machine with this number of cores. Its clock runs a hundred times too slowly for durations, so that the
  * loads of these tests count as high on any machine.
@@ -121,13 +126,13 @@ test("with few open files a node has fewer threads, and connections leave them t
   assert.equal(node.connectionCount, connections - 3 * 6);
 });
 
-test("busy producers and consumers move and keep every byte, and a client with small requests stays", async (t) => {
+test("clients with large responses move and keep every byte, and a client that only produces stays", async (t) => {
   const { newClient, movedCount, untilMoved } = await start(t, 4);
-  const [producer, consumer, small] = [await newClient(), await newClient(), await newClient()];
+  const [producer, consumer, other] = [await newClient(), await newClient(), await newClient()];
   let count = 0;
   const produceFive = () =>
     Promise.all([0, 1, 2, 3, 4].map(() => produce(producer, batchOf(count++))));
-  await untilMoved(produceFive);
+  await untilMoved(() => produceFive().then(() => fetchBatch(producer, 0)));
   const offsets = (await produceFive()).map(({ baseOffset }) => baseOffset);
   assert.deepEqual(
     offsets,
@@ -143,14 +148,14 @@ test("busy producers and consumers move and keep every byte, and a client with s
   await untilMoved(() => check(0));
   for (let offset = 0; offset < count; offset++) await check(offset);
   for (let i = 0; i < 300; i++)
-    assert.equal((await produce(small, batchOf(i, 10_000))).error, "NONE");
+    assert.equal((await produce(other, batchOf(i, 100_000))).error, "NONE");
   assert.equal(movedCount(), 2);
 });
 
 test("a connection on a thread is refused what any other is refused", async (t) => {
   const { newClient, untilMoved, admin } = await start(t, 4, ["socket.request.max.bytes=700000"]);
   const producer = await newClient();
-  await untilMoved(() => produce(producer, batchOf(0)));
+  await untilMoved(() => produceAndFetch(producer));
   const damaged = Buffer.from(batchOf(0));
   damaged[1000]! ^= 1;
   assert.equal((await produce(producer, damaged)).error, "CORRUPT_MESSAGE");
@@ -167,7 +172,7 @@ test("a connection on a thread is refused what any other is refused", async (t) 
 test("a quota delays the requests of a connection on a thread", async (t) => {
   const { newClient, untilMoved, admin } = await start(t, 4);
   const [producer, consumer] = [await newClient(), await newClient()];
-  await untilMoved(() => produce(producer, batchOf(0)));
+  await untilMoved(() => produceAndFetch(producer));
   await admin.alterClientQuotas([
     { entity: { "client-id": "test" }, quotas: { producer_byte_rate: 1 } },
   ]);
@@ -195,7 +200,11 @@ test("a producer with acks=0 may close as soon as it has sent, and its place amo
     );
     return new Promise((resolve) => socket.write(request, resolve));
   };
-  await untilMoved(send);
+  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: LARGE_BYTES }];
+  const body = { topics: [{ topic: TOPIC, partitions }] };
+  const fetch = encodeRequest(fetchRequest, 12, { correlationId: 0, clientId: "test" }, body);
+  socket.resume();
+  await untilMoved(() => send().then(() => socket.write(Buffer.concat(fetch))));
   const connectionCount = node.connectionCount;
   for (let i = 0; i < 20; i++) void send();
   socket.end();
@@ -211,7 +220,7 @@ test("the setting turns the threads on and off in a running node", async (t) => 
     { type: "broker", name: `${node.nodeId}` },
     { "num.network.threads": "3" },
   );
-  await untilMoved(() => produce(producer, batchOf(0)));
+  await untilMoved(() => produceAndFetch(producer));
   await admin.alterConfigs(
     { type: "broker", name: `${node.nodeId}` },
     { "num.network.threads": "1" },

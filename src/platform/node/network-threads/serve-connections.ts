@@ -15,6 +15,7 @@ import { receiveSocket } from "./socket-transfer.ts";
 
 /** The start of a large frame is read into this buffer and copied. Its rest is read into shared memory directly. */
 const READ_BUFFER_BYTES = 64 * 1024;
+const POST_LATER_MS = 5;
 
 /** Makes this worker thread a network thread. */
 export function serveConnections(inspect: FrameInspector): void {
@@ -31,6 +32,8 @@ class ThreadProgram implements ServingThread {
   readonly #connections = new Map<number, ServedConnection>();
   readonly #tlsServers = new Map<number, Promise<TlsServer>>();
   #outbox: FromThread[] = [];
+  #isFlushScheduled = false;
+  #laterFlush: NodeJS.Timeout | undefined;
   #nextTlsId = -1;
 
   constructor(port: MessagePort, memory: ThreadMemory, inspect: FrameInspector) {
@@ -49,7 +52,14 @@ class ThreadProgram implements ServingThread {
 
   /** The messages of one turn of the event loop go together, which wakes the main thread only once. */
   post(message: FromThread): void {
-    if (this.#outbox.push(message) === 1) setImmediate(this.#flush);
+    this.#outbox.push(message);
+    if (!this.#isFlushScheduled) setImmediate(this.#flush);
+    this.#isFlushScheduled = true;
+  }
+
+  postLater(message: FromThread): void {
+    this.#outbox.push(message);
+    this.#laterFlush ??= setTimeout(this.#flush, POST_LATER_MS);
   }
 
   forget(id: number): void {
@@ -57,7 +67,10 @@ class ThreadProgram implements ServingThread {
   }
 
   readonly #flush = (): void => {
-    this.#port.postMessage(this.#outbox, []);
+    clearTimeout(this.#laterFlush);
+    this.#laterFlush = undefined;
+    this.#isFlushScheduled = false;
+    if (this.#outbox.length > 0) this.#port.postMessage(this.#outbox, []);
     this.#outbox = [];
   };
 

@@ -13,6 +13,9 @@ const MESSAGE_WEIGHT_MIN = 1024;
 /** A byte of a frame weighs less, because the shared memory has a bound of its own. */
 const FRAME_BYTES_PER_WEIGHT = 8;
 
+/** A write of up to this size holds so little memory that the main thread need not hear of its end at once. */
+const SMALL_WRITE_BYTES = 4096;
+
 /** While a frame arrives, the main thread hears of it this often, so that it does not take the connection for idle. */
 const PROGRESS_MS = 100;
 
@@ -21,6 +24,8 @@ export interface ServingThread extends CollectorMemory {
   readonly sentMemory: SharedArrayBuffer;
   readonly inspect: FrameInspector;
   post(message: FromThread): void;
+  /** The message waits a few milliseconds for the next one, which usually saves waking the main thread. The order is kept. */
+  postLater(message: FromThread): void;
   forget(id: number): void;
 }
 
@@ -98,7 +103,8 @@ export class ServedConnection implements Receiver {
       return all.subarray(at - part, at);
     });
     this.#openWrites++;
-    this.#connection.write(chunks, this.#written);
+    const isSmall = chunks.length === 1 && chunks[0]!.length <= SMALL_WRITE_BYTES;
+    this.#connection.write(chunks, () => this.#written(isSmall));
   }
 
   end(): void {
@@ -115,11 +121,13 @@ export class ServedConnection implements Receiver {
     this.#reportClosed();
   }
 
-  readonly #written = (): void => {
+  #written(isSmall: boolean): void {
     this.#openWrites--;
-    this.#thread.post({ kind: "sent", id: this.#id });
+    const message = { kind: "sent", id: this.#id } as const;
+    if (isSmall) this.#thread.postLater(message);
+    else this.#thread.post(message);
     this.#reportClosed();
-  };
+  }
 
   /** The main thread closes the files of regions after this message, so it waits until no write can use them. */
   #reportClosed(): void {

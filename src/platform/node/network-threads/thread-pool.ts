@@ -7,6 +7,7 @@ import type {
   NetworkThreads,
 } from "../../network-threads.ts";
 import type { Connection, Network } from "../../network.ts";
+import { plainAddress } from "../ip-address.ts";
 import { listenOnSockets, nodeNetwork } from "../network.ts";
 import { usableCores } from "../usable-cores.ts";
 import type { TlsListener } from "./network-thread.ts";
@@ -43,7 +44,8 @@ class NodeThreadPool implements NetworkThreadPool {
     const ownServer = await makeTlsServer(tls, accept);
     const listener: TlsListener = { ...tls, id: this.#listenerCount++, accept };
     const opened = await listenOnSockets(address, (socket) => {
-      if (this.#threadsMax === 0) ownServer.handshake(socket);
+      const isWanted = this.#options.takesHandshake(plainAddress(socket.remoteAddress));
+      if (this.#threadsMax === 0 || !isWanted) ownServer.handshake(socket);
       else void this.#handshake(socket, listener, ownServer.handshake);
     });
     return {
