@@ -60,6 +60,13 @@ const LEADER_VERSION = 10;
 const JOINS_VERSION = 12;
 /** From here clients are known to read zstd (KIP-110). */
 const ZSTD_VERSION = 7;
+/**
+ * So many bytes of plain batches are appended without an interruption, because they cost no more than one batch of that size.
+ * An interrupted request copies its records and shortens the turns of the next ones, so under load most would be interrupted.
+ */
+const STEP_BYTES = 1024 * 1024;
+/** Each batch counts as at least this much, for its system calls. */
+const BATCH_BYTES_MIN = STEP_BYTES / 16;
 
 /** An append that cannot be acknowledged yet. */
 interface UnacknowledgedAppend {
@@ -166,18 +173,35 @@ class Appends {
     const { topicData, transactionalId } = this.#request;
     if (transactionalId !== null) yield* this.#joinTransaction(transactionalId);
     if (this.#admitted !== undefined) yield this.#admitted;
+    let stepBytes = 0;
     for (let i = 0; i < topicData.length; i++) {
       const { name, topicId, partitionData } = topicData[i]!;
       if (partitionData.length === 0) continue;
       const partitionResponses: PartitionAnswer[] = [];
       this.#responses.push({ name, topicId, partitionResponses });
       for (let j = 0; j < partitionData.length; j++) {
-        if (j > 0 || i > 0) yield;
+        const costBytes = this.#costBytes(i, j);
+        stepBytes += costBytes;
+        if (stepBytes > STEP_BYTES && (j > 0 || i > 0)) {
+          stepBytes = costBytes;
+          yield;
+        }
         const answer = this.#append(i, j);
         if (!("large" in answer)) this.#add(partitionResponses, answer);
         else if (!(yield* this.#appendLarge(answer, i, j, partitionResponses))) return;
       }
     }
+  }
+
+  /** With compression or a slow disk, the size of a batch says little about its time. */
+  #costBytes(topicIndex: number, partitionIndex: number): number {
+    const { index } = this.#request.topicData[topicIndex]!.partitionData[partitionIndex]!;
+    const partition = this.#findPartition(topicIndex, index);
+    const records = this.#records.of(topicIndex, partitionIndex);
+    if (!(partition instanceof Partition) || records === undefined) return BATCH_BYTES_MIN;
+    const { config, throttle } = partition.log;
+    const isPlain = scanCostMs(records) === 0 && config.compressionType === "producer";
+    return isPlain && !throttle.isActive ? Math.max(records.length, BATCH_BYTES_MIN) : Infinity;
   }
 
   /** The steps of a request that has to wait for a slow disk; `undefined` if it need not. */
@@ -291,6 +315,7 @@ class Appends {
 
   finish(): ProduceAnswer | PendingResponse<ProduceAnswer> {
     const { acks } = this.#request;
+    this.#records.release();
     if (acks === ACKS_NONE) return this.#failed ? "close" : "none";
     const responses = this.#responses;
     const response: ProduceResponseInput = this.#failed

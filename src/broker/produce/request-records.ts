@@ -1,8 +1,12 @@
 import { copyBytes } from "../../core/bytes.ts";
 import type { ProduceRequest } from "../../protocol/messages/produce.ts";
+import { ReadBuffers } from "../../storage/reading/read-buffers.ts";
 import { scanCostMs } from "./scan-threads.ts";
 
 type Topics = ProduceRequest["topicData"];
+
+/** Copies reuse their memory, because V8 collects the whole heap after every few megabytes of new buffers. */
+const buffers = new ReadBuffers({ maxBytes: 8 * 1024 * 1024 });
 
 /**
  * The records of a produce request. They are read where they were received, in memory that is reused when
@@ -11,6 +15,7 @@ type Topics = ProduceRequest["topicData"];
 export class RequestRecords {
   readonly #topics: Topics;
   #copy: Buffer | undefined;
+  #taken: Buffer | undefined;
   /** Where the copied part began in the receive buffer. */
   #start = 0;
 
@@ -32,13 +37,19 @@ export class RequestRecords {
     return this.#received().length;
   }
 
-  /** Copies the part of the request that holds records, once: into `memory`, or else into a new buffer. */
+  /** Copies the part of the request that holds records, once: into `memory`, or else into a buffer of its own. */
   keep(memory?: Buffer): void {
     if (this.#copy !== undefined) return;
     const received = this.#received();
-    this.#copy = memory ?? Buffer.allocUnsafe(received.length);
+    this.#copy = memory ?? (this.#taken = buffers.take(received.length));
     copyBytes(received, this.#copy, 0);
     this.#start = received.byteOffset;
+  }
+
+  /** Gives up the copy, after the last use of the records. */
+  release(): void {
+    if (this.#taken !== undefined) buffers.give(this.#taken);
+    this.#taken = undefined;
   }
 
   #received(): Buffer {
