@@ -1,9 +1,10 @@
-/** The load of `kafka-producer-perf-test`, with the default settings of its producer. */
+/** The load of `kafka-producer-perf-test`, with the producer settings of the other loads. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { javaToolsClassPath } from "../../test/interop/cache.ts";
 import { besideKafka, type Load } from "./load.ts";
 import type { Nodes } from "./nodes.ts";
+import { PRODUCER } from "./record-loads.ts";
 
 const RECORD_BYTES = 1000;
 const WARM_UP_RECORDS = 6_000_000;
@@ -11,7 +12,7 @@ const WARM_UP_RECORDS = 6_000_000;
 const ROUND_RECORDS = 1_000_000;
 
 async function produce(nodes: Nodes, topic: string, records: number): Promise<number[]> {
-  const client = { ...nodes.clientSettings(), acks: "all" };
+  const client = { ...nodes.clientSettings(), ...PRODUCER };
   const tool = ["-cp", await javaToolsClassPath(), "org.apache.kafka.tools.ProducerPerformance"];
   const load = `--topic ${topic} --num-records ${records} --record-size ${RECORD_BYTES} --throughput -1`;
   const settings = Object.entries(client).map((entry) => entry.join("="));
