@@ -29,6 +29,8 @@ export interface ComputeThreads {
   readonly startCostMs: number;
   /** The CPU time that it takes to hand over a job and its result. */
   readonly jobCostMs: number;
+  /** Whether the event loop has lately had time to spare. Without this function it counts as busy. */
+  hasSpareTime?(): boolean;
   start<Job, Result>(
     program: ThreadProgram<Job, Result>,
     listener: ComputeListener<Result>,

@@ -17,6 +17,8 @@ export const REQUESTS_MAX = 32;
 export const REQUEST_BYTES_MAX = 2 * 1024 * 1024;
 /** A request is divided between threads into jobs that are worth this many hand-overs. */
 const JOB_COST_FACTOR = 4;
+/** An event loop with time to spare does less work than this itself, because a hand-over adds a quarter to its CPU time. */
+const SMALL_WORK_MS = 2;
 /** Threads end after a period without work. After a failure none starts until the next period. */
 export const PERIOD_MS = 10_000;
 /** About how many compressed bytes of JSON are checked in a millisecond. */
@@ -73,7 +75,8 @@ export class ScanThreads {
 
   /** Whether work of this cost is worth handing over. */
   isWorthwhile(costMs: number): boolean {
-    return this.#platform !== undefined && costMs > this.#platform.jobCostMs;
+    if (this.#platform === undefined || costMs <= this.#platform.jobCostMs) return false;
+    return costMs >= SMALL_WORK_MS || this.#platform.hasSpareTime?.() !== true;
   }
 
   /** Shared memory for the records of a request, until {@link release}; `undefined` if the threads cannot take it now. */

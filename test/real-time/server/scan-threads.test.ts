@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ScanThreads } from "../../../src/broker/produce/scan-threads.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeComputeThreads } from "../../../src/platform/node/compute-threads.ts";
 import { buildBatch } from "../../../src/records/build.ts";
 import { SimClock } from "../../../src/platform/simulated/clock.ts";
@@ -43,4 +44,13 @@ test("a thread whose program is missing reports its end", async () => {
     nodeComputeThreads.start(program, { onReady: reject, onResult: reject, onEnd });
   });
   assert.match(error.message, /missing\.js/);
+});
+
+test("an event loop with time to spare hands over only large work", () => {
+  const handedOver = (hasSpareTime: boolean): number[] => {
+    const computeThreads = { ...nodeComputeThreads, hasSpareTime: () => hasSpareTime };
+    const threads = new ScanThreads({ clock: nodeClock, logger: silentLogger, computeThreads });
+    return [0.05, 0.5, 5].filter((costMs) => threads.isWorthwhile(costMs));
+  };
+  assert.deepEqual([true, false].map(handedOver), [[5], [0.5, 5]]);
 });
