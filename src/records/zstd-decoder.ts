@@ -22,7 +22,8 @@ let isUsable = "Bun" in globalThis || "Deno" in globalThis ? false : undefined;
 
 /** Decodes exactly one whole frame. Returns its size, or `undefined` after a failure of any kind. */
 export function decodeInto(frame: Buffer, output: Buffer): number | undefined {
-  return (isUsable ??= proveDecoder(decode)) ? decode(frame, output) : undefined;
+  isUsable ??= proveDecoder(decode);
+  return isUsable ? decode(frame, output) : undefined;
 }
 
 /** Whether a decoder gives the right bytes for consecutive frames, and refuses a damaged one. Otherwise it warns. */
