@@ -86,7 +86,6 @@ for (const [kind, open, right, refusal] of [
         await controller.send(deleteAcls, {
           filters: [{ ...any, resourceNameFilter: resourceName, operation }],
         });
-        if (kind === "share") await node.pause(30_000);
         assert.equal(
           await node.produce("t", buildBatch([{ timestamp: 0, key: null, value: null }])),
           0,

@@ -58,6 +58,7 @@ async function handle(
   }
   const session = openSession(request, member, broker);
   if (typeof session === "number") return refuse(session);
+  const aclVersion = context.access?.aclVersion;
   const answers = new Answers();
   const acknowledged = acknowledge(request, member, broker, answers);
   if (request.shareSessionEpoch === FINAL_EPOCH) {
@@ -83,7 +84,8 @@ async function handle(
   if (wait.bytes > 1 && !(await untilAvailable(session, finder, wait, context, broker))) {
     return respond(broker, context, member, answers);
   }
-  for (;;) {
+  // After a change of the ACLs the member must ask again, so that its permissions are checked again.
+  while (context.access?.aclVersion === aclVersion) {
     const { shared, idle, bucket } = await fetchAll(request, session, finder, broker, answers);
     const deadlineMs =
       bucket.waitFor.size > 0 ? bucketDeadlineMs({ startMs, untilMs }, broker.config) : untilMs;

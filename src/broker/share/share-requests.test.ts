@@ -6,7 +6,7 @@ import { featureLevelRecord } from "../../metadata/image-writer.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { Access } from "../../security/authorizer/access.ts";
-import { aclOf, ADA, authorizerWith, inShort } from "../../security/authorizer/rights.fixture.ts";
+import { ADA, authorizerWith, inShort } from "../../security/authorizer/rights.fixture.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import {
   contextOf,
@@ -55,15 +55,6 @@ function memberWith(access: Access | undefined): ShareMember {
   const request = { groupId: "g", memberId: "a" };
   return checkShareMember(request, { ...context, access }, brokerWith(image)) as ShareMember;
 }
-
-test("a request that waits is judged by the present ACLs", () => {
-  const authorizer = authorizerWith(["READ TOPIC open"]);
-  const { mayRead } = memberWith(new Access(authorizer, ADA));
-  assert.deepEqual([OPEN_ID, SECRET_ID].map(mayRead), [true, false]);
-  authorizer.removeAcl("READ TOPIC open");
-  authorizer.setAcl("new", aclOf("READ TOPIC secret"));
-  assert.deepEqual([OPEN_ID, SECRET_ID].map(mayRead), [false, true]);
-});
 
 test("a member needs READ on each topic, which is checked once; an unknown topic is refused later", () => {
   const lines: string[] = [];

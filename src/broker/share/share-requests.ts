@@ -33,18 +33,15 @@ export function checkShareMember(
   return { groupId, memberId, mayRead: readRightsOf(context, broker) };
 }
 
-/** Checks each topic of a request once, and again if the ACLs change while the request waits. */
+/** Checks each topic of a request once. */
 function readRightsOf(
   { access }: RequestContext,
   { metadata }: Uses<"metadata">,
 ): ShareMember["mayRead"] {
   const checked = new Map<Uuid, boolean>();
-  let aclVersion = access?.aclVersion;
   return (topicId) => {
     const topic = access === undefined ? undefined : metadata.topicName(topicId);
     if (access === undefined || topic === undefined) return true;
-    if (access.aclVersion !== aclVersion) checked.clear();
-    aclVersion = access.aclVersion;
     const isAllowed = checked.get(topicId) ?? access.toTopic(AclOperation.READ, topic);
     checked.set(topicId, isAllowed);
     return isAllowed;
