@@ -11,6 +11,8 @@ export interface Clock {
   monotonicMs(): number;
   /** Calls `fire` once after `delayMs`; 0 means as soon as the event loop is free. */
   setTimer(delayMs: number, fire: () => void): Timer;
+  /** A cheaper timer, for {@link setDeadline}. */
+  setDeadline?(delayMs: number, fire: () => void): Timer;
   /** Calls `fire` after the events that are ready now, to yield during long work. */
   defer(fire: () => void): void;
   /**
@@ -20,4 +22,9 @@ export interface Clock {
   processorWaitMs?(): number;
   /** A virtual clock stands still until work of the real machine has settled, such as the loading of a module. */
   standStillFor?(work: Promise<unknown>): void;
+}
+
+/** Sets a timer that limits the wait of a request, and is usually cancelled. It need not keep the process alive. */
+export function setDeadline(clock: Clock, delayMs: number, fire: () => void): Timer {
+  return clock.setDeadline?.(delayMs, fire) ?? clock.setTimer(delayMs, fire);
 }

@@ -4,6 +4,9 @@ import type { Partition } from "../partition/partition.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
 import type { FetchSource, PendingFetch } from "./wait.ts";
 
+/** A list of up to this length is sorted by insertion, because each call of `sort` allocates about a kilobyte. */
+const SHORT_LIST = 8;
+
 /** A request of a session, as far as it concerns the partitions that it does not name. */
 export interface SessionRequest {
   readonly atMs: number;
@@ -82,13 +85,15 @@ export class ActivePartitions implements FetchSource {
 
   /** In the order in which they are read. */
   list(): FetchPartition[] {
-    const list: FetchPartition[] = [];
-    let isSorted = true;
-    for (const wanted of this.#active) {
-      isSorted &&= list.length === 0 || list[list.length - 1]!.order < wanted.order;
-      list.push(wanted);
+    const list = [...this.#active];
+    if (list.length > SHORT_LIST) return list.sort((a, b) => a.order - b.order);
+    for (let i = 1; i < list.length; i++) {
+      const wanted = list[i]!;
+      let at = i;
+      for (; at > 0 && list[at - 1]!.order > wanted.order; at--) list[at] = list[at - 1]!;
+      list[at] = wanted;
     }
-    return isSorted ? list : list.sort((a, b) => a.order - b.order);
+    return list;
   }
 
   *idle(): IterableIterator<FetchPartition> {

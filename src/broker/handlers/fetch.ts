@@ -1,4 +1,5 @@
 import { shortLived } from "../../core/short-lived.ts";
+import { setDeadline } from "../../platform/clock.ts";
 import {
   fetchRequest,
   fetchResponse,
@@ -133,7 +134,7 @@ function park(plan: FetchPlan, wait: Wait, context: RequestContext, broker: Part
       broker.fetchSessions.remove(session.id);
     }
   });
-  waiting.park(clock.setTimer(untilMs - clock.monotonicMs(), () => waiting.expire()));
+  waiting.park(setDeadline(clock, untilMs - clock.monotonicMs(), () => waiting.expire()));
   // Nothing has woken the fetch for what happened while it read its partitions.
   waiting.grown(grownBytes(plan, first));
 }

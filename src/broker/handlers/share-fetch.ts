@@ -1,5 +1,6 @@
 import { shortLived } from "../../core/short-lived.ts";
 import { partitionKey } from "../../core/topic-partition.ts";
+import { setDeadline } from "../../platform/clock.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -295,7 +296,7 @@ function grown(
       resolve(false);
     });
     const waitMs = Math.max(0, untilMs - clock.monotonicMs());
-    waiting.park(clock.setTimer(waitMs, () => waiting.expire()));
+    waiting.park(setDeadline(clock, waitMs, () => waiting.expire()));
   });
 }
 

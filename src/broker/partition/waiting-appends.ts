@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../../platform/clock.ts";
+import { setDeadline, type Clock, type Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 
 /** Which replicas must have a batch before the producer gets its acknowledgement. */
@@ -35,7 +35,8 @@ export class WaitingAppends {
     return new Promise((end) => {
       const expire = (): void =>
         this.#end((other) => other === append, ErrorCode.REQUEST_TIMED_OUT);
-      const timer = timeoutMs === undefined ? undefined : this.#clock.setTimer(timeoutMs, expire);
+      const timer =
+        timeoutMs === undefined ? undefined : setDeadline(this.#clock, timeoutMs, expire);
       const append: WaitingAppend = { endOffset, acks, end, timer };
       this.#appends.push(append);
     });

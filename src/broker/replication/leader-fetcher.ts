@@ -327,7 +327,8 @@ export class LeaderFetcher {
 
   async #fetch(due: Map<string, Followed>): Promise<void> {
     try {
-      const connection = await this.#connect();
+      const connection =
+        this.#connection?.isOpen === true ? this.#connection : await this.#connect();
       // Another fetcher may have had a partition meanwhile, and may have appended records that are not flushed.
       for (const [key, followed] of due) if (this.#followed.get(key) !== followed) due.delete(key);
       if (due.size === 0 && !this.#followed.hasIdle) return;
@@ -355,7 +356,8 @@ export class LeaderFetcher {
         if (this.#leavesOutRecords(response)) this.#followed.rotate();
         this.#resetSession();
       }
-      await inTurns(this.#options.clock, this.#take(response));
+      const taking = inTurns(this.#options.clock, this.#take(response));
+      if (taking instanceof Promise) await taking;
       if (hasOffsetOutside(response)) await this.#resetOffsets(connection, response);
     } catch (thrown) {
       if (!(thrown instanceof WireError)) throw thrown;

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "../clock.ts";
+import { Deadlines } from "./deadlines.ts";
 import { ProcessorWait } from "./processor-wait.ts";
 
 /** Longest delay of Node's timers; with a longer one they fire at once. */
@@ -58,6 +59,15 @@ export function clockBy(timers: NodeTimers): Clock {
 const { setTimeout, clearTimeout, setImmediate, performance } = globalThis;
 const monotonicMs = performance.now.bind(performance);
 const processorWait = new ProcessorWait(monotonicMs, process);
+const deadlines = new Deadlines({
+  monotonicMs,
+  setTimer(delayMs, fire) {
+    const handle = setTimeout(fire, Math.min(Math.max(0, delayMs), TIMER_DELAY_MAX_MS));
+    // Deno and jsdom return a number.
+    if (typeof handle === "object") handle.unref();
+    return { cancel: () => clearTimeout(handle) };
+  },
+});
 
 /**
  * The machine's clock. It keeps the timers that existed when this module was loaded: otherwise a test runner
@@ -66,5 +76,6 @@ const processorWait = new ProcessorWait(monotonicMs, process);
 export const nodeClock: Clock = {
   ...clockBy({ setTimeout, clearTimeout, setImmediate, performance }),
   monotonicMs,
+  setDeadline: (delayMs, fire) => deadlines.add(delayMs, fire),
   processorWaitMs: () => processorWait.totalMs(),
 };
