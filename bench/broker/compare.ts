@@ -53,7 +53,10 @@ async function runRound({
   const values = await prepared.round();
   const compilerShare = (nodes.sum(compilers) - compiler) / (nodes.sum(cpuSeconds) - cpu);
   const seconds = String(Math.round(process.uptime())).padStart(4);
-  const compiling = compilerShare > 0 ? `  (compilers ${Math.round(compilerShare * 100)} %)` : "";
+  const compiling =
+    compilerShare > 0 && compilerShare <= 1
+      ? `  (compilers ${Math.round(compilerShare * 100)} %)`
+      : "";
   const text = values.map(valueText).join("  ");
   console.log(
     `# ${seconds} s ${nodes.contestant.name.padEnd(8)} ${load.metrics[0]!.name}: ${text}${compiling}`,
