@@ -17,7 +17,7 @@ export const REQUESTS_MAX = 32;
 export const REQUEST_BYTES_MAX = 2 * 1024 * 1024;
 /** A request is divided between threads into jobs that are worth this many hand-overs. */
 const JOB_COST_FACTOR = 4;
-/** An event loop with time to spare does less work than this itself, because a hand-over adds a quarter to its CPU time. */
+/** Work below this cost stays on an event loop with time to spare, because a hand-over costs CPU time. */
 const SMALL_WORK_MS = 2;
 /** Threads end after a period without work. After a failure none starts until the next period. */
 export const PERIOD_MS = 10_000;

@@ -1,7 +1,7 @@
 /** The event loop is busy if it works for this share of a window. */
 const BUSY_SHARE = 0.85;
 const WINDOW_MS = 250;
-/** It then counts as busy for so long, because the threads that take over its work hide the load. */
+/** A busy event loop counts as busy for this long, because the threads that take over its work hide the load. */
 const BUSY_MS = 5000;
 
 /** The milliseconds for which an event loop has waited and worked so far. */
