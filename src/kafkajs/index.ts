@@ -18,6 +18,7 @@ export type * from "./producer/types.ts";
 export * from "./errors/errors.ts";
 export type * from "./admin/types.ts";
 export type * from "./connection/kafka-config.ts";
+export type * from "./helper-types.ts";
 export type { RetryOptions } from "./connection/retry.ts";
 export type { logCreator, LogEntry, Logger, LoggerEntryContent } from "./logger.ts";
 export type {

@@ -281,6 +281,27 @@ export interface ComparedTypes {
   >;
 }
 
+/** kafkajs declares these without `export`, but a declaration file exports them too. */
+export interface ComparedHelperTypes {
+  Without: Same<Ours.Without<{ a: 1; b: 2 }, { b: 2 }>, Theirs.Without<{ a: 1; b: 2 }, { b: 2 }>>;
+  XOR: Same<Ours.XOR<{ a: 1 }, { b: 2 }>, Theirs.XOR<{ a: 1 }, { b: 2 }>>;
+  SaslAuthenticationRequest: Same<Ours.SaslAuthenticationRequest, Theirs.SaslAuthenticationRequest>;
+  SaslAuthenticationResponse: Same<
+    Ours.SaslAuthenticationResponse<"probe">,
+    Theirs.SaslAuthenticationResponse<"probe">
+  >;
+  SASLMechanismOptionsMap: Same<Ours.SASLMechanismOptionsMap, Theirs.SASLMechanismOptionsMap>;
+  SASLMechanismOptions: Same<
+    Ours.SASLMechanismOptions<"plain" | "aws" | "other">,
+    Theirs.SASLMechanismOptions<"plain" | "aws" | "other">
+  >;
+  ValueOf: Same<Ours.ValueOf<{ a: 1; b: 2 }>, Theirs.ValueOf<{ a: 1; b: 2 }>>;
+  MessageSetEntry: Same<Ours.MessageSetEntry, Theirs.MessageSetEntry>;
+  RecordBatchEntry: Same<Ours.RecordBatchEntry, Theirs.RecordBatchEntry>;
+  Sender: Same<Ours.Sender, Theirs.Sender>;
+  IBatchProcessEvent: Same<Ours.IBatchProcessEvent, Theirs.IBatchProcessEvent>;
+}
+
 /** The class itself, with its constructor. */
 export type ComparedClass = Same<typeof Ours.Kafka, typeof Theirs.Kafka>;
 
@@ -316,7 +337,7 @@ test("the enumerations compile as enums, and are the plain objects of kafkajs", 
   }
 });
 
-test("each name that the types of kafkajs export is compared above", () => {
+test("each name that the types of kafkajs declare is compared above", () => {
   const theirs = readFileSync(
     createRequire(import.meta.url).resolve("kafkajs/types/index.d.ts"),
     "utf8",
@@ -328,5 +349,6 @@ test("each name that the types of kafkajs export is compared above", () => {
     /: Same<\s*(?:typeof )?Ours\.(\w+)/g,
   );
   assert.ok(compared.length > 100, "the list must be found");
-  assert.deepEqual(compared, namesIn(theirs, /^export \w+ (\w+)/gm));
+  const declared = namesIn(theirs, /^(?:export )?(?:declare )?(?!import)\w+ (\w+)/gm);
+  assert.deepEqual(compared.sort(), declared.sort());
 });
