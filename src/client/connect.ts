@@ -1,4 +1,4 @@
-import { nodePlatform } from "../platform/node/platform.ts";
+import { nodeClientPlatform } from "../platform/node/client-platform.ts";
 import { callFields, clusterOptions, type ClientPlatform } from "./cluster/cluster-options.ts";
 import { clientError } from "./errors.ts";
 import { Kafka } from "./kafka.ts";
@@ -30,7 +30,12 @@ export async function connect(
   bootstrap: string | readonly string[],
   options?: ConnectOptions,
 ): Promise<Kafka> {
-  const { timeoutMs, signal, platform = nodePlatform, ...rest } = connectOptions.read(options);
+  const {
+    timeoutMs,
+    signal,
+    platform = nodeClientPlatform,
+    ...rest
+  } = connectOptions.read(options);
   const addresses = typeof bootstrap === "string" ? bootstrap.split(",") : bootstrap;
   if (!Array.isArray(addresses) || addresses.length === 0) {
     const remedy = "Give connect an address such as host:9092, or a list of them.";

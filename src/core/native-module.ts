@@ -1,4 +1,4 @@
-import { createRequire } from "node:module";
+import process from "node:process";
 
 /**
  * Loads a package with native code. Returns `undefined` if it is not there: in a bundle without `node_modules`, on a
@@ -8,7 +8,8 @@ export function nativeModule(name: string): unknown {
   try {
     // A bundler that writes CommonJS leaves `import.meta` empty.
     const url: string | undefined = import.meta.url;
-    return createRequire(url ?? __filename)(name);
+    // webpack would replace an imported `createRequire`, and warn that it cannot follow the arguments.
+    return process.getBuiltinModule("node:module").createRequire(url ?? __filename)(name);
   } catch {
     return undefined;
   }

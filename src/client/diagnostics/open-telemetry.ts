@@ -100,13 +100,17 @@ export function activeTracing(cluster?: object): Tracing | undefined {
 /** Loads the API if a provider is registered. Never rejects: without the package there are no spans. */
 export function loadTracing(): Promise<void> {
   if (tracing !== undefined || !isProviderRegistered()) return Promise.resolve();
-  loading ??= import("@opentelemetry/api").then(
-    (loaded) => {
-      tracing = new OpenTelemetryTracing(loaded);
-    },
-    () => undefined,
-  );
+  loading ??= loadApi();
   return loading;
+}
+
+async function loadApi(): Promise<void> {
+  try {
+    // Bundlers accept a missing package only if its import is directly in a `try` block.
+    tracing = new OpenTelemetryTracing(await import("@opentelemetry/api"));
+  } catch {
+    // The package is an optional peer.
+  }
 }
 
 function isProviderRegistered(): boolean {

@@ -1,5 +1,5 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import { nodeClientPlatform } from "../../platform/node/client-platform.ts";
 import { createLogger, type Logger } from "../logger.ts";
 import { SentOffsets } from "../sent-offsets.ts";
 import { ClientOwner, type ClientOwnerOptions } from "./client-owner.ts";
@@ -13,7 +13,7 @@ export class ClientContext {
   readonly platform: ClientPlatform;
   readonly sentOffsets = new SentOffsets();
 
-  constructor(config: KafkaConfig, platform: ClientPlatform = nodePlatform) {
+  constructor(config: KafkaConfig, platform: ClientPlatform = nodeClientPlatform) {
     this.config = { ...config };
     this.platform = platform;
     this.logger = createLogger(platform.clock, config.logLevel, config.logCreator);

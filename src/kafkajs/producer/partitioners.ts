@@ -1,6 +1,6 @@
 import { partitionOfHash } from "../../client/producer/batches/partitioner.ts";
 import { murmur2, murmur2OfText } from "../../core/murmur2.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import { nodeRandom } from "../../platform/node/random.ts";
 import { isBytes } from "./send-call.ts";
 import type { PartitionMetadata } from "../partition-metadata.ts";
 import type { ICustomPartitioner } from "./types.ts";
@@ -36,7 +36,7 @@ function javaHash(key: Key): number {
 
 /** Takes the partitions of one topic in turn. Starts at random, so that short-lived producers spread their records. */
 class RoundRobin {
-  #turn = nodePlatform.random.below(2 ** 30);
+  #turn = nodeRandom.below(2 ** 30);
 
   /** Skips partitions without a leader, unless no partition has one. */
   next(partitions: readonly PartitionMetadata[]): number {
