@@ -1,5 +1,6 @@
 /** `moldau/client`: a client for Apache Kafka and Moldau. */
 import "../core/node-version.ts";
+import "./shared-classes.ts";
 export { Admin } from "./admin/admin.ts";
 export type { AclOperation } from "./admin/names/acl-operations.ts";
 export type {

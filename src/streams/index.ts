@@ -1,5 +1,6 @@
 /** `moldau/streams`: stateful stream processing, exactly once. */
 import "../core/node-version.ts";
+import "../client/shared-classes.ts";
 export type { ErrorPolicy, StreamsOptions } from "./topology/options.ts";
 export { streams, type App } from "./app.ts";
 export type { DroppedRecord } from "./task/contract.ts";

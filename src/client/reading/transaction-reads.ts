@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { sharedByCopies } from "../../core/package-copies.ts";
 
 /** A consumer that can read records again. */
 export interface Rereader<P> {
@@ -9,7 +10,7 @@ export interface Rereader<P> {
   readAgain(partition: P, offset: number, isOutcomeKnown: boolean): void;
 }
 
-const running = new AsyncLocalStorage<TransactionReads>();
+const running = sharedByCopies("transaction-reads", new AsyncLocalStorage<TransactionReads>());
 
 /**
  * The records that the function of a transaction takes from consumers. If the transaction fails, its results are lost,

@@ -1,5 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { MoldauError } from "../../core/errors.ts";
+import { sharedByCopies } from "../../core/package-copies.ts";
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { flag } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
@@ -107,7 +108,7 @@ export type DecodeAt<Out = unknown> = (
   end: number,
 ) => Out | Promise<Out>;
 
-const inPlace = new WeakMap<object, DecodeAt>();
+const inPlace = sharedByCopies("in-place-codecs", new WeakMap<object, DecodeAt>());
 
 /** A codec that reads the bytes in place: creating a view costs a third of decoding a small value. */
 function inPlaceCodec<In, Out>(
@@ -250,7 +251,8 @@ export function json(first?: StandardSchemaV1 | JsonOptions, second?: JsonOption
   );
 }
 
-const named: NamedCodecs = {
+/** Producers and stream programs recognize these codecs by their identity. */
+const named = sharedByCopies<NamedCodecs>("named-codecs", {
   string: stringCodec,
   bytes: bytesCodec,
   json: json(),
@@ -258,7 +260,7 @@ const named: NamedCodecs = {
   int64: int64Codec,
   float64: float64Codec,
   uuid: uuidCodec,
-};
+});
 
 /** The codec for the keys or values of a topic. */
 export function codecFor(

@@ -2,6 +2,7 @@
  * JSON numbers that a double cannot hold. The parser remembers their digits beside the object or
  * array that contains them, so that a number which nobody changes is written as it was read.
  */
+import { sharedByCopies } from "../../core/package-copies.ts";
 
 /** A number with fewer characters is never rounded. */
 const LONG_NUMBER_BYTES = 16;
@@ -10,41 +11,40 @@ const DOUBLE_BYTES_MAX = 18;
 const INTEGER = /^-?\d+$/;
 const [QUOTE, POINT, ZERO, NINE] = [0x22, 0x2e, 0x30, 0x39];
 
-const digitsByHolder = new WeakMap<object, Map<string, string>>();
-let hasKeptDigits = false;
-let roundedIntegers = 0;
+const digitsByHolder = sharedByCopies("json-digits", new WeakMap<object, Map<string, string>>());
+const seen = sharedByCopies("json-numbers", { hasKeptDigits: false, roundedIntegers: 0 });
 
 /** Counts the integers that were rounded. A caller compares the counts before and after decoding. */
 export function roundedIntegerCount(): number {
-  return roundedIntegers;
+  return seen.roundedIntegers;
 }
 
 /** Until this is true, no encoder needs to look for original digits. */
 export function hasOriginalDigits(): boolean {
-  return hasKeptDigits;
+  return seen.hasKeptDigits;
 }
 
 /** The digits from which a field was rounded, unless the field has changed since. */
 export function originalDigits(holder: object, name: string, value: unknown): string | undefined {
-  if (!hasKeptDigits || typeof value !== "number") return undefined;
+  if (!seen.hasKeptDigits || typeof value !== "number") return undefined;
   const digits = digitsByHolder.get(holder)?.get(name);
   return Number(digits) === value ? digits : undefined;
 }
 
 /** Whether a number directly in this object or array was rounded. */
 export function holdsRoundedNumber(holder: object): boolean {
-  return hasKeptDigits && digitsByHolder.has(holder);
+  return seen.hasKeptDigits && digitsByHolder.has(holder);
 }
 
 export function keepDigits(holder: object, name: string, digits: string): void {
-  hasKeptDigits = true;
+  seen.hasKeptDigits = true;
   const fields = digitsByHolder.get(holder) ?? new Map<string, string>();
   digitsByHolder.set(holder, fields.set(name, digits));
 }
 
 /** Gives a shallow copy the digits of its original. */
 export function shareDigits<T extends object>(original: object, copy: T): T {
-  const fields = hasKeptDigits ? digitsByHolder.get(original) : undefined;
+  const fields = seen.hasKeptDigits ? digitsByHolder.get(original) : undefined;
   if (fields !== undefined) digitsByHolder.set(copy, fields);
   return copy;
 }
@@ -65,7 +65,7 @@ export function shareDigitsIfSpread(argument: unknown, result: unknown): unknown
 
 /** Gives the result of a schema, which is mostly a deep copy, the digits of the parsed JSON. */
 export function shareDigitsDeeply(parsed: unknown, result: unknown): void {
-  if (!hasKeptDigits || parsed === result || !isHolder(parsed) || !isHolder(result)) return;
+  if (!seen.hasKeptDigits || parsed === result || !isHolder(parsed) || !isHolder(result)) return;
   shareDigits(parsed, result);
   for (const name of Object.keys(parsed)) shareDigitsDeeply(parsed[name], result[name]);
 }
@@ -109,7 +109,7 @@ export function parseLongNumbers(text: string, bigint: boolean): unknown {
     if (INTEGER.test(digits)) {
       if (bigint) return BigInt(digits);
       if (String(value) === digits) return value;
-      roundedIntegers++;
+      seen.roundedIntegers++;
     }
     keepDigits(this, name, digits);
     return value;

@@ -1,3 +1,4 @@
+import { sharedByCopies } from "../../core/package-copies.ts";
 import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import type { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { backoffMs } from "../../wire/backoff.ts";
@@ -11,7 +12,7 @@ const WARN_EVERY_MS = 30_000;
 /** How many causes of an error are searched. */
 const CAUSES_MAX = 8;
 
-const loading = new WeakSet<Promise<unknown>>();
+const loading = sharedByCopies("registry-requests", new WeakSet<Promise<unknown>>());
 
 /** Marks a promise that waits for a registry, and so may take as long as the timeout of a request. */
 export function asRegistryRequest<T>(promise: Promise<T>): Promise<T> {

@@ -1,4 +1,5 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { sharedByCopies } from "../../core/package-copies.ts";
 import type { HttpCaller } from "../../platform/http.ts";
 import { nodeHttp } from "../../platform/node/http.ts";
 import { RegistryClient, type RegistryOptions } from "../../schemas/registry-client.ts";
@@ -91,7 +92,7 @@ export function jsonSchema(options: SchemaCodecOptions): Codec<unknown> {
 }
 
 /** By the method `encode`, which a copy of a codec shares and a wrapper replaces. */
-const registryCodecs = new WeakMap<object, RegistryCodec>();
+const registryCodecs = sharedByCopies("registry-codecs", new WeakMap<object, RegistryCodec>());
 
 /** The implementation of a codec that `avro`, `protobuf` or `jsonSchema` has made. */
 export function registryCodecOf(codec: { readonly encode: object }): RegistryCodec | undefined {
