@@ -157,7 +157,8 @@ export class PartitionQueue implements PartitionLoad {
     // After a long pause brokers may have forgotten the producer (`producer.id.expiration.ms`).
     if (nowMs - this.#launchedMs > FORGOTTEN_AFTER_MS) this.isCareful = true;
     this.#launchedMs = nowMs;
-    const first = this.pending.shift();
+    // `shift` leaves the compiled code, which is noticeable when records are sent one at a time.
+    const first = this.pending.length === 1 ? this.pending.pop() : this.pending.shift();
     assert(first === batch, "the oldest batch must be sent first");
     this.inFlight.push(batch);
     this.inFlightNodeId = nodeId;
@@ -275,5 +276,6 @@ export class ProducerTopic {
 function remove(batches: QueuedBatch[], batch: QueuedBatch): void {
   const at = batches.indexOf(batch);
   assert(at >= 0, "a batch must be in the queue from which it is removed");
-  batches.splice(at, 1);
+  if (at === batches.length - 1) batches.pop();
+  else batches.splice(at, 1);
 }

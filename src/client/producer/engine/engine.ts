@@ -407,6 +407,8 @@ export class ProducerEngine {
   }
 
   #nowMs(): number {
+    // A record that may stay alone is not worth a callback in the next tick.
+    if (this.#timeLeft === 0 && this.#accumulator.isEmpty) return this.#clock.nowMs();
     if (this.#timeLeft === 0) {
       this.#timeMs = this.#clock.nowMs();
       this.#timeLeft = RECORDS_PER_TIME;

@@ -18,10 +18,10 @@ export class BrokerLink {
   /** The time of the last acknowledgement, plus the throttling that came with it. */
   progressMs = -Infinity;
   /** Partitions whose oldest batch is in the next request. */
-  readonly chosen: PartitionQueue[] = [];
+  chosen: PartitionQueue[] = [];
   chosenBytes = 0;
   /** Partitions whose oldest batch waits for more records, but is added if a request is sent. */
-  readonly lingering: PartitionQueue[] = [];
+  lingering: PartitionQueue[] = [];
 
   constructor(nodeId: number) {
     this.nodeId = nodeId;
@@ -40,10 +40,18 @@ export class BrokerLink {
     this.chosenBytes += bytes;
   }
 
+  /** Adds the lingering partitions if a request is sent anyway, and forgets them. */
+  addLingering(bytesMax: number): void {
+    if (this.lingering.length === 0) return;
+    if (this.chosen.length > 0) for (const queue of this.lingering) this.choose(queue, bytesMax);
+    this.lingering = [];
+  }
+
   /** Returns the chosen partitions and starts an empty request. */
   takeChosen(): PartitionQueue[] {
-    this.lingering.length = 0;
+    const { chosen } = this;
+    this.chosen = [];
     this.chosenBytes = 0;
-    return this.chosen.splice(0);
+    return chosen;
   }
 }

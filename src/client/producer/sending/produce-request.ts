@@ -18,6 +18,8 @@ const byName = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 12);
 /** The last version before that. */
 const beforeImplicit = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11);
 const TOPIC_ID_VERSION = 13;
+/** For so few batches, searching the response costs less than indexing it. */
+const SEARCHED_BATCHES_MAX = 16;
 
 export type PartitionResponse = ElementOf<
   ElementOf<ProduceResponse["responses"]>["partitionResponses"]
@@ -48,14 +50,12 @@ export class ProduceRequest {
     parameters: ProduceParameters,
   ) {
     const { acks, transactionalId, addsImplicitly } = parameters;
-    const timeoutMs = batches.reduce(
-      (least, { format }) => Math.min(least, format.replicationTimeoutMs ?? parameters.timeoutMs),
-      Infinity,
-    );
-    const mayGoById =
-      addsImplicitly &&
-      connection.versionOf(byId) === TOPIC_ID_VERSION &&
-      batches.every((batch) => topicIdOf(batch) !== ZERO_UUID);
+    let timeoutMs = Infinity;
+    let mayGoById = addsImplicitly && connection.versionOf(byId) === TOPIC_ID_VERSION;
+    for (const batch of batches) {
+      timeoutMs = Math.min(timeoutMs, batch.format.replicationTimeoutMs ?? parameters.timeoutMs);
+      mayGoById &&= topicIdOf(batch) !== ZERO_UUID;
+    }
     this.batches = batches;
     this.#isById = mayGoById;
     this.#topics = batches.map((batch) => (mayGoById ? topicIdOf(batch) : batch.queue.topic.name));
@@ -63,34 +63,50 @@ export class ProduceRequest {
     this.body = { transactionalId, acks, timeoutMs, topicData: this.#topicData() };
   }
 
-  /** Calls `take` with each batch and its result; `undefined` if the response lacks it. */
-  forEachAnswer(
-    response: ProduceResponse,
-    take: (batch: QueuedBatch, answer: PartitionResponse | undefined) => void,
-  ): void {
+  /** The result of each batch, in the order of the batches; `undefined` if the response lacks it. */
+  answersIn({ responses }: ProduceResponse): (PartitionResponse | undefined)[] {
+    if (this.batches.length <= SEARCHED_BATCHES_MAX) {
+      return this.batches.map(({ queue }, place) =>
+        this.#search(responses, this.#topics[place]!, queue.partition),
+      );
+    }
     const answers = new Map<string, PartitionResponse>();
-    for (const { name, topicId, partitionResponses } of response.responses) {
+    for (const { name, topicId, partitionResponses } of responses) {
       const topic = this.#isById ? topicId : name;
       for (const answer of partitionResponses) answers.set(`${answer.index} ${topic}`, answer);
     }
-    for (const [place, batch] of this.batches.entries()) {
-      take(batch, answers.get(`${batch.queue.partition} ${this.#topics[place]!}`));
+    return this.batches.map(({ queue }, place) =>
+      answers.get(`${queue.partition} ${this.#topics[place]!}`),
+    );
+  }
+
+  #search(
+    responses: ProduceResponse["responses"],
+    topic: string,
+    partition: number,
+  ): PartitionResponse | undefined {
+    for (const { name, topicId, partitionResponses } of responses) {
+      if ((this.#isById ? topicId : name) !== topic) continue;
+      for (const answer of partitionResponses) if (answer.index === partition) return answer;
     }
+    return undefined;
   }
 
   #topicData(): TopicData[] {
-    const topics = new Map<string, PartitionData[]>();
-    for (const [place, batch] of this.batches.entries()) {
-      const topic = this.#topics[place]!;
-      const data = { index: batch.queue.partition, records: batch.bytes };
-      const list = topics.get(topic);
-      if (list === undefined) topics.set(topic, [data]);
-      else list.push(data);
-    }
-    return [...topics].map(([topic, partitionData]) =>
-      this.#isById ? { topicId: topic, partitionData } : { name: topic, partitionData },
-    );
+    const first = this.#topics[0]!;
+    if (this.#topics.every((topic) => topic === first)) return [this.#dataOf(first, this.batches)];
+    const byTopic = Map.groupBy(this.batches, (_, place) => this.#topics[place]!);
+    return Array.from(byTopic, ([topic, batches]) => this.#dataOf(topic, batches));
   }
+
+  #dataOf(topic: string, batches: readonly QueuedBatch[]): TopicData {
+    const partitionData = batches.map(partitionDataOf);
+    return this.#isById ? { topicId: topic, partitionData } : { name: topic, partitionData };
+  }
+}
+
+function partitionDataOf({ queue, bytes }: QueuedBatch): PartitionData {
+  return { index: queue.partition, records: bytes };
 }
 
 function topicIdOf({ queue }: QueuedBatch): string {

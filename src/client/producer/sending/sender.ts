@@ -152,13 +152,8 @@ export class Sender {
     }
     let hasChosen = false;
     for (const link of this.#links.values()) {
-      if (link.chosen.length === 0) {
-        link.lingering.length = 0;
-        continue;
-      }
-      hasChosen = true;
-      for (const queue of link.lingering) link.choose(queue, options.requestBytesMax);
-      link.lingering.length = 0;
+      link.addLingering(options.requestBytesMax);
+      hasChosen ||= link.chosen.length > 0;
     }
     return hasChosen;
   }
@@ -295,8 +290,10 @@ export class Sender {
       }
       queue.launch(batch, link.nodeId, nowMs);
       // The other partitions come first next time.
-      accumulator.busy.delete(queue);
-      accumulator.busy.add(queue);
+      if (accumulator.busy.size > 1) {
+        accumulator.busy.delete(queue);
+        accumulator.busy.add(queue);
+      }
       if (batch.attempts === 0) metrics.queueTimeMs.add(nowMs - batch.createdMs);
       else metrics.recordsRetried += batch.count;
       batch.attempts++;
@@ -322,8 +319,8 @@ export class Sender {
   ): void {
     const { options } = this.#parts;
     const { acks, requestTimeoutMs } = options;
-    const request = new ProduceRequest(batches, connection, this.#parameters);
-    if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#expiryCheckMs;
+    const request = new ProduceRequest(batches, connection, this.#parameters());
+    if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#expiryCheckMs();
     if (acks === 0) {
       this.#post(link, connection, request);
       return;
@@ -335,7 +332,7 @@ export class Sender {
     );
   }
 
-  get #parameters(): ProduceParameters {
+  #parameters(): ProduceParameters {
     const { options, identities } = this.#parts;
     const { transactionalId, addsImplicitly } = identities;
     const { acks, requestTimeoutMs: timeoutMs } = options;
@@ -384,14 +381,17 @@ export class Sender {
       link.notBeforeMs = Math.max(link.notBeforeMs, nowMs + throttleTimeMs);
       times.throttledUntilMs = Math.max(times.throttledUntilMs, nowMs + throttleTimeMs);
     }
-    request.forEachAnswer(response, (batch, answer) => {
+    const answers = request.answersIn(response);
+    for (let place = 0; place < answers.length; place++) {
+      const batch = request.batches[place]!;
+      const answer = answers[place];
       if (answer?.errorCode === ErrorCode.NONE) {
         times.acknowledgedAtMs = nowMs;
         link.progressMs = nowMs + throttleTimeMs;
       }
       batch.queue.removeInFlight(batch);
       this.#take(batch, answer, response.nodeEndpoints);
-    });
+    }
     // Programs that waited for the response continue first, so that their next records are sent together.
     this.schedule(false);
   }
@@ -566,7 +566,7 @@ export class Sender {
     queue.putBack(batch);
     queue.notBeforeMs = Infinity;
     const { cluster } = this.#parts;
-    isWritten(cluster, batch, this.#parameters).then(
+    isWritten(cluster, batch, this.#parameters()).then(
       (found) => this.#lookedFor(batch, found),
       (thrown: unknown) => {
         cluster.forget(thrown);
@@ -623,7 +623,7 @@ export class Sender {
     return sinceMs + this.#parts.options.deliveryTimeoutMs <= nowMs;
   }
 
-  get #expiryCheckMs(): number {
+  #expiryCheckMs(): number {
     const { deliveryTimeoutMs, blockTimeoutMs } = this.#parts.options;
     const intervalMs = Math.min(deliveryTimeoutMs, blockTimeoutMs) / EXPIRY_CHECKS;
     return Math.min(Math.max(intervalMs, EXPIRY_CHECK_MS_MIN), EXPIRY_CHECK_MS_MAX);
@@ -644,7 +644,7 @@ export class Sender {
     for (const topic of accumulator.parkedTopics) {
       accumulator.expireParked(topic, nowMs, lookup.errorOf(topic));
     }
-    this.#expireAtMs = nowMs + this.#expiryCheckMs;
+    this.#expireAtMs = nowMs + this.#expiryCheckMs();
   }
 
   #expireBatch(batch: QueuedBatch): void {
@@ -714,7 +714,7 @@ export class Sender {
       this.#timerAtMs = Infinity;
       return;
     }
-    if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#expiryCheckMs;
+    if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#expiryCheckMs();
     this.#wakeAt(this.#expireAtMs);
   }
 

@@ -87,10 +87,7 @@ async function isAcceptedAgain(
     const request = new ProduceRequest([one], connection, parameters);
     const bounds = cluster.bounds(deadline);
     const response = await connection.request(request.call, request.body, bounds);
-    let errorCode: number = ErrorCode.UNKNOWN_SERVER_ERROR;
-    request.forEachAnswer(response, (_batch, answer) => {
-      errorCode = answer?.errorCode ?? errorCode;
-    });
+    const errorCode = request.answersIn(response)[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     const isKnown =
       errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER;
     if (isKnown) return true;
