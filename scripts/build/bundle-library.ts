@@ -32,7 +32,7 @@ const linkOnOldNode: Plugin = {
 };
 
 /** A bundler accepts a package that is not installed only in an `import()` whose failure is handled. */
-const importOptionalPeers: Plugin = {
+export const importOptionalPeers: Plugin = {
   name: "import-optional-peers",
   renderChunk: (code) =>
     code.replaceAll(

@@ -1,6 +1,6 @@
 /**
- * Makes `moldau-kafkajs`, the package that takes the place of `kafkajs` in a project. It exists because an alias in
- * package.json cannot name a subpath such as `moldau/kafkajs`.
+ * Makes version 2.3.0 of `moldau-kafkajs`, which forwards `kafkajs` to the project's `moldau/kafkajs`. Its files must not
+ * change, because lock files have their checksum. `small-packages/` makes the later versions, which stand alone.
  */
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";

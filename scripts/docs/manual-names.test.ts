@@ -26,6 +26,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   Node: "--jitless --max-old-space-size --max-semi-space-size createRequire process.exit",
   OpenSSL: "emailAddress",
   Testcontainers: "withWaitStrategy forLogMessage asCompatibleSubstituteFor",
+  Vite: "noExternal",
   "zod and valibot": "strictObject toStandardJsonSchema",
 };
 const foreignNames = new Set(Object.values(FOREIGN_NAMES).flatMap((names) => names.split(" ")));

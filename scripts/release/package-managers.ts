@@ -1,17 +1,18 @@
 /**
- * Follows docs/start/kafkajs-drop-in.md with each package manager: a project with kafkajs 2.2.4 gets the packed files
- * instead, and then goes back.
+ * Follows the manual with each package manager: a project with kafkajs 2.2.4 replaces it in each documented way, and
+ * goes back each time.
  */
-import { once } from "node:events";
 import * as fs from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { moldauVersion } from "../../src/core/version.ts";
 import { KAFKAJS_PACKAGE_FILE } from "../build/kafkajs-package.ts";
+import { dropInPackage, smallPackages } from "../build/small-packages/small-packages.ts";
 import { markedBlock } from "../docs/marked-blocks.ts";
-import { binary, environmentOf, root, run, runNpm, type Outcome, type Step } from "../lib.ts";
+import { binary, environmentOf, root, run, runNpm, type Step } from "../lib.ts";
+import { startRegistry } from "./local-registry.ts";
+import { succeeded } from "./projects.ts";
+import { tarballOf } from "./small-packages.ts";
 
 const tools = join(root, ".cache", "package", "package-managers");
 const PROBE = join(import.meta.dirname, "fixtures", "package-managers", "probe.mjs");
@@ -91,11 +92,6 @@ export const all: [Producer, Consumer, Admin] = [kafka.producer(), kafka.consume
 kafka.consumer({});
 `;
 
-function succeeded({ code, output, stdout }: Outcome): string {
-  if (code !== 0) throw new Error(output);
-  return stdout.trim();
-}
-
 /** Installs the package managers, and packs two libraries that depend on kafkajs. */
 async function prepare(): Promise<string> {
   fs.mkdirSync(join(tools, "libraries"), { recursive: true });
@@ -111,19 +107,6 @@ async function prepare(): Promise<string> {
     succeeded(await runNpm(process.execPath, ["pack", "--pack-destination=../libraries"], folder));
   }
   return "";
-}
-
-/** A registry that notes each request. It refuses those for names of ours, and redirects the others to the usual registry. */
-async function startRegistry(requests: string[]): Promise<{ url: string; close: () => void }> {
-  const usual = succeeded(await runNpm(process.execPath, ["config", "get", "registry"], root));
-  const server = createServer(({ url = "" }, response) => {
-    requests.push(url);
-    if (url.includes("moldau")) response.writeHead(404).end();
-    else response.writeHead(307, { location: usual.replace(/\/$/, "") + url }).end();
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const { port } = server.address() as AddressInfo;
-  return { url: `http://127.0.0.1:${port}/`, close: () => void server.close() };
 }
 
 function environmentFor(registry: string, scratch: string): NodeJS.ProcessEnv {
@@ -143,6 +126,7 @@ function environmentFor(registry: string, scratch: string): NodeJS.ProcessEnv {
     YARN_ENABLE_TELEMETRY: "false",
     // Yarn 1 would take the packed files of an earlier run from its cache.
     YARN_CACHE_FOLDER: join(scratch, "yarn-cache"),
+    YARN_GLOBAL_FOLDER: join(scratch, "yarn"),
   };
 }
 
@@ -152,17 +136,27 @@ export function copyPackedFiles(tarball: string, clone: string): void {
   fs.cpSync(join(root, "dist", KAFKAJS_PACKAGE_FILE), join(clone, "dist", KAFKAJS_PACKAGE_FILE));
 }
 
-function editAsInManual(project: string, { override }: PackageManager): void {
-  const fields = (name: string) => JSON.parse(`{${markedBlock(name)}}`) as Record<string, object>;
+/** A way to replace kafkajs. It is the first word of its marks in the manual. */
+type Way = "drop-in" | "vendored" | "alias";
+
+function editAsInManual(project: string, { override }: PackageManager, way: Way): void {
+  // The manual shows the blocks of the small package once, and says what to replace for an alias.
+  const block = (name: string): string =>
+    way === "alias"
+      ? markedBlock(`vendored ${name}`).replace(/file:.*tgz/, markedBlock("alias").trim())
+      : markedBlock(`${way} ${name}`);
+  const fields = (name: string) => JSON.parse(`{${block(name)}}`) as Record<string, object>;
   const dependencies = {
     ...manifestBefore.dependencies,
-    ...fields("drop-in dependencies")["dependencies"],
+    ...fields("dependencies")["dependencies"],
   };
-  const mark = `drop-in ${override}`;
-  const manifest = { ...manifestBefore, dependencies, ...(override !== "pnpm" && fields(mark)) };
+  const manifest = {
+    ...manifestBefore,
+    dependencies,
+    ...(override !== "pnpm" && fields(override)),
+  };
   fs.writeFileSync(join(project, "package.json"), JSON.stringify(manifest));
-  if (override === "pnpm")
-    fs.writeFileSync(join(project, "pnpm-workspace.yaml"), markedBlock(mark));
+  if (override === "pnpm") fs.writeFileSync(join(project, "pnpm-workspace.yaml"), block(override));
 }
 
 function undoEdits(project: string): void {
@@ -170,14 +164,26 @@ function undoEdits(project: string): void {
   fs.rmSync(join(project, "pnpm-workspace.yaml"), { force: true });
 }
 
-async function checkTypes(project: string): Promise<void> {
+async function checkTypes(project: string, way: Way): Promise<void> {
+  const program =
+    way === "drop-in" ? TYPED_PROGRAM : TYPED_PROGRAM.replace("moldau/kafkajs", "kafkajs");
   const files = ["typed.cts", "typed.mts"];
-  fs.writeFileSync(join(project, "typed.cts"), TYPED_PROGRAM);
+  fs.writeFileSync(join(project, "typed.cts"), program);
   // An ES module cannot import a folder.
-  fs.writeFileSync(join(project, "typed.mts"), TYPED_PROGRAM.replace("/types", "/types/index.js"));
+  fs.writeFileSync(join(project, "typed.mts"), program.replace("/types", "/types/index.js"));
   const types = ["--types", "node", "--typeRoots", join(root, "node_modules", "@types")];
   const args = ["--noEmit", "--strict", "--module", "nodenext", ...types, ...files];
   succeeded(await run(binary("tsc"), args, { cwd: project }));
+}
+
+async function publishSmallPackages(
+  registry: string,
+  options: { cwd: string; env: NodeJS.ProcessEnv },
+): Promise<void> {
+  const target = [`--registry=${registry}`, `--${registry.replace("http:", "")}:_authToken=unused`];
+  for (const small of smallPackages) {
+    succeeded(await run("npm", ["publish", tarballOf(small), ...target], options));
+  }
 }
 
 async function rollForwardAndBack(manager: PackageManager, tarball: string): Promise<string> {
@@ -202,22 +208,31 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
     await install(["install"], "kafkajs 2.2.4");
     const lockBefore = fs.readFileSync(join(project, manager.lockFile));
 
-    copyPackedFiles(tarball, scratch);
-    succeeded(
-      await run("sh", ["-ec", markedBlock("drop-in files").replaceAll("CLONE", "..")], options),
-    );
-    editAsInManual(project, manager);
-    await install(["install"], "moldau-kafkajs 2.3.0");
-    if (!manager.hasOwnLoader) await checkTypes(project);
-    fs.rmSync(join(project, "node_modules"), { recursive: true, force: true });
-    await install(manager.fromLockFile, "moldau-kafkajs 2.3.0");
+    const replace = async (way: Way, version: string): Promise<void> => {
+      editAsInManual(project, manager, way);
+      await install(["install"], `moldau-kafkajs ${version}`);
+      if (!manager.hasOwnLoader) await checkTypes(project, way);
+      fs.rmSync(join(project, "node_modules"), { recursive: true, force: true });
+      await install(manager.fromLockFile, `moldau-kafkajs ${version}`);
 
-    undoEdits(project);
-    fs.writeFileSync(join(project, manager.lockFile), lockBefore);
-    await install(["install"], "kafkajs 2.2.4");
+      undoEdits(project);
+      fs.writeFileSync(join(project, manager.lockFile), lockBefore);
+      await install(["install"], "kafkajs 2.2.4");
+    };
+
+    copyPackedFiles(tarball, scratch);
+    const small = tarballOf(dropInPackage);
+    fs.cpSync(small, join(scratch, ".cache", "package", basename(small)));
+    for (const mark of ["drop-in files", "vendored files"]) {
+      succeeded(await run("sh", ["-ec", markedBlock(mark).replaceAll("CLONE", "..")], options));
+    }
+    await replace("drop-in", "2.3.0");
+    await replace("vendored", dropInPackage.version);
     if (!requests.includes("/kafkajs"))
       return "the package manager did not use the test's registry";
     const ours = requests.filter((url) => url.includes("moldau"));
+    await publishSmallPackages(registry.url, options);
+    await replace("alias", dropInPackage.version);
     return ours.map((url) => `the registry was asked for ${url}\n`).join("");
   } finally {
     registry.close();

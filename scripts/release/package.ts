@@ -1,11 +1,14 @@
 /**
- * `npm run package [-- VERSION…]`: packs the package, installs it into an empty folder and tries it there, on the oldest
+ * `npm run package [-- VERSION…]`: packs the packages, installs them into empty folders and tries them there, on the oldest
  * supported Node, the pinned one and the newest. It tries the client under Bun and Deno and as a bundle too, and the
  * replacement of kafkajs with each package manager.
  */
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { smallPackages } from "../build/small-packages/small-packages.ts";
+import { applicationSteps } from "./applications.ts";
+import { runFrozenFunctions } from "./frozen-function.ts";
 import { programPackages, runDocumentedPrograms } from "./documented-programs.ts";
 import {
   binary,
@@ -21,16 +24,30 @@ import {
   type Step,
 } from "../lib.ts";
 import { fetchNode } from "./nodes.ts";
-import { runOtherRuntimes, runtimePackages } from "./other-runtimes.ts";
+import {
+  runOtherRuntimes,
+  runtimePackages,
+  runWithSecuredBroker,
+  writePrograms,
+} from "./other-runtimes.ts";
 import { copyPackedFiles, packageManagerSteps } from "./package-managers.ts";
 import { withPackagedBroker } from "./packaged-broker.ts";
+import { inProject, installedPackages } from "./projects.ts";
+import {
+  checkImportTime,
+  checkInstallation,
+  packSmallPackages,
+  SMALL_PACKAGES,
+  tarballOf,
+} from "./small-packages.ts";
 
-const USAGE = `Pack the package and try it
+const USAGE = `Pack moldau, moldau-client and moldau-kafkajs into .cache/package, and try them
 
 Usage
   npm run package [-- NODE-VERSION… options]
 
 Options
+  --pack-only     make the packed files, and try nothing
   --only PATTERN  run the steps whose names match, with the files that an earlier run has left
   -h, --help      print this text`;
 
@@ -40,6 +57,7 @@ const programs = join(cache, "programs");
 /** Exact versions, so that results can be repeated. */
 const nodeVersions = ["22.15.1", "24.21.0", "26.15.1"];
 const oldNodeVersion = "20.20.2";
+const zod = programPackages.filter((name) => name.startsWith("zod@"));
 
 /** `npm pack` builds first (`prepack`). */
 async function pack(): Promise<string> {
@@ -48,6 +66,7 @@ async function pack(): Promise<string> {
   if (outcome.code !== 0) return outcome.output;
   const made = outcome.output.trim().split("\n").at(-1) ?? "";
   fs.renameSync(join(cache, basename(made)), tarball);
+  await packSmallPackages();
   return "";
 }
 
@@ -60,6 +79,8 @@ async function install(version: string): Promise<{ node: string; folder: string 
   fs.writeFileSync(join(folder, "package.json"), '{"private":true,"type":"module"}\n');
   const outcome = await runNpm(node, ["install", tarball], folder);
   if (outcome.code !== 0) throw new Error(outcome.output);
+  const repeated = installedPackages(folder).filter((name, at, all) => all.indexOf(name) < at);
+  if (repeated.length > 0) throw new Error(`installed more than once: ${repeated.join(", ")}`);
   return { node, folder };
 }
 
@@ -116,7 +137,7 @@ async function installForPrograms(): Promise<string> {
   fs.writeFileSync(join(programs, "package.json"), '{"private":true}\n');
   const outcome = await runNpm(
     process.execPath,
-    ["install", tarball, ...programPackages],
+    ["install", tarball, ...SMALL_PACKAGES, ...programPackages],
     programs,
   );
   return outcome.code === 0 ? "" : outcome.output;
@@ -129,19 +150,23 @@ async function documentedPrograms(version: string): Promise<string> {
   );
 }
 
-/** A project outside the clone, so that the programs find none of its packages. */
-async function otherRuntimes(): Promise<string> {
-  const folder = fs.mkdtempSync(join(tmpdir(), "moldau-runtimes-"));
-  try {
-    fs.writeFileSync(join(folder, "package.json"), '{"private":true}\n');
-    const zod = programPackages.filter((name) => name.startsWith("zod@"));
-    const args = ["install", "--ignore-scripts", tarball, ...zod, ...runtimePackages];
-    const outcome = await runNpm(process.execPath, args, folder);
-    if (outcome.code !== 0) return outcome.output;
-    return await runOtherRuntimes(folder, environmentOf(process.execPath));
-  } finally {
-    fs.rmSync(folder, { recursive: true, force: true });
-  }
+function otherRuntimes(): Promise<string> {
+  return inProject([tarball, ...SMALL_PACKAGES, ...zod, ...runtimePackages], (folder) =>
+    runOtherRuntimes(folder, environmentOf(process.execPath)),
+  );
+}
+
+function smallPackagesOnEachNode(): Promise<string> {
+  return inProject([...SMALL_PACKAGES, ...zod], async (folder) => {
+    const commands: Record<string, string[]> = {};
+    for (const version of versions) {
+      const node = await fetchNode(version);
+      commands[`client-${version}`] = [node, join(folder, "app.mjs")];
+      commands[`drop-in-${version}`] = [node, join(folder, "drop-in.cjs")];
+    }
+    writePrograms(folder, { client: "moldau-client", dropIn: "kafkajs" });
+    return runWithSecuredBroker(programs, environmentOf(process.execPath), commands);
+  });
 }
 
 /** Follows the README of the example, in a folder that has the packed files where a clone has them. */
@@ -178,6 +203,7 @@ async function tooOld(): Promise<string> {
     'import("moldau")',
     'require("moldau/kafkajs")',
     'require("moldau/testing")',
+    ...smallPackages.map(({ name }) => `require("../${name}")`),
   ]) {
     const { output } = await run(node, ["-e", program], { cwd: folder });
     if (!/^Error: moldau needs Node 22\.15 or newer, but this is 20\./m.test(output)) return output;
@@ -204,12 +230,21 @@ async function checkTypes(folder: string): Promise<string> {
   return outcome.code === 0 ? "" : outcome.output;
 }
 
-const { positionals: wanted, values } = readArguments(USAGE, { only: { type: "string" } });
+const { positionals: wanted, values } = readArguments(USAGE, {
+  only: { type: "string" },
+  "pack-only": { type: "boolean" },
+});
 const versions = wanted.length === 0 ? nodeVersions : wanted;
 const allSteps: readonly Step[] = [
   { name: "pack", run: pack },
   programStep("publint", binary("publint"), [tarball, "--strict"]),
   programStep("attw", binary("attw"), [tarball, "--no-color"]),
+  ...smallPackages.flatMap((small) => [
+    programStep(`publint of ${small.name}`, binary("publint"), [tarballOf(small), "--strict"]),
+    programStep(`attw of ${small.name}`, binary("attw"), [tarballOf(small), "--no-color"]),
+    { name: `size of ${small.name}`, run: () => checkInstallation(small) },
+  ]),
+  { name: "import time", run: checkImportTime },
   ...versions.map((version) => ({ name: `node ${version}`, run: () => smoke(version) })),
   { name: "programs", run: installForPrograms },
   ...versions.map((version) => ({
@@ -218,10 +253,14 @@ const allSteps: readonly Step[] = [
   })),
   { name: `node ${oldNodeVersion}`, run: tooOld },
   { name: "bun, deno and bundles", run: otherRuntimes },
+  { name: "small packages on each node", run: smallPackagesOnEachNode },
+  ...applicationSteps(tarball, programs),
+  { name: "frozen functions", run: () => runFrozenFunctions(programs) },
   ...packageManagerSteps(tarball),
   { name: "examples/nestjs", run: nestjsExample },
 ];
-const steps = allSteps.filter(({ name }) => new RegExp(values.only ?? "").test(name));
+const pattern = new RegExp(values["pack-only"] === true ? "^pack$" : (values.only ?? ""));
+const steps = allSteps.filter(({ name }) => pattern.test(name));
 if (steps.length === 0) refuseUsage(`no step matches ${values.only}`, USAGE);
 const failed = await runSteps(steps, 1);
 printResult(steps.length - failed, failed);

@@ -127,9 +127,10 @@ const parts: ReadonlyMap<string, Part> = new Map(
     },
     systems: {
       about:
-        "the first start; a broker under Wine, on arm64 under qemu and without the pinned Node; the systemd unit; the workflow",
+        "the first start; a broker under Wine, on arm64 under qemu, on musl and without the pinned Node; the systemd unit; the workflow",
       tests: ["test/real-time/systems"],
       debian: {
+        mmdebstrap: "mmdebstrap",
         wine: "wine",
         "/usr/lib/wine/wine64": "wine64",
         "qemu-aarch64-static": "qemu-user-static",
@@ -145,7 +146,7 @@ const parts: ReadonlyMap<string, Part> = new Map(
     },
     package: {
       about:
-        "the packed package on the oldest, the pinned and the newest Node, under Bun and Deno, and bundled",
+        "the packed packages on three versions of Node, under Bun and Deno, with bundlers and with package managers",
       commands: () => [["package"]],
       debian: { kcat: "kcat" },
     },

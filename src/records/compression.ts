@@ -117,7 +117,7 @@ let lz4: Lz4Module | undefined;
 
 /** Loaded on first use, because native code slows the startup. */
 function loadLz4(): Lz4Module {
-  lz4 ??= (nativeModule("lz4-napi") as Lz4Module | undefined) ?? {
+  lz4 ??= (nativeModule("lz4-napi", "compressFrameSync") as Lz4Module | undefined) ?? {
     compressFrameSync: portableLz4Frame,
   };
   return lz4;

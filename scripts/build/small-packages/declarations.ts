@@ -1,0 +1,34 @@
+/** Takes the types of a small package from `dist/`. */
+import * as fs from "node:fs";
+import { join, posix } from "node:path";
+import { root } from "../../lib.ts";
+import type { Files } from "./code.ts";
+
+/** The only library whose types are part of ours. */
+export const STANDARD_SCHEMA_TYPES = "node_modules/@standard-schema/spec/dist/index.d.ts";
+
+/** The declarations that `entry` needs, in the folder `types`. `entry` is relative to `src`. */
+export function declarationsOf(entry: string): Files {
+  const files: Files = {
+    "types/index.d.ts": `export * from "./moldau/${entry.replace(/ts$/, "js")}";\n`,
+    "types/standard-schema.d.ts": fs.readFileSync(join(root, STANDARD_SCHEMA_TYPES), "utf8"),
+  };
+  const modules = new Set([entry.replace(/\.ts$/, "")]);
+  for (const module of modules) {
+    const text = fs.readFileSync(join(root, "dist", `${module}.d.ts`), "utf8");
+    for (const [, path = ""] of text.matchAll(/(?:from |import |import\()"(\.[^"]+)\.[jt]s"/g)) {
+      modules.add(posix.join(posix.dirname(module), path));
+    }
+    const up = "../".repeat(module.split("/").length);
+    files[`types/moldau/${module}.d.ts`] = text
+      .replaceAll('"@standard-schema/spec"', `"${up}standard-schema.js"`)
+      // With this line a class would refuse the instances of `moldau`, such as a client of the test kit.
+      .replaceAll(/^ *#private;\n/gm, "");
+  }
+  // `export type *` would promise this constant, which the drop-in does not export.
+  const events = "types/moldau/kafkajs/consumer/events.d.ts";
+  if (files[events] !== undefined) {
+    files[events] = `${files[events].replace("export declare const", "declare const")}export {};\n`;
+  }
+  return files;
+}

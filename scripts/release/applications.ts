@@ -1,0 +1,108 @@
+/** Builds applications with the packed files as their authors would, and runs the results without `node_modules`. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { reservePort } from "../../test/real-time/ports.fixture.ts";
+import { binary, environmentOf, root, run, type Step } from "../lib.ts";
+import { runWithSecuredBroker, writePrograms, type Commands } from "./other-runtimes.ts";
+import { withPackagedBroker } from "./packaged-broker.ts";
+import { inProject, succeeded } from "./projects.ts";
+import { SMALL_PACKAGES } from "./small-packages.ts";
+
+const FIXTURES = join(import.meta.dirname, "fixtures", "applications");
+const BUNDLERS = ["webpack@5.114.4", "esbuild@0.28.2", "vite@8.3.4", "zod@4.6.7"];
+const NEXT = ["next@16.5.3", "react@19.3.1", "react-dom@19.3.1"];
+const env = { ...environmentOf(process.execPath), NEXT_TELEMETRY_DISABLED: "1" };
+
+function bundlers(
+  packages: readonly string[],
+  [client, dropIn]: readonly [string, string],
+  brokerProject: string,
+): Promise<string> {
+  return inProject([...packages, ...BUNDLERS], async (cwd) => {
+    writePrograms(cwd, { client, dropIn });
+    fs.copyFileSync(join(FIXTURES, "bundle.mjs"), join(cwd, "bundle.mjs"));
+    const bundles = succeeded(await run(process.execPath, ["bundle.mjs"], { cwd, env })).split(
+      "\n",
+    );
+    fs.rmSync(join(cwd, "node_modules"), { recursive: true });
+    const commands: Commands = Object.fromEntries(
+      bundles.map((file) => [file.replaceAll(/\W/g, "-"), [process.execPath, join(cwd, file)]]),
+    );
+    return await runWithSecuredBroker(brokerProject, env, commands);
+  });
+}
+
+async function callNextServer(cwd: string, bootstrap: string): Promise<string> {
+  const port = await reservePort();
+  const server = spawn(process.execPath, [".next/standalone/server.js"], {
+    cwd,
+    env: { ...env, HOSTNAME: "127.0.0.1", PORT: `${port}`, KAFKA_BOOTSTRAP: bootstrap },
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const exited = once(server, "exit");
+  try {
+    for await (const line of createInterface(server.stdout)) if (line.includes("Ready")) break;
+    const response = await fetch(`http://127.0.0.1:${port}/send`, { method: "POST" });
+    assert.deepEqual(await response.json(), ["client", "drop-in"]);
+    return "";
+  } finally {
+    server.kill("SIGKILL");
+    await exited;
+  }
+}
+
+function nextStandalone(brokerProject: string): Promise<string> {
+  return inProject([...SMALL_PACKAGES, ...NEXT], async (cwd) => {
+    fs.cpSync(join(FIXTURES, "next"), cwd, { recursive: true });
+    const built = await run("node_modules/.bin/next", ["build"], { cwd, env });
+    if (built.code !== 0 || /warning/i.test(built.output)) return built.output;
+    fs.rmSync(join(cwd, "node_modules"), { recursive: true });
+    return await withPackagedBroker(brokerProject, env, (bootstrap) =>
+      callNextServer(cwd, bootstrap),
+    );
+  });
+}
+
+/** Compiles and runs tests that mix the small packages with the test kit. */
+async function withTestKit(cwd: string): Promise<string> {
+  const [typed, jest] = ["test-kit.mts", "small.spec.cjs"];
+  for (const file of [typed, jest]) fs.copyFileSync(join(FIXTURES, file), join(cwd, file));
+  const types = ["--types", "node", "--typeRoots", join(root, "node_modules", "@types")];
+  const flags = [
+    "--ignoreConfig",
+    "--noEmit",
+    "--strict",
+    "--target",
+    "esnext",
+    "--module",
+    "nodenext",
+  ];
+  const outcomes = [
+    await run(binary("tsc"), [...flags, ...types, typed], { cwd }),
+    await run(process.execPath, [typed], { cwd }),
+    await run("node_modules/.bin/jest", [jest], { cwd, env }),
+  ];
+  return outcomes
+    .map(({ code, output }) => (code === 0 ? "" : `exit code ${code}\n${output}`))
+    .join("");
+}
+
+/** `tarball` is the packed `moldau`, and `project` has all three packages and Jest. */
+export function applicationSteps(tarball: string, project: string): Step[] {
+  return [
+    { name: "small packages with the test kit", run: () => withTestKit(project) },
+    {
+      name: "bundlers with the small packages",
+      run: () => bundlers(SMALL_PACKAGES, ["moldau-client", "kafkajs"], project),
+    },
+    {
+      name: "bundlers with moldau",
+      run: () => bundlers([tarball], ["moldau", "moldau/kafkajs"], project),
+    },
+    { name: "next.js", run: () => nextStandalone(project) },
+  ];
+}
