@@ -3,7 +3,10 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import type { TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
-import { writeKafkajsPackage } from "../../../scripts/build/kafkajs-package.ts";
+import {
+  dropInPackage,
+  writeSmallPackage,
+} from "../../../scripts/build/small-packages/small-packages.ts";
 import { root } from "../../../scripts/lib.ts";
 import { installedCopy } from "../../interop/cache.ts";
 
@@ -29,7 +32,8 @@ export async function projectWith(
   fs.cpSync(source, project, { recursive: true, filter });
   const packages = join(project, "node_modules");
   fs.cpSync(join(installed, "node_modules"), packages, { recursive: true, verbatimSymlinks: true });
-  if (library === "moldau-kafkajs") writeKafkajsPackage(join(packages, "kafkajs"));
+  if (library === "moldau-kafkajs")
+    await writeSmallPackage(dropInPackage, join(packages, "kafkajs"));
   else
     fs.cpSync(join(root, "node_modules", "kafkajs"), join(packages, "kafkajs"), {
       recursive: true,
