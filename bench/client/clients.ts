@@ -1,5 +1,11 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import {
+  clientPackage,
+  writeSmallPackage,
+} from "../../scripts/build/small-packages/small-packages.ts";
 import {
   benchClients,
   benchConfluent,
@@ -12,8 +18,8 @@ import {
 /** A client that can be started with a job. */
 export interface BenchClient {
   readonly name: string;
-  /** `native` clients are a reference; `limit` is not a client but raw sockets. */
-  readonly kind: "own" | "javascript" | "native" | "limit";
+  /** `native` clients are a reference; `limit` is not a client but raw sockets. The ratios leave out `small`. */
+  readonly kind: "own" | "small" | "javascript" | "native" | "limit";
   /** The loads that it supports; other rows stay empty. */
   readonly loads: readonly Load[];
   readonly command: readonly string[];
@@ -33,6 +39,15 @@ export interface Candidate {
 const all: readonly Load[] = ["batches", "fire", "single", "consume", "consume-json", "memory"];
 const programs = join(root, "bench", "client", "programs");
 
+/** Writes `moldau-client` outside the clone, where it finds none of its optional native packages. */
+async function smallPackageCommand(): Promise<readonly string[]> {
+  const folder = mkdtempSync(join(tmpdir(), "moldau-client-"));
+  process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
+  await writeSmallPackage(clientPackage, folder);
+  const url = pathToFileURL(join(folder, "index.js")).href;
+  return ["env", `MOLDAU_MODULE=${url}`, process.execPath, join(programs, "moldau.mjs")];
+}
+
 /** In this order in the table. */
 export const candidates: readonly Candidate[] = [
   {
@@ -41,6 +56,7 @@ export const candidates: readonly Candidate[] = [
     loads: all,
     command: () => Promise.resolve([process.execPath, join(programs, "moldau.mjs")]),
   },
+  { name: "moldau-client", kind: "small", loads: all, command: smallPackageCommand },
   {
     name: "platformatic",
     kind: "javascript",

@@ -10,7 +10,7 @@ import {
   timed,
 } from "./job.mjs";
 
-const { connect, json, topic } = await import(job.moldau);
+const { connect, json, topic } = await import(process.env.MOLDAU_MODULE ?? job.moldau);
 const kafka = await connect(job.bootstrap, { clientId: "bench" });
 
 const batchOf = (value, count) => Array.from({ length: count }, () => ({ value }));
