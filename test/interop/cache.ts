@@ -67,7 +67,7 @@ async function must(program: string, args: readonly string[], options: RunOption
 const folders = new Map<string, Promise<string>>();
 
 /** A folder of the cache, made by `make` if it is not complete or the files it depends on have changed. */
-function cached(
+export function cached(
   name: string,
   dependsOn: readonly string[],
   make: (folder: string) => Promise<void>,

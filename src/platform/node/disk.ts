@@ -229,7 +229,7 @@ function lockAddonError(cause: unknown): MoldauError {
     code: "LOCK_ADDON_UNAVAILABLE",
     cause,
     remedy:
-      "Install Moldau again with the .node files of the package fs-native-extensions, which exist for Linux with glibc (not Alpine), macOS and Windows, on x64 and arm64.",
+      "Install Moldau again with the .node files of the package fs-native-extensions, which exist for Linux, macOS and Windows, on x64 and arm64.",
   });
 }
 

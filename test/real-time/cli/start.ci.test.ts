@@ -109,7 +109,7 @@ test("a lock addon that cannot be loaded is not blamed on permissions", async ()
   assert.equal(code, 1);
   assert.match(
     stderr,
-    /^MLD1005 the addon that locks files .*\n {2}fix: .*fs-native-extensions.*Linux with glibc.*\n$/,
+    /^MLD1005 the addon that locks files .*\n {2}fix: .*fs-native-extensions.*Linux, macOS.*\n$/,
   );
 });
 

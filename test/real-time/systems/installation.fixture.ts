@@ -27,7 +27,7 @@ export async function fetchPackage(nameAndVersion: string): Promise<string> {
 /** Lays out the command line in `folder` as the package has it, with the addons of a system. Returns the program. */
 export async function installMoldau(
   folder: string,
-  system: { readonly os: string; readonly cpu: string },
+  system: { readonly os: string; readonly cpu: string; readonly libc?: string },
 ): Promise<string> {
   assert.ok(bin.endsWith(".js"), "this test needs the bundle that npm test makes");
   for (const path of ["package.json", "package-lock.json", "dist/console-page"]) {
@@ -35,6 +35,7 @@ export async function installMoldau(
   }
   fs.cpSync(dirname(bin), join(folder, "dist", "cli"), { recursive: true });
   const args = ["ci", "--omit=dev", `--os=${system.os}`, `--cpu=${system.cpu}`, ...NPM_FLAGS];
+  if (system.libc !== undefined) args.push(`--libc=${system.libc}`);
   await outputOf("npm", args, { cwd: folder });
   return join(folder, "dist", "cli", "bin.js");
 }
