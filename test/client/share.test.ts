@@ -382,9 +382,9 @@ test("a group with read_committed gets no records of aborted transactions", asyn
   await write("aborted", false);
   await write("kept-2", true);
   await scene.produce(topic, 1);
-  const levels = { read_committed: 3, read_uncommitted: 4 };
+  const levels = { read_committed: 3, read_uncommitted: 4, unset: 3 };
   for (const [level, count] of Object.entries(levels)) {
-    const group = await makeGroup({ "share.isolation.level": level });
+    const group = await makeGroup(level === "unset" ? {} : { "share.isolation.level": level });
     const share = scene.kafka.share(topic, { group });
     const seen: string[] = [];
     for await (const record of share) {

@@ -3,6 +3,10 @@ import { partitionKey } from "../../core/topic-partition.ts";
 import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
+  describeConfigsRequest,
+  describeConfigsResponse,
+} from "../../protocol/messages/describe-configs.ts";
+import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from "../../protocol/messages/find-coordinator.ts";
@@ -107,6 +111,13 @@ export class ModelShare {
       const [id, { host, port }] = first!;
       broker.serve(findCoordinatorRequest, findCoordinatorResponse, ({ coordinatorKeys }) => ({
         coordinators: coordinatorKeys.map((key) => ({ key, nodeId: id, host, port })),
+      }));
+      broker.serve(describeConfigsRequest, describeConfigsResponse, ({ resources }) => ({
+        results: resources.map(({ resourceType, resourceName }) => ({
+          resourceType,
+          resourceName,
+          configs: [{ name: "share.isolation.level", value: "read_committed" }],
+        })),
       }));
       broker.serve(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, (request) =>
         this.#heartbeat(request),

@@ -263,6 +263,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     await this.#leaving;
     this.#registration.resume();
     if (core.failedJobs !== undefined) await core.failedJobs.prepare();
+    await core.isolation.prepare();
     if (core.isEnding) return;
     core.membership = new EpochMember(core.cluster, this.#membershipOptions(), core, shareGroups);
     await core.membership.join(

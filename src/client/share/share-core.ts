@@ -17,6 +17,7 @@ import { FailedJobs } from "./failed-jobs.ts";
 import { ShareBuffer } from "./share-buffer.ts";
 import type { ShareMember } from "./share-calls.ts";
 import { ShareFetcher, type ShareContext } from "./share-fetcher.ts";
+import { ShareIsolation } from "./share-isolation.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
 import { SharePace } from "./share-pace.ts";
 import { SharePartition } from "./share-partition.ts";
@@ -52,6 +53,7 @@ export class ShareCore
   readonly partitions = new Map<string, SharePartition>();
   readonly buffer: ShareBuffer;
   readonly pace: SharePace;
+  readonly isolation: ShareIsolation;
   /** Set with the option `retry` or `deadLetter`. */
   readonly failedJobs: FailedJobs | undefined;
   readonly jobs: JobListener = {
@@ -87,6 +89,7 @@ export class ShareCore
     this.options = options;
     this.buffer = new ShareBuffer(this, cluster.platform.clock);
     this.pace = new SharePace(options.maxRecords);
+    this.isolation = new ShareIsolation(cluster, options.group, this.closing);
     const { retryPolicy } = options;
     this.failedJobs = retryPolicy === undefined ? undefined : new FailedJobs(this, retryPolicy);
     this.#fetcher = new ShareFetcher(this);

@@ -14,6 +14,7 @@ import type { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
 import {
   asKafkaError,
   brokerError,
+  isRetriableError,
   clientError,
   type KafkaError,
   type KafkaErrorContext,
@@ -35,6 +36,7 @@ import {
   shareFetchOf,
   type ShareMember,
 } from "./share-calls.ts";
+import type { ShareIsolation } from "./share-isolation.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
 import type { SharePace } from "./share-pace.ts";
 import type { SharePartition } from "./share-partition.ts";
@@ -67,6 +69,7 @@ export interface ShareContext {
   readonly partitions: ReadonlyMap<string, SharePartition>;
   readonly buffer: ShareBuffer;
   readonly pace: SharePace;
+  readonly isolation: ShareIsolation;
   readonly jobs: JobListener;
   /** How many records the program waits for; 0 while some are buffered. */
   readonly room: number;
@@ -90,6 +93,8 @@ export interface ShareContext {
 export class ShareFetcher {
   readonly #context: ShareContext;
   readonly #brokers = new Map<number, SharedBroker>();
+  /** The brokers that are being asked for the isolation level. */
+  readonly #confirming = new Set<number>();
   #isWoken = false;
   #isClosed = false;
   #turns = 0;
@@ -186,11 +191,34 @@ export class ShareFetcher {
         this.#context.lookUpLeaders(partition.topic);
         continue;
       }
+      if (!this.#context.isolation.isSettledAt(leader.leaderId)) {
+        this.#confirmIsolation(partition, leader.leaderId);
+        continue;
+      }
       const known = byNode.get(leader.leaderId);
       if (known === undefined) byNode.set(leader.leaderId, [partition]);
       else known.push(partition);
     }
     return byNode;
+  }
+
+  /** A leader that does not know the group's isolation level yet would deliver aborted records. */
+  #confirmIsolation(partition: SharePartition, nodeId: number): void {
+    if (this.#confirming.has(nodeId)) return;
+    this.#confirming.add(nodeId);
+    const context = this.#context;
+    void context.isolation
+      .confirmAt(nodeId)
+      .catch((thrown: unknown) => {
+        if (this.#isClosed) return;
+        if (!isRetriableError(thrown)) context.fail(thrown);
+        context.cluster.forget(thrown);
+        pausePartition(context.cluster, partition);
+      })
+      .finally(() => {
+        this.#confirming.delete(nodeId);
+        this.wake();
+      });
   }
 
   /** Sends the next request to a broker, if one is due. */

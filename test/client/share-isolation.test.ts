@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Kafka } from "../../src/client/kafka.ts";
+import { testBroker } from "../../src/testing/index.ts";
+import { configureShareGroup } from "./share-group.fixture.ts";
+
+/** Writes an aborted and a committed job to a partition on this broker. */
+async function writeJobs(kafka: Kafka, leader: number): Promise<void> {
+  await kafka.admin.createTopic({ name: "jobs", assignments: [[leader]] });
+  for (const value of ["aborted", "committed"]) {
+    await kafka.transaction("checkout", async (transaction) => {
+      await transaction.send("jobs", { value });
+      if (value === "aborted") await transaction.abort();
+    });
+  }
+}
+
+async function firstJob(kafka: Kafka, group: string): Promise<string | undefined> {
+  await using worker = kafka.share("jobs", { group });
+  for await (const { value } of worker) return String(value);
+  return undefined;
+}
+
+test("a worker sets read_committed if it may, warns if it may not, and keeps the operator's choice", async () => {
+  const cases = [
+    ["alterConfigs", undefined, "committed", 0],
+    ["alterConfigs", "read_uncommitted", "aborted", 0],
+    ["describeConfigs", undefined, "aborted", 1],
+    ["describeConfigs", "read_committed", "committed", 0],
+    ["describe", undefined, "aborted", 1],
+  ] as const;
+  const acls = [
+    { resourceType: "topic", resourceName: "jobs", operation: "read" },
+    { resourceType: "group", resourceName: "*", operation: "read" },
+    ...cases.map(
+      ([operation], at) => ({ resourceType: "group", resourceName: `g${at}`, operation }) as const,
+    ),
+  ] as const;
+  const users = { root: "secret", worker: { password: "secret", acls } };
+  await using broker = await testBroker({ clock: "virtual", seed: 1, users });
+  const login = { mechanism: "PLAIN", password: "secret" } as const;
+  const root = await broker.connect({ sasl: { ...login, username: "root" } });
+  await writeJobs(root, 1);
+  const warnings: string[] = [];
+  const logger = {
+    debug() {},
+    info() {},
+    error() {},
+    warn: (line: string) => void warnings.push(line),
+  };
+  const worker = await broker.connect({ sasl: { ...login, username: "worker" }, logger });
+  for (const [at, [operation, level, job, warned]] of cases.entries()) {
+    await configureShareGroup(root, `g${at}`, level && { "share.isolation.level": level });
+    assert.equal(await firstJob(worker, `g${at}`), job, `${operation} ${level}`);
+    const lines = warnings
+      .splice(0)
+      .filter((line) => line.includes("aborted transactions may run"));
+    assert.equal(lines.length, warned, `${operation} ${level}`);
+  }
+});
+
+test("a worker outlasts transient errors, and takes no job from a leader that has not shown the level", async () => {
+  await using broker = await testBroker({ clock: "virtual", seed: 1, brokers: 3 });
+  const { faults, clock } = broker;
+  const kafka = await broker.connect();
+  await writeJobs(kafka, 3);
+  await configureShareGroup(kafka, "ship");
+  faults.answer("IncrementalAlterConfigs", "REQUEST_TIMED_OUT", { times: 2 });
+  faults.loseAnswer("DescribeConfigs", { broker: 3, times: Infinity });
+  const job = firstJob(kafka, "ship");
+  assert.equal(await Promise.race([job, clock.advance(15_000)]), undefined);
+  assert.equal(
+    (await kafka.admin.describeGroup({ group: "ship", type: "Share" })).members.length,
+    1,
+  );
+  faults.heal();
+  assert.equal(await job, "committed");
+});
