@@ -34,7 +34,7 @@ export type DisconnectEvent = InstrumentationEvent<null>;
 export type RequestEvent = InstrumentationEvent<RequestFields & { duration: number; size: number }>;
 /** A broker has not answered a request in time. */
 export type RequestTimeoutEvent = InstrumentationEvent<RequestFields>;
-/** Declared for programs that listen to it. The drop-in has no queue of requests, and never emits it. */
+/** The number of a producer's calls to a broker that exceed `maxInFlightRequests`; 0 after a lost connection. */
 export type RequestQueueSizeEvent = InstrumentationEvent<{
   broker: string;
   clientId: string;
@@ -91,7 +91,7 @@ export class Instrumentation {
     const { kind, events } = this.#options;
     if (!Object.values(events).includes(eventName)) {
       const known = Object.keys(events).map((key) => `${kind}.events.${key}`);
-      const message = `There is no event ${eventName}; use one of ${known.join(", ")}`;
+      const message = `Event name should be one of ${known.join(", ")}`;
       throw new KafkaJSNonRetriableError(message);
     }
     const entry = { listener };

@@ -6,6 +6,7 @@ import type { KafkaConfig } from "./connection/kafka-config.ts";
 import { createConsumer } from "./consumer/consumer.ts";
 import type { Consumer, ConsumerConfig } from "./consumer/types.ts";
 import type { Logger } from "./logger.ts";
+import { warnOfNumbers } from "./number-option.ts";
 import { createProducer } from "./producer/producer.ts";
 import type { Producer, ProducerConfig } from "./producer/types.ts";
 
@@ -18,20 +19,24 @@ export class Kafka {
   /** `platform` replaces the machine's clock and network in Moldau's own tests. */
   constructor(config: KafkaConfig, platform?: ClientPlatform) {
     Object.defineProperty(this, CONTEXT, { value: new ClientContext(config, platform) });
+    warnOfNumbers(contextOf(this).logger, config);
   }
 
   /** Creates a producer with connections of its own. */
   producer(config?: ProducerConfig): Producer {
+    warnOfNumbers(contextOf(this).logger, config);
     return createProducer(contextOf(this), config);
   }
 
   /** Creates an admin, which has its own connections. */
   admin(config?: AdminConfig): Admin {
+    warnOfNumbers(contextOf(this).logger, config);
     return createAdmin(contextOf(this), config);
   }
 
   /** Creates a member of a consumer group, with connections of its own. */
   consumer(config: ConsumerConfig): Consumer {
+    warnOfNumbers(contextOf(this).logger, config);
     return createConsumer(contextOf(this), config);
   }
 

@@ -108,7 +108,7 @@ test("an ACL filter with UNKNOWN is refused without a request", async () => {
     permissionType: 1,
   };
   for (const field of Object.keys(any)) {
-    const message = new RegExp(`^${field} must be one of`);
+    const message = /^Invalid .* type 0$/;
     await assert.rejects(admin.describeAcls({ ...any, [field]: 0 }), { message });
   }
 });

@@ -80,7 +80,8 @@ test("a client that has lost all brokers asks the brokers function again, and su
     name: "KafkaJSNumberOfRetriesExceeded",
     retryCount: 5,
   });
-  assert.equal(Math.round((broker.clock.nowMs() - startMs) / 100), 393);
+  const lateMs = broker.clock.nowMs() - startMs - 39_300;
+  assert.ok(lateMs >= 0 && lateMs < 2_500, "the first attempt after 39.3 s must be the last");
   assert.ok(
     logged.some(({ log }) => log.message.includes("the directory is unavailable")),
     "the failure must be logged",
@@ -96,11 +97,11 @@ test("a client that has lost all brokers asks the brokers function again, and su
 test("invalid brokers fail at once, with the cause", async () => {
   await using broker = await testBroker({ clock: "virtual" });
   const cases: [unknown, RegExp][] = [
-    [[], /at least one address/],
-    [undefined, /at least one address/],
-    [() => null, /at least one address/],
-    [[broker.bootstrap, undefined], /brokers\[1\].*undefined/],
-    [["9092"], /brokers\[0\].*host:port.*"9092"/],
+    [[], /brokers array is empty/],
+    [undefined, /brokers should not be null/],
+    [() => null, /brokers should not be null/],
+    [[broker.bootstrap, undefined], /index 1.*undefined/],
+    [["9092"], /index 0.*host:port.*"9092"/],
   ];
   for (const [brokers, message] of cases) {
     await using admin = adminOf(broker, { brokers: brokers as string[] });

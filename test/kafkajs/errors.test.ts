@@ -51,14 +51,15 @@ test("each error class has the hierarchy, the name and the fields of kafkajs's",
   }
 });
 
-test("each error code that kafkajs knows has its type and retriable", () => {
+test("each error code that kafkajs knows has its message, type and retriable", () => {
   const { errorCodes } = createRequire(import.meta.url)("kafkajs/src/protocol/error.js") as {
-    errorCodes: { type: string; code: number; retriable: boolean }[];
+    errorCodes: { type: string; code: number; retriable: boolean; message: string }[];
   };
-  const pick = ({ type, code, retriable }: (typeof errorCodes)[number]): unknown => [
+  const pick = ({ type, code, retriable, message }: (typeof errorCodes)[number]): unknown => [
     type,
     code,
     retriable,
+    message,
   ];
   assert.deepEqual(
     errorCodes.map(({ code }) => pick(protocolError(code))),
@@ -80,11 +81,16 @@ test("an error of the client becomes the class that kafkajs throws for the same 
     ],
     [
       clientError("CONNECTION_FAILED", "x", { context, cause }),
-      { name: "KafkaJSConnectionError", broker: "b:1", code: "ECONNREFUSED" },
+      {
+        name: "KafkaJSConnectionError",
+        broker: "b:1",
+        code: "ECONNREFUSED",
+        message: /^Connection error: connect ECONNREFUSED b:1/,
+      },
     ],
     [
       clientError("CONNECTION_CLOSED", "x", { context }),
-      { name: "KafkaJSConnectionClosedError", host: "b", port: 1 },
+      { name: "KafkaJSConnectionClosedError", host: "b", port: 1, message: /^Closed connection/ },
     ],
     [
       clientError("TIMED_OUT", "x", { context }),

@@ -33,7 +33,7 @@ import {
   type ConnectCall,
 } from "./cluster-options.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
-import { hooksOf, type ConnectionHooks } from "./connection-hooks.ts";
+import { hooksOf, retryLimitsOf, type ConnectionHooks } from "./connection-hooks.ts";
 import { ConnectionPool, SHARED_CHANNEL, type Endpoint } from "./connection-pool.ts";
 import { Coordinators, type CoordinatorType } from "./coordinators.ts";
 import { Deadline } from "./deadline.ts";
@@ -72,6 +72,9 @@ export interface CoordinatorOptions {
   readonly type?: CoordinatorType | undefined;
 }
 
+/** The error of the last request for metadata, if it has failed. */
+export let metadataErrorOf: (cluster: Cluster) => unknown;
+
 /**
  * A client's view of a cluster: brokers, leaders and coordinators, and the connections to them. Producers, consumers
  * and the admin share one.
@@ -96,7 +99,12 @@ export class Cluster {
   #channels = 0;
   /** Whether any broker has ever answered. If so, silence means an outage and not a wrong address. */
   #hasAnswered = false;
+  #metadataError: unknown;
   #closed = false;
+
+  static {
+    metadataErrorOf = (cluster) => cluster.#metadataError;
+  }
 
   private constructor(given: ClusterOptions, isOfControllers: boolean) {
     this.isOfControllers = isOfControllers;
@@ -133,7 +141,10 @@ export class Cluster {
       rebootstrapTriggerMs: options.rebootstrapTriggerMs,
       connect,
       onLearned: (response) => this.#onLearned(response),
-      onFailed: (error) => this.#tell({ kind: "failed", topics: 0, error }),
+      onFailed: (error) => {
+        this.#metadataError = error;
+        this.#tell({ kind: "failed", topics: 0, error });
+      },
       onRebootstrap: () => this.#rebootstrap(),
     });
     this.#reporter = new TelemetryReporter({
@@ -243,7 +254,8 @@ export class Cluster {
 
   deadline({ timeoutMs, signal }: CallOptions = {}): Deadline {
     const { clock, random } = this.platform;
-    return new Deadline(clock, timeoutMs ?? this.requestTimeoutMs, signal, random);
+    const limits = retryLimitsOf(this.platform, timeoutMs);
+    return new Deadline(clock, timeoutMs ?? this.requestTimeoutMs, signal, random, limits);
   }
 
   /** Sends a request to any broker. The request must not change anything. */
@@ -570,6 +582,7 @@ export class Cluster {
 
   #onLearned(response: MetadataResponse): void {
     this.#hasAnswered = true;
+    this.#metadataError = undefined;
     this.#pool.setNodes(this.#cache.brokers.values());
     this.#tell({ kind: "updated", topics: response.topics.length });
   }

@@ -1,11 +1,14 @@
 import type { LoginRules } from "../../wire/authentication.ts";
 import type { RequestObserver } from "../../wire/connection.ts";
 import type { ClientPlatform } from "./cluster-options.ts";
+import { PATIENT_TIMEOUT_MS, type RetryLimits } from "./patience.ts";
 
 /** How a library above the client, such as the drop-in for kafkajs, takes part in its connections. */
 export interface ConnectionHooks {
   /** Whether `connect` leaves retries to its caller, also if a broker closes the connection after it has accepted it. */
   readonly connectsOnce?: boolean;
+  /** The limits of calls whose timeout is `PATIENT_TIMEOUT_MS`. */
+  readonly retryLimits?: RetryLimits;
   readonly login?: LoginRules | undefined;
   /** Gets the result of every request. */
   readonly observer?: Omit<RequestObserver, "sent"> | undefined;
@@ -24,4 +27,12 @@ export function withHooks(platform: ClientPlatform, hooks: ConnectionHooks): Cli
 
 export function hooksOf(platform: ClientPlatform): ConnectionHooks {
   return hooksByPlatform.get(platform) ?? {};
+}
+
+/** The limits that take the place of this timeout, if any do. */
+export function retryLimitsOf(
+  platform: ClientPlatform,
+  timeoutMs: number | undefined,
+): RetryLimits | undefined {
+  return timeoutMs === PATIENT_TIMEOUT_MS ? hooksOf(platform).retryLimits : undefined;
 }

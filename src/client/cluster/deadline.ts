@@ -1,8 +1,14 @@
-import type { Clock } from "../../platform/clock.ts";
+import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
 import { sleep } from "../../platform/waiting.ts";
 import { clientError, isRetriableError } from "../errors.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
+import { Patience, PATIENT_TIMEOUT_MS, type RetryLimits } from "./patience.ts";
+
+/** How often a wait looks at its patience. */
+const LOOK_MS = 1_000;
+/** The errors of calls that have used up their patience. An outer call does not begin again after one. */
+const finalErrors = new WeakSet<Error>();
 
 /** Pauses without jitter, for deadlines without a source of randomness. */
 const noJitter: Random = {
@@ -14,21 +20,33 @@ const noJitter: Random = {
 export class Deadline {
   readonly clock: Clock;
   readonly signal: AbortSignal | undefined;
-  readonly #timeoutMs: number;
-  readonly #atMs: number;
+  #timeoutMs: number;
+  #atMs: number;
+  readonly #limits: RetryLimits | undefined;
+  /** Takes the place of the timeout until it is used up. */
+  #patience: Patience | undefined;
   readonly #random: Random;
 
-  /** `timeoutMs` may be `Infinity`. */
-  constructor(clock: Clock, timeoutMs: number, signal?: AbortSignal, random = noJitter) {
+  /** `timeoutMs` may be `Infinity`. With `limits` the call ends with its {@link Patience} instead. */
+  constructor(
+    clock: Clock,
+    timeoutMs: number,
+    signal?: AbortSignal,
+    random = noJitter,
+    limits?: RetryLimits,
+  ) {
     this.clock = clock;
     this.signal = signal;
     this.#timeoutMs = timeoutMs;
     this.#atMs = clock.monotonicMs() + timeoutMs;
     this.#random = random;
+    this.#limits = limits;
+    this.#patience = limits && new Patience(limits, clock.monotonicMs());
   }
 
   /** Milliseconds left, at least 0. */
   remainingMs(): number {
+    if (this.#patience !== undefined) return PATIENT_TIMEOUT_MS;
     return Math.max(0, this.#atMs - this.clock.monotonicMs());
   }
 
@@ -37,12 +55,44 @@ export class Deadline {
     if (this.signal?.aborted === true) {
       throw clientError("CANCELLED", "cancelled", { cause: this.signal.reason });
     }
+    if (cause !== undefined) this.#spend(this.#patience, cause);
     if (this.remainingMs() > 0) return;
     const message = `not done within ${Math.round(this.#timeoutMs) / 1000} s`;
     // An inner wait with the same deadline has the same message.
     const isSame = cause instanceof Error && cause.message === message;
     const because = cause instanceof Error && !isSame ? `: ${cause.message}` : "";
-    throw clientError("TIMED_OUT", `${message}${because}`, { cause: isSame ? cause.cause : cause });
+    const error = clientError("TIMED_OUT", `${message}${because}`, {
+      cause: isSame ? cause.cause : cause,
+    });
+    if (this.#limits !== undefined) finalErrors.add(error);
+    throw error;
+  }
+
+  /** Lets the deadline pass now if the patience is used up. */
+  #spend(patience: Patience | undefined, cause: unknown): void {
+    if (patience === undefined) return;
+    const nowMs = this.clock.monotonicMs();
+    if (!isFinal(cause) && !patience.isUsedUp(nowMs, cause)) return;
+    this.#timeoutMs = nowMs - patience.beganMs;
+    this.#atMs = nowMs;
+    this.#patience = undefined;
+  }
+
+  /** Calls `over` when one wait has lasted too long. */
+  #setTimer(over: () => void): Timer | undefined {
+    const { clock } = this;
+    const limits = this.#limits;
+    const leftMs = this.remainingMs();
+    if (limits === undefined || leftMs === 0)
+      return leftMs === Infinity ? undefined : clock.setTimer(leftMs, over);
+    const waiting = new Patience(limits, clock.monotonicMs());
+    const look = (): void => {
+      this.#spend(waiting, undefined);
+      if (this.remainingMs() === 0) over();
+      else timer = clock.setTimer(LOOK_MS, look);
+    };
+    let timer = clock.setTimer(LOOK_MS, look);
+    return { cancel: () => timer.cancel() };
   }
 
   /** Resolves after `delayMs`, or earlier at the deadline or when the signal is aborted. */
@@ -72,8 +122,7 @@ export class Deadline {
         timer?.cancel();
         signal?.removeEventListener("abort", over);
       };
-      const leftMs = this.remainingMs();
-      const timer = leftMs === Infinity ? undefined : this.clock.setTimer(leftMs, over);
+      const timer = this.#setTimer(over);
       promise.then(resolve, reject).finally(done);
       if (signal?.aborted === true) over();
       else signal?.addEventListener("abort", over);
@@ -100,4 +149,8 @@ export class Deadline {
       }
     }
   }
+}
+
+function isFinal(thrown: unknown): boolean {
+  return thrown instanceof Error && (finalErrors.has(thrown) || isFinal(thrown.cause));
 }

@@ -87,8 +87,6 @@ export interface ProducerOptions extends TypeOf<typeof producerOptions>, Named {
 
 /** Options that only `src/kafkajs` sets. */
 export interface InternalOptions {
-  /** Whether the producer continues without idempotence if a broker refuses it, as it does for a missing permission. */
-  readonly mayBeRefused?: boolean;
   /** The connections to use, from `Cluster.newChannel`. Default: connections of its own. */
   readonly channel?: string;
   /**

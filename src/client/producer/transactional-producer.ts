@@ -63,7 +63,7 @@ export let engineOf: (
 /** For `src/kafkajs`, which writes sets of records, and continues with the same identity after a reconnect. */
 export let partsOf: (producer: TransactionalProducer) => {
   readonly engine: Pick<ProducerEngine, "addSets">;
-  readonly manager: Pick<TransactionManager, "current">;
+  readonly manager: Pick<TransactionManager, "current" | "state" | "mayLackRecords">;
 };
 
 /**

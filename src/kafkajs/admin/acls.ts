@@ -7,23 +7,24 @@ import {
   AclResourceTypes,
   ResourcePatternTypes,
 } from "../constants.ts";
-import { checkSomeEntries, checkString, invalid, type OptionsOf } from "./arguments.ts";
+import { checkEntries, checkString, refuse, type OptionsOf } from "./arguments.ts";
 import { asDeclared, atController, throwFirstError, type Run } from "./call.ts";
 import type { AclFilter, DeleteAclResponse, DescribeAclResponse } from "./types.ts";
 
 const textFields = ["principal", "host", "resourceName"] as const;
 const numberFields = [
-  ["operation", "AclOperationTypes", AclOperationTypes],
-  ["resourcePatternType", "ResourcePatternTypes", ResourcePatternTypes],
-  ["permissionType", "AclPermissionTypes", AclPermissionTypes],
-  ["resourceType", "AclResourceTypes", AclResourceTypes],
+  ["operation", "operation", AclOperationTypes],
+  ["resourcePatternType", "resource pattern", ResourcePatternTypes],
+  ["permissionType", "permission", AclPermissionTypes],
+  ["resourceType", "resource", AclResourceTypes],
 ] as const;
 
 export async function createAcls(run: Run, { acl }: OptionsOf<"createAcls">): Promise<boolean> {
-  checkSomeEntries(acl, "acl");
+  checkEntries(acl, "ACL array", "Empty ACL array");
   for (const entry of acl) {
-    for (const field of textFields) checkString(entry[field], `${field} of an ACL`);
-    checkNumbers(entry);
+    for (const field of textFields)
+      checkString(entry[field], `Invalid ACL array, the ${field}s have to be a valid string`);
+    checkNumbers(entry, true);
   }
   return run(async (call) => {
     const body = { creations: acl };
@@ -34,7 +35,7 @@ export async function createAcls(run: Run, { acl }: OptionsOf<"createAcls">): Pr
 }
 
 export async function describeAcls(run: Run, filter: AclFilter): Promise<DescribeAclResponse> {
-  const body = filterOf(filter);
+  const body = filterOf(filter, false);
   return run(async (call) => {
     const response = await atController(call, describeAclsCall, body, (result) => [result]);
     throwFirstError([response]);
@@ -53,8 +54,8 @@ export async function deleteAcls(
   run: Run,
   { filters }: OptionsOf<"deleteAcls">,
 ): Promise<DeleteAclResponse> {
-  checkSomeEntries(filters, "filters");
-  const body = { filters: filters.map(filterOf) };
+  checkEntries(filters, "ACL Filter array", "Empty ACL Filter array");
+  const body = { filters: filters.map((filter) => filterOf(filter, true)) };
   return run(async (call) => {
     const { filterResults } = await atController(
       call,
@@ -91,12 +92,14 @@ function entryOf(acl: {
   return { principal, host, operation, permissionType };
 }
 
-function filterOf(filter: AclFilter) {
+function filterOf(filter: AclFilter, isListed: boolean) {
   for (const field of textFields) {
+    const subject = isListed ? `ACL Filter array, the ${field}s` : `${field}, the ${field}`;
     // Only a field that is left out matches everything. A `null` from a failed lookup must not delete all ACLs.
-    if (filter[field] !== undefined) checkString(filter[field], `${field} of an ACL filter`);
+    if (filter[field] !== undefined)
+      checkString(filter[field], `Invalid ${subject} have to be a valid string`);
   }
-  checkNumbers(filter);
+  checkNumbers(filter, isListed);
   return {
     resourceTypeFilter: filter.resourceType,
     resourceNameFilter: filter.resourceName ?? null,
@@ -109,10 +112,11 @@ function filterOf(filter: AclFilter) {
 }
 
 /** Refuses `UNKNOWN` too, because Kafka answers it by closing the connection, which would be retried. */
-function checkNumbers(acl: AclFilter): void {
+function checkNumbers(acl: AclFilter, isListed: boolean): void {
   for (const [field, name, values] of numberFields) {
     const value = acl[field];
     if (value !== values.UNKNOWN && Object.values<unknown>(values).includes(value)) continue;
-    throw invalid(field, `one of ${name} other than UNKNOWN`, value);
+    if (isListed) refuse(`Invalid ${name} type ${value}: ${JSON.stringify(acl)}`);
+    refuse(`Invalid ${name}${field === "resourcePatternType" ? " filter" : ""} type ${value}`);
   }
 }

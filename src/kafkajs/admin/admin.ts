@@ -1,7 +1,8 @@
 import type { ClientContext } from "../connection/client-context.ts";
 import { connectionEvents } from "../instrumentation.ts";
+import { warnOfNumbers } from "../number-option.ts";
 import { createAcls, deleteAcls, describeAcls } from "./acls.ts";
-import type { Run } from "./call.ts";
+import { runWith } from "./call.ts";
 import { alterConfigs, describeConfigs } from "./configs.ts";
 import { fetchOffsets, resetOffsets, setOffsets } from "./group-offsets.ts";
 import { checkGroupIds, deleteGroups, describeGroups, listGroups } from "./groups.ts";
@@ -18,11 +19,11 @@ import type { Admin, AdminConfig } from "./types.ts";
 /** Creates an admin with connections of its own. As in kafkajs, it is a plain object whose methods need no `this`. */
 export function createAdmin(context: ClientContext, config: AdminConfig = {}): Admin {
   const owner = context.createOwner({ kind: "admin", retry: config.retry });
-  const { logger, retry } = owner;
-  const run: Run = (requests) =>
-    owner.call(({ cluster }, bounds) =>
-      requests({ cluster, deadline: cluster.deadline(bounds), logger, retry }),
-    );
+  const run = runWith(owner);
+  const checked = <Options>(options: Options): Options => {
+    warnOfNumbers(context.logger, options);
+    return options;
+  };
   return {
     async connect() {
       await owner.connect();
@@ -30,14 +31,14 @@ export function createAdmin(context: ClientContext, config: AdminConfig = {}): A
     disconnect: () => owner.disconnect(),
     events: connectionEvents("admin"),
     on: owner.instrumentation.on,
-    logger: () => logger,
+    logger: () => owner.logger,
 
     describeCluster: () => describeCluster(run),
     listTopics: () => listTopics(run),
     fetchTopicMetadata: (options) => fetchTopicMetadata(run, options),
-    createTopics: (options) => createTopics(run, options),
-    createPartitions: (options) => createPartitions(run, options),
-    deleteTopics: (options) => deleteTopics(run, options),
+    createTopics: (options) => createTopics(run, checked(options)),
+    createPartitions: (options) => createPartitions(run, checked(options)),
+    deleteTopics: (options) => deleteTopics(run, checked(options)),
 
     fetchTopicOffsets: (topic) => fetchTopicOffsets(run, topic),
     fetchTopicOffsetsByTimestamp: (topic, time) => fetchTopicOffsetsByTimestamp(run, topic, time),
@@ -60,7 +61,7 @@ export function createAdmin(context: ClientContext, config: AdminConfig = {}): A
     describeAcls: (filter) => describeAcls(run, filter),
     deleteAcls: (options) => deleteAcls(run, options),
 
-    alterPartitionReassignments: (options) => alterPartitionReassignments(run, options),
-    listPartitionReassignments: (options) => listPartitionReassignments(run, options),
+    alterPartitionReassignments: (options) => alterPartitionReassignments(run, checked(options)),
+    listPartitionReassignments: (options) => listPartitionReassignments(run, checked(options)),
   };
 }

@@ -1,6 +1,7 @@
-// Checks of the arguments of the admin's methods. `what` names the argument in the error's message.
+// Checks of the arguments of the admin's methods. If kafkajs has the same check, the message is that of kafkajs.
 
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
+import { numberOr } from "../number-option.ts";
 import type { Admin } from "./types.ts";
 
 /** The first argument of a method. */
@@ -20,61 +21,59 @@ function describe(value: unknown): string {
   return typeof value === "object" && value !== null ? "an object" : String(value);
 }
 
-export function checkArray(value: unknown, what: string): void {
-  if (!Array.isArray(value)) throw invalid(what, "an array", value);
+export function refuse(message: string): never {
+  throw new KafkaJSNonRetriableError(message);
 }
 
-/** Requires an array of objects. */
-export function checkEntries(value: unknown, what: string): void {
-  if (!Array.isArray(value)) throw invalid(what, "an array", value);
-  for (const entry of value) {
-    if (typeof entry === "object" && entry !== null) continue;
-    throw invalid(`Each entry of ${what}`, "an object", entry);
+/** The message is `Invalid`, the `noun` and the value. */
+export function checkArray(value: unknown, noun: string): void {
+  if (!Array.isArray(value)) refuse(`Invalid ${noun} ${String(value)}`);
+}
+
+/** Requires an array of objects. With `ifEmpty`, an empty array is refused with that message. */
+export function checkEntries(entries: readonly unknown[], noun: string, ifEmpty?: string): void {
+  checkArray(entries, noun);
+  if (ifEmpty !== undefined && entries.length === 0) refuse(ifEmpty);
+  for (const entry of entries) {
+    if (typeof entry !== "object" || entry === null)
+      throw invalid(`Invalid ${noun}: each entry`, "an object", entry);
   }
 }
 
-/** Requires an array of at least one object. */
-export function checkSomeEntries(value: readonly unknown[], what: string): void {
-  checkEntries(value, what);
-  if (value.length === 0) throw invalid(what, "an array with at least one entry", value);
+/** Requires the offsets of at least one partition. */
+export function checkPartitions(entries: readonly unknown[]): void {
+  checkEntries(entries || [], "partitions", "Invalid partitions");
 }
 
-export function checkString(value: unknown, what: string): void {
-  if (typeof value !== "string") throw invalid(what, "a string", value);
+export function checkString(value: unknown, message: string): void {
+  if (typeof value !== "string") refuse(message);
 }
 
 /** Requires a string that is not empty. */
-export function checkName(value: unknown, what: string): void {
-  if (typeof value !== "string" || value === "") throw invalid(what, "a non-empty string", value);
+export function checkName(value: unknown, noun: "topic" | "groupId"): void {
+  if (typeof value !== "string" || value === "") refuse(`Invalid ${noun} ${String(value)}`);
 }
 
 /** Requires an array of objects that each name another topic. */
-export function checkTopicEntries(entries: readonly { topic: string }[], what: string): void {
-  checkEntries(entries, what);
-  const seen = new Set<string>();
-  for (const { topic } of entries) {
-    checkString(topic, "The name of each topic");
-    if (seen.has(topic)) throw new KafkaJSNonRetriableError(`The topic ${topic} is listed twice`);
-    seen.add(topic);
-  }
-}
-
-/** Requires an array of settings whose names and values are strings. */
-export function checkConfigEntries(
-  entries: readonly { name: string; value: string }[],
-  owner: string,
+export function checkTopicEntries(
+  entries: readonly { topic: string }[],
+  noun = "topics array",
 ): void {
-  checkEntries(entries, `configEntries of ${owner}`);
-  for (const { name, value } of entries) {
-    checkString(name, `The name of each setting of ${owner}`);
-    checkString(value, `The value of ${name} of ${owner}`);
-  }
+  checkArray(entries, noun);
+  for (const entry of entries)
+    checkString(entry?.topic, `Invalid ${noun}, the topic names have to be a valid string`);
+  if (new Set(entries.map(({ topic }) => topic)).size === entries.length) return;
+  refuse(`Invalid ${noun}, it cannot have multiple entries for the same topic`);
 }
 
-/** Requires a partition number or a broker id. */
-export function checkIndex(value: unknown, what: string): void {
-  if (typeof value === "number" && Number.isInteger(value) && value >= 0) return;
-  throw invalid(what, "a whole number that is not negative", value);
+/** Whether this is a partition number or a broker id. */
+export function isIndex(value: unknown): boolean {
+  return typeof value === "number" && Number.isInteger(value) && value >= 0;
+}
+
+/** Reads a number of partitions or replicas. Programs compute these, and kafkajs drops the fraction. */
+export function countOf(value: unknown, what: string): number {
+  return integerOf(typeof value === "number" ? Math.trunc(value) : value, what);
 }
 
 /**
@@ -90,5 +89,5 @@ export function integerOf(value: unknown, what: string): number {
 
 /** The `timeout` of a request, in milliseconds. */
 export function timeoutOf(timeout: number | undefined, defaultMs = BROKER_TIMEOUT_MS): number {
-  return integerOf(Math.trunc(timeout ?? defaultMs), "timeout");
+  return integerOf(Math.trunc(numberOr(timeout, defaultMs)), "timeout");
 }

@@ -5,6 +5,7 @@ import type { Deadline } from "../../client/cluster/deadline.ts";
 import { throwOnError, type KafkaError } from "../../client/errors.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../protocol/schema.ts";
 import type { ApiCall } from "../../wire/api-call.ts";
+import type { ClientOwner } from "../connection/client-owner.ts";
 import type { Retry } from "../connection/retry.ts";
 import type { KafkaJSProtocolError } from "../errors/errors.ts";
 import { protocolError } from "../errors/translate.ts";
@@ -24,6 +25,14 @@ export interface AdminCall extends Call {
 
 /** Runs the requests of a method, connects first if necessary, and translates errors to those of kafkajs. */
 export type Run = <T>(requests: (call: AdminCall) => Promise<T>) => Promise<T>;
+
+export function runWith(owner: ClientOwner): Run {
+  const { logger, retry } = owner;
+  return (requests) =>
+    owner.call(({ cluster }, bounds) =>
+      requests({ cluster, deadline: cluster.deadline(bounds), logger, retry }),
+    );
+}
 
 /** The part of a response that says whether something succeeded. */
 export interface Result {

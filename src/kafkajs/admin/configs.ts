@@ -11,15 +11,7 @@ import { apiCall } from "../../wire/api-call.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import { ConfigResourceTypes, ConfigSource } from "../constants.ts";
 import { KafkaJSBrokerNotFound } from "../errors/errors.ts";
-import {
-  checkArray,
-  checkConfigEntries,
-  checkName,
-  checkSomeEntries,
-  checkString,
-  invalid,
-  type OptionsOf,
-} from "./arguments.ts";
+import { checkEntries, refuse, type OptionsOf } from "./arguments.ts";
 import { asDeclared, type Call, type Result, type Run } from "./call.ts";
 import type { DescribeConfigResponse, ResourceConfigQuery } from "./types.ts";
 
@@ -38,8 +30,8 @@ export async function describeConfigs(
   checkResources(resources);
   const queries = resources.map((query) => {
     const names = query.configNames ?? [];
-    checkArray(names, `configNames of ${query.name}`);
-    for (const name of names) checkString(name, `Each of the configNames of ${query.name}`);
+    if (!Array.isArray(names) || names.some((name) => typeof name !== "string"))
+      refuseField(query, "configNames");
     return { ...resourceOf(query), configurationKeys: names.length === 0 ? null : names };
   });
   const results = await run((call) =>
@@ -76,7 +68,14 @@ export async function alterConfigs(
 ): Promise<{ resources: (Resource & Result)[] }> {
   checkResources(resources);
   const changes = resources.map((change) => {
-    checkConfigEntries(change.configEntries, change.name);
+    if (!Array.isArray(change.configEntries)) refuseField(change, "configEntries");
+    if (
+      change.configEntries.some(
+        (entry) => typeof entry?.name !== "string" || typeof entry.value !== "string",
+      )
+    ) {
+      refuse(`Invalid resource config value: ${JSON.stringify(change)}`);
+    }
     return {
       ...resourceOf(change),
       configs: change.configEntries.map(({ name, value }) => ({ name, value })),
@@ -92,12 +91,19 @@ export async function alterConfigs(
 }
 
 function checkResources(resources: readonly ResourceConfigQuery[]): void {
-  checkSomeEntries(resources, "resources");
-  for (const { type } of resources) {
-    if (Object.values(ConfigResourceTypes).includes(type)) continue;
-    throw invalid("The type of each resource", "one of ConfigResourceTypes", type);
+  checkEntries(resources, "resources array", "Resources array cannot be empty");
+  for (const resource of resources) {
+    if (!Object.values(ConfigResourceTypes).includes(resource.type)) refuseField(resource, "type");
   }
-  for (const { name } of resources) checkName(name, "The name of each resource");
+  for (const resource of resources) {
+    if (typeof resource.name !== "string" || resource.name === "") refuseField(resource, "name");
+  }
+}
+
+function refuseField(resource: object, field: string): never {
+  refuse(
+    `Invalid resource ${field} ${String(Reflect.get(resource, field))}: ${JSON.stringify(resource)}`,
+  );
 }
 
 function resourceOf({ type, name }: ResourceConfigQuery): Resource {
@@ -135,7 +141,7 @@ async function askBrokers<Item extends Resource, Answer extends Resource & Resul
   for (const item of items) {
     const id = brokerOf(item);
     if (id === undefined || live.includes(id)) continue;
-    throw new KafkaJSBrokerNotFound(`The cluster has no live broker ${item.resourceName}`);
+    throw new KafkaJSBrokerNotFound(`Broker ${item.resourceName} not found in the cached metadata`);
   }
   const settled = await byBroker<Item, Answer>({
     cluster,

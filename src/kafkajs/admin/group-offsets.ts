@@ -9,11 +9,11 @@ import { offsetFetchRequest, offsetFetchResponse } from "../../protocol/messages
 import { apiCall } from "../../wire/api-call.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import {
-  checkArray,
   checkName,
-  checkSomeEntries,
+  checkPartitions,
   integerOf,
   invalid,
+  refuse,
   type OptionsOf,
 } from "./arguments.ts";
 import type { AdminCall, Call, Run } from "./call.ts";
@@ -35,8 +35,8 @@ export async function fetchOffsets(
   const { groupId, resolveOffsets } = options;
   const topics = options.topics || [];
   checkName(groupId, "groupId");
-  checkArray(topics, "topics");
-  for (const topic of topics) checkName(topic, "Each topic");
+  if (!Array.isArray(topics)) refuse("Expected topics array to be set");
+  for (const topic of topics) checkName(topic, "topic");
   return run(async (call) => {
     const committed = await committedOffsets(call, groupId, topics);
     if (!resolveOffsets) return committed;
@@ -121,7 +121,7 @@ export async function setOffsets(
 ): Promise<void> {
   checkName(groupId, "groupId");
   checkName(topic, "topic");
-  checkSomeEntries(partitions, "partitions");
+  checkPartitions(partitions);
   const offsets = offsetsByPartition(partitions);
   await run(async (call) => {
     const existing = new Set(await partitionsOf(call, topic));
@@ -142,7 +142,12 @@ function offsetsByPartition(entries: readonly SeekEntry[]): Map<number, number> 
       const partition = integerOf(entry.partition, "Each partition");
       const what = `The offset of partition ${partition}`;
       const offset = integerOf(entry.offset, what);
-      if (offset < EARLIEST) throw invalid(what, "-2, -1, or not negative", entry.offset);
+      if (offset < EARLIEST)
+        throw invalid(
+          `Offset must not be a negative number. ${what}`,
+          "-2, -1, or not negative",
+          entry.offset,
+        );
       return [partition, offset];
     }),
   );
@@ -157,7 +162,7 @@ async function commit(
   // Members would continue at their own positions. If one joins after this check, the coordinator refuses the commit.
   for (const { state } of (await describeGroups(call, [groupId])).groups) {
     if (state === "Empty" || state === "Dead") continue;
-    const message = `The group ${groupId} is ${state}; stop its consumers to change its offsets`;
+    const message = `The consumer group must have no running instances, current state: ${state}`;
     throw new KafkaJSNonRetriableError(message);
   }
   const changes = Array.from(offsets, ([partition, offset]) => ({ topic, partition, offset }));

@@ -31,8 +31,9 @@ const describeGroupsCall = apiCall(
 );
 
 export function checkGroupIds(groupIds: readonly string[]): void {
-  checkArray(groupIds, "groupIds");
-  for (const groupId of groupIds) checkString(groupId, "Each group id");
+  checkArray(groupIds, "groupIds array");
+  // kafkajs prints the result of its check in place of the id.
+  for (const groupId of groupIds) checkString(groupId, "Invalid groupId name: true");
 }
 
 /** Finds the coordinators of all groups, so that a call changes nothing if the user may not see one of them. */
@@ -46,7 +47,9 @@ export async function findCoordinators(
     );
   } catch (thrown) {
     if (!(thrown instanceof KafkaError) || thrown.errorCode === undefined) throw thrown;
-    throw new KafkaJSGroupCoordinatorNotFound(`No coordinator was found: ${thrown.message}`);
+    throw new KafkaJSGroupCoordinatorNotFound(
+      `Failed to find group coordinator: ${thrown.message}`,
+    );
   }
 }
 
@@ -112,7 +115,7 @@ export async function deleteGroups(run: Run, groupIds: string[]): Promise<Delete
     });
     if (failures.length > 0) {
       const reasons = failures.map(({ error }) => error.message).join("; ");
-      throw new KafkaJSDeleteGroupsError(`Some groups were not deleted: ${reasons}`, failures);
+      throw new KafkaJSDeleteGroupsError(`Error in DeleteGroups: ${reasons}`, failures);
     }
     return groupIds.map((groupId) => ({ groupId, errorCode: ErrorCode.NONE }));
   });

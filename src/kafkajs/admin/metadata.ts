@@ -22,8 +22,8 @@ export async function fetchTopicMetadata(
   options: { topics?: string[] } = {},
 ): Promise<{ topics: ITopicMetadata[] }> {
   const names = options.topics ?? [];
-  checkArray(names, "topics");
-  for (const name of names) checkName(name, "Each topic");
+  checkArray(names, "topics array");
+  for (const name of names) checkName(name, "topic");
   const topics = await run((call) => topicsWithLeaders(call, names.length === 0 ? null : names));
   return {
     topics: topics.map(({ name, partitions }) => ({
@@ -59,7 +59,7 @@ export function checkLeaders({ name, errorCode, partitions }: TopicMetadata): vo
 }
 
 function unknownTopic(topic: string): Error {
-  return protocolError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `There is no topic ${topic}`);
+  return protocolError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `there is no topic ${topic}`);
 }
 
 /** The numbers of the partitions of a topic, in ascending order. */

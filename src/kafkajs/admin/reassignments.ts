@@ -5,14 +5,7 @@ import {
   KafkaJSAlterPartitionReassignmentsError,
 } from "../errors/errors.ts";
 import { protocolError } from "../errors/translate.ts";
-import {
-  checkArray,
-  checkEntries,
-  checkIndex,
-  checkTopicEntries,
-  timeoutOf,
-  type OptionsOf,
-} from "./arguments.ts";
+import { checkTopicEntries, isIndex, refuse, timeoutOf, type OptionsOf } from "./arguments.ts";
 import { asDeclared, atController, throwFirstError, type Run } from "./call.ts";
 import type {
   ListPartitionReassignmentsResponse,
@@ -25,7 +18,7 @@ export async function alterPartitionReassignments(
   run: Run,
   { topics, timeout }: OptionsOf<"alterPartitionReassignments">,
 ): Promise<void> {
-  checkTopicEntries(topics, "topics");
+  checkTopicEntries(topics);
   const body = { topics: topics.map(reassignableOf), timeoutMs: timeoutOf(timeout) };
   const { errorCode, errorMessage, responses } = await run((call) =>
     atController(call, alterReassignmentsCall, body, (response) => [response]),
@@ -44,15 +37,20 @@ export async function alterPartitionReassignments(
   const [first] = errors;
   if (first === undefined) return;
   const reason = `${first.topic}-${first.partition}: ${first.message}`;
-  throw new KafkaJSAggregateError(`Some partitions were not reassigned, such as ${reason}`, errors);
+  throw new KafkaJSAggregateError(
+    `Errors altering partition reassignments, such as ${reason}`,
+    errors,
+  );
 }
 
 function reassignableOf({ topic, partitionAssignment }: PartitionReassignment) {
-  checkEntries(partitionAssignment, `partitionAssignment of ${topic}`);
+  if (!Array.isArray(partitionAssignment))
+    refuse(`Invalid partitions array: ${String(partitionAssignment)} for topic: ${topic}`);
   const partitions = partitionAssignment.map(({ partition, replicas }) => {
-    checkIndex(partition, `Each partition of ${topic}`);
-    checkArray(replicas, `replicas of ${topic}-${partition}`);
-    for (const id of replicas) checkIndex(id, `Each replica of ${topic}-${partition}`);
+    if (!isIndex(partition)) refuse(`Invalid partitions index: ${partition} for topic: ${topic}`);
+    const message = `Invalid replica assignment: ${String(replicas)} for topic: ${topic} on partition: ${partition}`;
+    if (!Array.isArray(replicas)) refuse(message);
+    if (!replicas.every(isIndex)) refuse(`${message}. Replicas must be a non negative number`);
     return { partitionIndex: partition, replicas };
   });
   return { name: topic, partitions };
@@ -63,7 +61,7 @@ export async function listPartitionReassignments(
   run: Run,
   { topics, timeout }: OptionsOf<"listPartitionReassignments"> = {},
 ): Promise<ListPartitionReassignmentsResponse> {
-  if (topics) checkTopicEntries(topics, "topics");
+  if (topics) checkTopicEntries(topics);
   const body = { topics: topics ? topics.map(listedOf) : null, timeoutMs: timeoutOf(timeout) };
   return run(async (call) => {
     const response = await atController(call, listReassignmentsCall, body, (result) => [result]);
@@ -83,7 +81,9 @@ export async function listPartitionReassignments(
 }
 
 function listedOf({ topic, partitions }: TopicPartitions) {
-  checkArray(partitions, `partitions of ${topic}`);
-  for (const partition of partitions) checkIndex(partition, `Each partition of ${topic}`);
+  const message = `Invalid partition array: ${String(partitions)} for topic: ${topic}`;
+  if (!Array.isArray(partitions)) refuse(message);
+  if (!partitions.every(isIndex))
+    refuse(`${message}. The partition indices have to be a valid number greater than 0.`);
   return { name: topic, partitionIndexes: partitions };
 }

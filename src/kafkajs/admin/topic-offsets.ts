@@ -10,7 +10,7 @@ import {
   KafkaJSNumberOfRetriesExceeded,
   KafkaJSProtocolError,
 } from "../errors/errors.ts";
-import { checkName, checkSomeEntries, integerOf, type OptionsOf } from "./arguments.ts";
+import { checkName, checkPartitions, integerOf, refuse, type OptionsOf } from "./arguments.ts";
 import { refusalOf, type AdminCall, type Call, type Run } from "./call.ts";
 import { partitionsOf } from "./metadata.ts";
 import type { OffsetRange, SeekEntry } from "./types.ts";
@@ -93,8 +93,8 @@ export async function deleteTopicRecords(
   run: Run,
   { topic, partitions }: OptionsOf<"deleteTopicRecords">,
 ): Promise<void> {
-  checkName(topic, "topic");
-  checkSomeEntries(partitions, "partitions");
+  if (typeof topic !== "string" || topic === "") refuse(`Invalid topic "${topic}"`);
+  checkPartitions(partitions);
   // As in `setOffsets`, the last entry for a partition replaces earlier ones.
   const entries = new Map(partitions.map((entry) => [entry.partition, entry]));
   const deletions = Array.from(entries.values(), ({ partition, offset }) => {
@@ -127,7 +127,7 @@ export async function deleteTopicRecords(
 
 function unknownPartitions(topic: string, entries: readonly SeekEntry[]): Error {
   const partitions = entries.map(({ partition, offset }) => {
-    const message = `The topic ${topic} has no partition ${partition}`;
+    const message = `Could not find the leader for the partition: ${topic} has no partition ${partition}`;
     return { partition, offset, error: new KafkaJSBrokerNotFound(message, { retriable: false }) };
   });
   return new KafkaJSDeleteTopicRecordsError({ topic, partitions });

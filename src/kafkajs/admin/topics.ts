@@ -21,12 +21,12 @@ import {
 } from "../errors/errors.ts";
 import {
   checkArray,
-  checkConfigEntries,
   checkEntries,
-  checkSomeEntries,
   checkString,
   checkTopicEntries,
+  countOf,
   integerOf,
+  refuse,
   timeoutOf,
   type OptionsOf,
 } from "./arguments.ts";
@@ -46,7 +46,7 @@ export async function createTopics(
   run: Run,
   { topics, validateOnly, timeout, waitForLeaders = true }: OptionsOf<"createTopics">,
 ): Promise<boolean> {
-  checkTopicEntries(topics, "topics");
+  checkTopicEntries(topics);
   const creatable = topics.map(creatableOf);
   const fields = { timeoutMs: timeoutOf(timeout), validateOnly: Boolean(validateOnly) };
   return run(async (call) => {
@@ -57,7 +57,7 @@ export async function createTopics(
     if (failures.some(({ error }) => error.code !== ErrorCode.TOPIC_ALREADY_EXISTS)) {
       const errors = failures.map(({ topic, error }) => new KafkaJSCreateTopicError(error, topic));
       const reasons = errors.map(({ message }) => message).join("; ");
-      throw new KafkaJSAggregateError(`Some topics were not created: ${reasons}`, errors);
+      throw new KafkaJSAggregateError(`Topic creation errors: ${reasons}`, errors);
     }
     if (failures.length > 0) return false;
     if (waitForLeaders && !validateOnly) {
@@ -76,8 +76,8 @@ function creatableOf(config: ITopicConfig) {
   checkEntries(replicaAssignment, `replicaAssignment of ${topic}`);
   return {
     name: topic,
-    numPartitions: integerOf(numPartitions, `numPartitions of ${topic}`),
-    replicationFactor: integerOf(replicationFactor, `replicationFactor of ${topic}`),
+    numPartitions: countOf(numPartitions, `numPartitions of ${topic}`),
+    replicationFactor: countOf(replicationFactor, `replicationFactor of ${topic}`),
     assignments: replicaAssignment.map(({ partition, replicas }) => ({
       partitionIndex: integerOf(partition, `Each assigned partition of ${topic}`),
       brokerIds: brokerIdsOf(replicas, topic),
@@ -86,8 +86,23 @@ function creatableOf(config: ITopicConfig) {
   };
 }
 
+function checkConfigEntries(entries: unknown, topic: string): void {
+  const subject = `Invalid configEntries for topic "${topic}"`;
+  if (!Array.isArray(entries)) refuse(`${subject}, must be an array`);
+  entries.forEach((entry: unknown, index) => {
+    if (typeof entry !== "object" || entry === null)
+      refuse(`${subject}. Entry ${index} must be an object`);
+    for (const field of ["name", "value"]) {
+      checkString(
+        Reflect.get(entry, field),
+        `${subject}. Entry ${index} must have a valid "${field}" property`,
+      );
+    }
+  });
+}
+
 function brokerIdsOf(replicas: readonly number[], topic: string): number[] {
-  checkArray(replicas, `The replicas of each partition of ${topic}`);
+  checkArray(replicas, `replicas of ${topic}:`);
   return replicas.map((id) => integerOf(id, `Each replica of ${topic}`));
 }
 
@@ -104,7 +119,7 @@ async function leadersElected(
     });
   } catch (thrown) {
     if (!(thrown instanceof KafkaError) || thrown.code !== "TIMED_OUT") throw thrown;
-    throw new KafkaJSTimeout(`The topics were created, but have no leaders: ${thrown.message}`);
+    throw new KafkaJSTimeout(`Timed out while waiting for topic leaders: ${thrown.message}`);
   }
 }
 
@@ -113,14 +128,14 @@ export async function createPartitions(
   run: Run,
   { topicPartitions, validateOnly, timeout }: OptionsOf<"createPartitions">,
 ): Promise<boolean> {
-  checkSomeEntries(topicPartitions, "topicPartitions");
-  checkTopicEntries(topicPartitions, "topicPartitions");
+  checkTopicEntries(topicPartitions, "topic partitions array");
+  if (topicPartitions.length === 0) refuse("Empty topic partitions array");
   const topics = topicPartitions.map(({ topic, count, assignments = [] }) => {
-    checkArray(assignments, `assignments of ${topic}`);
+    checkArray(assignments, `assignments of ${topic}:`);
     const assigned = assignments.map((replicas) => ({ brokerIds: brokerIdsOf(replicas, topic) }));
     return {
       name: topic,
-      count: integerOf(count, `count of ${topic}`),
+      count: countOf(count, `count of ${topic}`),
       assignments: assigned.length === 0 ? null : assigned,
     };
   });
@@ -140,8 +155,9 @@ export async function deleteTopics(
   run: Run,
   { topics, timeout }: OptionsOf<"deleteTopics">,
 ): Promise<void> {
-  checkArray(topics, "topics");
-  for (const topic of topics) checkString(topic, "Each topic");
+  checkArray(topics, "topics array");
+  for (const topic of topics)
+    checkString(topic, "Invalid topics array, the names must be a valid string");
   const timeoutMs = timeoutOf(timeout);
   const named = topics.map((name) => ({ name, topicId: ZERO_UUID }));
   await run(async (call) => {

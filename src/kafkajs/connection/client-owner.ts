@@ -1,7 +1,10 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
+import { Deadline } from "../../client/cluster/deadline.ts";
+import { PATIENT_TIMEOUT_MS } from "../../client/cluster/patience.ts";
 import { turnSpansOff } from "../../client/diagnostics/open-telemetry.ts";
 import { KafkaError } from "../../client/errors.ts";
 import type { Kafka as Client } from "../../client/kafka.ts";
+import { messageOf } from "../../core/errors.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
 import { translateError } from "../errors/translate.ts";
 import {
@@ -13,8 +16,8 @@ import {
 import type { Logger } from "../logger.ts";
 import type { KafkaConfig } from "./kafka-config.ts";
 import { openClient } from "./open-client.ts";
-import { mergeRetry, pauseMs, totalPauseMs, type Retry, type RetryOptions } from "./retry.ts";
-import { TIMEOUT_MS_MAX, timeoutsOf } from "./timeouts.ts";
+import { mergeRetry, pauseMs, type Retry, type RetryOptions } from "./retry.ts";
+import { timeoutsOf } from "./timeouts.ts";
 
 export type { Client };
 
@@ -52,8 +55,10 @@ export class ClientOwner {
   readonly instrumentation: Instrumentation;
   readonly retry: Retry;
   readonly requestTimeoutMs: number;
-  /** The deadline of a call: the pauses that `retry` describes, plus `requestTimeout`. */
-  readonly callTimeoutMs: number;
+  /** With this timeout a call of the client lasts until it has used its retries. It must be passed on unchanged. */
+  readonly callTimeoutMs: number = PATIENT_TIMEOUT_MS;
+  /** The user, as far as the options name one. */
+  readonly login: string;
   readonly #shared: Shared;
   readonly #options: ClientOwnerOptions;
   readonly #events: ConnectionEvents<ClientKind>;
@@ -77,9 +82,8 @@ export class ClientOwner {
     });
     this.retry = mergeRetry(config.retry, options.retry);
     this.requestTimeoutMs = timeoutsOf(config).requestMs;
-    this.callTimeoutMs = Math.ceil(
-      Math.min(totalPauseMs(this.retry) + this.requestTimeoutMs, TIMEOUT_MS_MAX),
-    );
+    const { sasl } = config;
+    this.login = sasl ? `${sasl.mechanism} ${"username" in sasl ? sasl.username : ""}` : "";
   }
 
   /** The client, if it is connected. */
@@ -105,21 +109,15 @@ export class ClientOwner {
 
   /**
    * The public `disconnect`: closes the client with all that it has created, and emits `DISCONNECT`. Calls that are
-   * under way get `requestTimeout` to finish.
+   * under way get `requestTimeout` to finish. Those of a producer or an admin continue after that, as in kafkajs, and
+   * the client closes when they and `finishing` have ended.
    */
-  async disconnect(): Promise<void> {
+  async disconnect(finishing?: Promise<void>): Promise<void> {
     const opening = this.#opening;
     this.#opening = undefined;
     this.#current = undefined;
-    opening?.stop.abort();
-    const closed = opening?.client.then(
-      async (client) => {
-        const deadline = client.cluster.deadline();
-        await deadline.within(Promise.allSettled(opening.calls)).catch(() => undefined);
-        await client.close();
-      },
-      () => undefined,
-    );
+    if (finishing !== undefined) opening?.calls.add(finishing);
+    const closed = opening && this.#close(opening);
     const earlier = this.#closing;
     this.#closing = Promise.allSettled([earlier, closed]).then(() => undefined);
     try {
@@ -128,6 +126,21 @@ export class ClientOwner {
       throw this.errorOf(thrown);
     }
     this.instrumentation.emit(this.#events.DISCONNECT);
+  }
+
+  async #close({ client, stop, calls }: Opening): Promise<void> {
+    const mayContinue = calls.size > 0 && this.#options.kind !== "consumer";
+    if (!mayContinue) stop.abort();
+    const close = async (): Promise<void> => (await client.catch(() => undefined))?.close();
+    const finished = Promise.allSettled(calls);
+    const deadline = new Deadline(this.#shared.platform.clock, this.requestTimeoutMs);
+    const isFinished = await deadline.within(finished).then(
+      () => true,
+      () => false,
+    );
+    if (isFinished || !mayContinue) return close();
+    this.logger.warn("Calls from before disconnect() are still being retried");
+    finished.then(close).catch((thrown: unknown) => this.logger.error(messageOf(thrown)));
   }
 
   /** Runs a call with the client and the deadline, and translates its error with {@link errorOf}. */
@@ -163,16 +176,17 @@ export class ClientOwner {
   async #open(signal: AbortSignal): Promise<Client> {
     const { config, platform, logger } = this.#shared;
     const { metadataMaxAge, rackId } = this.#options;
-    const { instrumentation } = this;
-    const options = { config, platform, logger, instrumentation, metadataMaxAge, rackId };
+    const { instrumentation, retry } = this;
+    const isCurrent = (): boolean => this.#opening?.stop.signal === signal;
+    const options = { config, platform, logger, instrumentation, retry, metadataMaxAge, rackId };
     try {
       const client = await openClient({ ...options, events: this.#events }, signal);
       // OpenTelemetry's instrumentation of kafkajs traces the records already.
       turnSpansOff(client.cluster);
-      if (!signal.aborted) this.#current = client;
+      if (isCurrent()) this.#current = client;
       return client;
     } catch (thrown) {
-      if (!signal.aborted) this.#opening = undefined;
+      if (isCurrent()) this.#opening = undefined;
       throw thrown;
     }
   }

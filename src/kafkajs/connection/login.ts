@@ -52,7 +52,9 @@ export function loginOf(sasl: KafkaConfig["sasl"], logger: Logger): Login {
   const need = <Name extends keyof Credentials>(name: Name): NonNullable<Credentials[Name]> => {
     const value = given[name];
     if (value !== undefined && value !== null) return value;
-    throw new KafkaJSSASLAuthenticationError(`The login needs sasl.${name}`);
+    throw new KafkaJSSASLAuthenticationError(
+      `${lackOf(given.mechanism, name)}; the login needs sasl.${name}`,
+    );
   };
   const mechanism = need("mechanism").toUpperCase();
   const ofFields = (fields: readonly (string | undefined)[]): Login => {
@@ -86,12 +88,37 @@ export function loginOf(sasl: KafkaConfig["sasl"], logger: Logger): Login {
   }
 }
 
+/** The name of a mechanism in the messages of kafkajs. */
+function titleOf(mechanism = ""): string {
+  const name = mechanism.toUpperCase();
+  return `SASL ${name === "AWS" ? "AWS-IAM" : name.replace("SCRAM-SHA-", "SCRAM SHA")}`;
+}
+
+/** The message of kafkajs for a missing field. */
+function lackOf(mechanism: string | undefined, field: string): string {
+  const title = titleOf(mechanism);
+  if (title === "SASL PLAIN") return "SASL Plain: Invalid username or password";
+  if (title.includes("SCRAM")) return `${title} authentication: Invalid username or password`;
+  return `${title}: Missing ${field === "oauthBearerProvider" ? "OAuth bearer token provider" : field}`;
+}
+
+/** Lets the error of a failed login begin as in kafkajs. Returns other errors as they are. */
+export function withLoginSentence(error: Error, sasl: KafkaConfig["sasl"]): Error {
+  const title = titleOf(sasl?.mechanism);
+  if (!(error instanceof KafkaJSSASLAuthenticationError) || error.message.startsWith(`${title}:`))
+    return error;
+  return new KafkaJSSASLAuthenticationError(`${title} authentication failed: ${error.message}`);
+}
+
 /** Asks the provider at each login. Programs written for kafkajs cache their tokens themselves. */
 function withToken(provider: () => Promise<OauthbearerProviderResponse>): SaslDialogue["run"] {
   return async (send) => {
     const token = await ofProgram(provider);
     if (typeof token?.value !== "string") {
-      throw new SaslError("SASL_OPTIONS", "sasl.oauthBearerProvider returned no token in value");
+      throw new SaslError(
+        "SASL_OPTIONS",
+        "SASL OAUTHBEARER: Invalid OAuth bearer token; sasl.oauthBearerProvider returned no token in value",
+      );
     }
     const challenge = await send(oauthBearerMessage(token));
     if (challenge.length === 0) return;

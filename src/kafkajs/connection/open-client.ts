@@ -5,14 +5,15 @@ import type { LogMethods } from "../../client/logger.ts";
 import { messageOf } from "../../core/errors.ts";
 import { addressOf } from "../../wire/address.ts";
 import { KafkaJSConnectionError, KafkaJSNonRetriableError } from "../errors/errors.ts";
+import { translateError } from "../errors/translate.ts";
 import type { ClientKind, ConnectionEvents, Instrumentation } from "../instrumentation.ts";
 import type { Logger } from "../logger.ts";
 import { numberOr } from "../number-option.ts";
 import type { KafkaConfig } from "./kafka-config.ts";
-import { loginOf, ProviderFailure } from "./login.ts";
+import { loginOf, ProviderFailure, withLoginSentence } from "./login.ts";
 import { networkOf } from "./network.ts";
 import { requestEvents } from "./request-events.ts";
-import { mergeRetry, retrying } from "./retry.ts";
+import { mergeRetry, retrying, retryLimits, type Retry } from "./retry.ts";
 import { timeoutsOf } from "./timeouts.ts";
 
 /** The client refreshes metadata in the background, so `metadataMaxAge: 0` would be an endless loop of requests. */
@@ -22,6 +23,8 @@ export interface OpenClientOptions {
   readonly config: KafkaConfig;
   readonly platform: ClientPlatform;
   readonly logger: Logger;
+  /** For calls after the first connection. */
+  readonly retry: Retry;
   readonly instrumentation: Instrumentation;
   readonly events: ConnectionEvents<ClientKind>;
   readonly metadataMaxAge?: number | undefined;
@@ -38,6 +41,7 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
   const { sasl, dialogue } = loginOf(config.sasl, logger);
   const hooks: ConnectionHooks = {
     connectsOnce: true,
+    retryLimits: retryLimits(options.retry, mergeRetry(config.retry), timeoutsOf(config)),
     login: { dialogue, timeoutMs: loginMs, renewalMarginMs },
     observer: requestEvents({ instrumentation, events, clientId, clock: platform.clock, logger }),
     bootstrap: () =>
@@ -65,7 +69,7 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
       return await Client.connect({ ...settings, bootstrap: await bootstrapOf(config) }, call);
     } catch (thrown) {
       logger.error(`Connecting failed: ${messageOf(thrown)}`, { retryCount, retryTime });
-      throw providerErrorIn(thrown) ?? thrown;
+      throw providerErrorIn(thrown) ?? withLoginSentence(translateError(thrown), config.sasl);
     }
   };
   const isRetriable = (error: Error): boolean => Reflect.get(error, "retriable") === true;
@@ -79,21 +83,29 @@ async function bootstrapOf({ brokers }: KafkaConfig): Promise<readonly string[]>
     addresses = typeof brokers === "function" ? await brokers() : brokers;
   } catch (thrown) {
     const error = new KafkaJSConnectionError(
-      `The function in "brokers" failed: ${messageOf(thrown)}`,
+      `Failed to connect: "config.brokers" threw: ${messageOf(thrown)}`,
     );
     throw Object.assign(error, { cause: thrown });
   }
   if (!Array.isArray(addresses) || addresses.length === 0) {
     throw new KafkaJSNonRetriableError(
-      '"brokers" must be a list with at least one address, such as ["localhost:9092"]',
+      `Failed to connect: ${addresses ? "brokers array is empty" : "brokers should not be null"}; give a list such as ["localhost:9092"]`,
     );
   }
-  return addresses.map((address: unknown, index) => {
-    if (typeof address === "string" && addressOf(address) !== undefined) return address;
-    throw new KafkaJSNonRetriableError(
-      `brokers[${index}] must be an address of the form host:port, but is ${JSON.stringify(address)}`,
-    );
-  });
+  // kafkajs turns to the next address if it cannot use one.
+  const usable = addresses.filter(
+    (address: unknown): address is string =>
+      typeof address === "string" && addressOf(address) !== undefined,
+  );
+  const noString = addresses.findIndex(
+    (address: unknown) => typeof address !== "string" || address === "",
+  );
+  if (usable.length > 0 && noString < 0) return usable;
+  const index = Math.max(noString, 0);
+  const address: unknown = addresses[index];
+  throw new KafkaJSNonRetriableError(
+    `Failed to connect: broker at index ${index} is invalid "${typeof address}"; it must have the form host:port, but is ${JSON.stringify(address)}`,
+  );
 }
 
 /** The error of the program's own login function, if that is why connecting failed. */

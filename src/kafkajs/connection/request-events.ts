@@ -19,7 +19,7 @@ export interface RequestEventOptions {
   readonly logger: Logger;
 }
 
-/** Emits `REQUEST` and `REQUEST_TIMEOUT`, and logs each response at the level `DEBUG`. */
+/** Emits the events of requests and of lost connections, and logs each response at the level `DEBUG`. */
 export function requestEvents(options: RequestEventOptions): ConnectionHooks["observer"] {
   const { instrumentation, events, clientId, clock, logger } = options;
   const describe = (
@@ -55,6 +55,8 @@ export function requestEvents(options: RequestEventOptions): ConnectionHooks["ob
       completed(describe(connection, request, durationMs), durationMs, bytes),
     posted: (connection, request) => completed(describe(connection, request, 0), 0, 0),
     failed(connection, request, { durationMs, error }) {
+      if (error.code === "CONNECTION_CLOSED")
+        emit(events.REQUEST_QUEUE_SIZE, { broker: connection.where, clientId, queueSize: 0 });
       if (error.code !== "TIMED_OUT") return;
       const payload = describe(connection, request, durationMs);
       logger.warn(error.message, payload);

@@ -1,9 +1,11 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
+import type { RetryLimits } from "../../client/cluster/patience.ts";
 import { sleep } from "../../platform/waiting.ts";
 import { environmentVariable } from "../environment.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
 import { translateError } from "../errors/translate.ts";
 import { numberOr } from "../number-option.ts";
+import type { Timeouts } from "./timeouts.ts";
 
 /** How often a failed call is repeated, and after which pauses. Times are in milliseconds. */
 export interface RetryOptions {
@@ -71,6 +73,33 @@ export function totalPauseMs(retry: Retry): number {
   for (let count = 0; count < summed; count++) totalMs += pauseMs(retry, count);
   const laterMs = pauseMs(retry, SUMMED_PAUSES_MAX);
   return laterMs === 0 ? totalMs : totalMs + (retry.retries - summed) * laterMs;
+}
+
+/**
+ * How long a call of kafkajs can last. It repeats the call as `retry` says, and within each attempt its connections and
+ * metadata as the `retry` of the `Kafka` says.
+ */
+export function retryLimits(retry: Retry, ofKafka: Retry, timeouts: Timeouts): RetryLimits {
+  const { requestMs, connectionMs } = timeouts;
+  const retries = Math.max(0, retry.retries);
+  const usualMs = Math.max(totalPauseMs(retry), totalPauseMs(ofKafka));
+  const longestMs = Math.max(longestPausesMs(retry), longestPausesMs(ofKafka));
+  const failingMs = Math.max(usualMs + requestMs, longestMs);
+  return {
+    retries,
+    failingMs,
+    silentMs: longestMs + (retries + 1) * Math.max(requestMs, connectionMs),
+  };
+}
+
+/** In kafkajs the random part of each pause also enters all later ones. */
+function longestPausesMs(retry: Retry): number {
+  const growth = 1 + Math.abs(retry.factor);
+  return totalPauseMs({
+    ...retry,
+    initialRetryTime: retry.initialRetryTime * growth,
+    multiplier: retry.multiplier * growth,
+  });
 }
 
 /** The pause after attempt number `retryCount`, varied by `factor`. */

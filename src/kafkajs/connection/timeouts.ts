@@ -2,7 +2,7 @@ import { numberOr } from "../number-option.ts";
 import type { KafkaConfig } from "./kafka-config.ts";
 
 /** Stands for "no timeout": about 12 days, so that sums of timeouts still fit a timer and the protocol's fields. */
-export const TIMEOUT_MS_MAX = 2 ** 30;
+const TIMEOUT_MS_MAX = 2 ** 30;
 
 /** The timeouts of a `Kafka`, with their defaults. */
 export interface Timeouts {

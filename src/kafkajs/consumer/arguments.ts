@@ -20,12 +20,12 @@ export type ConsumerSettings = ReturnType<typeof readConfig>;
 
 export function readConfig(config: Partial<ConsumerConfig>) {
   const { groupId, allowAutoTopicCreation = true } = config;
-  if (!groupId) throw invalid("A consumer needs a groupId that is not empty");
+  if (!groupId) throw invalid("Consumer groupId must be a non-empty string.");
   const sessionTimeoutMs = wholeOr(config.sessionTimeout, 30_000);
   const heartbeatIntervalMs = Math.max(HEARTBEAT_MS_MIN, wholeOr(config.heartbeatInterval, 3_000));
   if (heartbeatIntervalMs >= sessionTimeoutMs) {
     throw invalid(
-      `heartbeatInterval is ${heartbeatIntervalMs}, but must be less than sessionTimeout, which is ${sessionTimeoutMs}; a third of it is usual`,
+      `Consumer heartbeatInterval (${heartbeatIntervalMs}) must be lower than sessionTimeout (${sessionTimeoutMs}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,
     );
   }
   return {
@@ -76,14 +76,16 @@ export function readSubscription({
   topic,
   topics,
 }: Partial<ConsumerSubscribeTopic & ConsumerSubscribeTopics>): readonly (string | RegExp)[] {
-  if (!topic && !topics) throw invalid('subscribe needs "topics"');
-  if (topics && !Array.isArray(topics)) throw invalid('subscribe needs an array as "topics"');
+  if (!topic && !topics) throw invalid('Missing required argument "topics"');
+  if (topics && !Array.isArray(topics)) throw invalid('Argument "topics" must be an array');
   const wanted = topics || [topic!];
   for (const one of wanted) {
     // `instanceof` fails for a pattern from another realm, as under Jest.
     if (typeof one === "string" || Object.prototype.toString.call(one) === "[object RegExp]")
       continue;
-    throw invalid(`A topic must be a string or a RegExp, not the ${typeof one} ${String(one)}`);
+    throw invalid(
+      `Invalid topic ${String(one)} (${typeof one}), the topic name has to be a String or a RegExp`,
+    );
   }
   return wanted;
 }
@@ -109,9 +111,11 @@ export function readPosition(given: GivenPosition, offsetMin = 0): Position {
   checkTopic(topic);
   const partition = readInteger("partition", given.partition);
   const offset = readInteger("offset", given.offset);
-  if (offset < offsetMin) throw invalid(`An offset must not be negative, but is ${offset}`);
+  if (offset < offsetMin) throw invalid("Offset must not be a negative number");
   if (metadata !== null && typeof metadata !== "string") {
-    throw invalid(`The metadata of an offset must be a string or null, not a ${typeof metadata}`);
+    throw invalid(
+      `Invalid offset metadata, expected string or null, received ${String(given.metadata)}`,
+    );
   }
   return { topic, partition, offset, metadata: metadata ?? undefined };
 }
@@ -123,13 +127,20 @@ export interface PartitionChoice {
 }
 
 /** Reads the argument of `pause` or `resume`. */
-export function readChoices(given: readonly (PartitionChoice | null)[] = []): PartitionChoice[] {
+export function readChoices(
+  method: "pause" | "resume",
+  given: readonly (PartitionChoice | null)[] = [],
+): PartitionChoice[] {
   return given.map((choice) => {
     const topic = choice?.topic;
     const partitions: unknown = choice?.partitions;
-    checkTopic(topic);
+    checkTopic(topic, choice);
     if (partitions === undefined) return { topic };
-    if (!Array.isArray(partitions)) throw invalid(`The partitions of ${topic} must be an array`);
+    if (!Array.isArray(partitions) || partitions.some((one) => Number.isNaN(Number(one)))) {
+      throw invalid(
+        `Array of valid partitions required to ${method} specific partitions instead of ${String(choice?.partitions)}`,
+      );
+    }
     return { topic, partitions: partitions.map((one) => readInteger("partition", one)) };
   });
 }
@@ -139,11 +150,13 @@ export function readInteger(name: "partition" | "offset", given: unknown): numbe
   const text = String(given);
   const value = /^\s*-?\d+\s*$/.test(text) ? Number(text) : NaN;
   if (Number.isSafeInteger(value)) return value;
-  throw invalid(`The ${name} must be a whole number, but is ${text}`);
+  throw invalid(
+    `Invalid ${name}, expected a ${name === "offset" ? "long" : "number"} received ${text}`,
+  );
 }
 
-function checkTopic(topic: string | undefined): asserts topic is string {
-  if (!topic) throw invalid(`A topic needs a name, but it is ${JSON.stringify(topic)}`);
+function checkTopic(topic: string | undefined, shown: unknown = topic): asserts topic is string {
+  if (!topic) throw invalid(`Invalid topic ${String(shown)}`);
 }
 
 function wholeOr(given: unknown, otherwise: number): number {

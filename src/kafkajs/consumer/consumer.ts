@@ -5,6 +5,7 @@ import type { Timer } from "../../platform/clock.ts";
 import type { ClientContext } from "../connection/client-context.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
+import { warnOfNumbers } from "../number-option.ts";
 import {
   readChoices,
   readConfig,
@@ -47,22 +48,22 @@ export function createConsumer(
     run: (runConfig = {}) => life.run(runConfig),
     commitOffsets: async (given?: TopicPartitionOffsetAndMetadata[]) => {
       const offsets = (given ?? []).map((offset) => readPosition(offset));
-      await life.running("commitOffsets").commit(offsets);
+      await life.running().commit(offsets);
     },
     seek: ({ topic, partition, offset }) => {
       const position = readPosition({ topic, partition, offset }, OffsetSpec.earliest);
-      life.running("seek").seek(position);
+      life.running().seek(position);
     },
     describeGroup: async () =>
       (await life.cluster.describeGroups([life.settings.groupId])).groups[0]!,
     pause: (topics) => {
-      const choices = readChoices(topics);
-      life.running("pause").pause(choices);
+      const choices = readChoices("pause", topics);
+      life.running().pause(choices);
     },
     paused: () => life.current?.paused() ?? [],
     resume: (topics) => {
-      const choices = readChoices(topics);
-      life.running("resume").resume(choices);
+      const choices = readChoices("resume", topics);
+      life.running().resume(choices);
     },
     on: owner.instrumentation.on,
     events,
@@ -106,10 +107,12 @@ class ConsumerLife {
     this.#assigners = partitionAssigners.map((create) => create({ groupId, logger, cluster }));
   }
 
-  /** The current run, which `method` needs. */
-  running(method: string): ConsumerRun {
+  /** The current run, for a method that needs one. */
+  running(): ConsumerRun {
     if (this.current !== undefined) return this.current;
-    throw new KafkaJSNonRetriableError(`The consumer is not running; call run before ${method}`);
+    throw new KafkaJSNonRetriableError(
+      "Consumer group was not initialized, consumer#run must be called first",
+    );
   }
 
   subscribe(subscription: Parameters<Consumer["subscribe"]>[0]): Promise<void> {
@@ -121,7 +124,7 @@ class ConsumerLife {
 
   async #subscribe(subscription: Parameters<Consumer["subscribe"]>[0]): Promise<void> {
     if (this.current !== undefined) {
-      throw new KafkaJSNonRetriableError("The consumer is running; call stop before subscribe");
+      throw new KafkaJSNonRetriableError("Cannot subscribe to topic while consumer is running");
     }
     const wanted = readSubscription(subscription);
     const hasPattern = wanted.some((topic) => typeof topic !== "string");
@@ -143,6 +146,7 @@ class ConsumerLife {
       });
       return;
     }
+    warnOfNumbers(this.#context.logger, config);
     const settings = readRunConfig(config);
     this.#cancelRestart();
     await this.#start(settings);

@@ -293,7 +293,7 @@ export class KafkaJSDeleteTopicRecordsError extends KafkaJSError {
     partitions: KafkaJSDeleteTopicRecordsErrorPartition[];
   }) {
     const retriable = partitions.every(({ error }) => error?.retriable !== false);
-    super("The records of some partitions were not deleted", { retriable });
+    super("Error while deleting records", { retriable });
     this.partitions = partitions;
   }
 }
@@ -303,7 +303,7 @@ export class KafkaJSNoBrokerAvailableError extends KafkaJSError {
   override name = "KafkaJSNoBrokerAvailableError";
 
   constructor() {
-    super("No broker is available");
+    super("No broker available");
   }
 }
 

@@ -2,6 +2,7 @@ import { errorFacts } from "../../client/error-facts.ts";
 import { KafkaError, protocolName } from "../../client/errors.ts";
 import { ErrorCode, errorName, isRetriable } from "../../protocol/error-code.ts";
 import { addressOf } from "../../wire/address.ts";
+import { WireError } from "../../wire/wire-error.ts";
 import {
   KafkaJSConnectionClosedError,
   KafkaJSConnectionError,
@@ -13,6 +14,7 @@ import {
   KafkaJSSASLAuthenticationError,
   KafkaJSServerDoesNotSupportApiKey,
 } from "./errors.ts";
+import { sentences } from "./sentences.ts";
 
 /** The codes that Kafka has renamed since kafkajs took its names. */
 const formerNames: ReadonlyMap<number, string> = new Map([
@@ -29,12 +31,14 @@ const formerCodes: ReadonlyMap<number, number> = new Map([
   [ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION],
 ]);
 
-/** The error for a broker's error code, with the `type`, `code` and `retriable` that kafkajs gives it. */
+/** The error for a broker's error code, with the first sentence, `type`, `code` and `retriable` that kafkajs gives it. */
 export function protocolError(errorCode: number, message?: string | null): KafkaJSProtocolError {
   const code = formerCodes.get(errorCode) ?? errorCode;
   const type = formerNames.get(code) ?? errorName(code);
-  const sentence = errorFacts[protocolName(code)].sentence ?? "the broker refused";
-  const text = message || `${sentence} (${errorName(code)})`;
+  const sentence =
+    sentences[code] ??
+    `${errorFacts[protocolName(code)].sentence ?? "the broker refused"} (${type})`;
+  const text = message ? `${sentence}: ${message}` : sentence;
   return new KafkaJSProtocolError({ message: text, type, code, retriable: isRetriable(code) });
 }
 
@@ -70,23 +74,51 @@ function fromClient(error: KafkaError): Error {
   const { broker, correlationId, apiKey = -1, api = "" } = context;
   if (code in ErrorCode) return protocolError(ErrorCode[code as keyof typeof ErrorCode], message);
   if (code === "UNSUPPORTED_API") {
-    return new KafkaJSServerDoesNotSupportApiKey(message, { apiKey, apiName: api });
+    return new KafkaJSServerDoesNotSupportApiKey(
+      `The Kafka server does not support the requested API version: ${message}`,
+      { apiKey, apiName: api },
+    );
   }
   if (code === "TIMED_OUT") {
     const isOfRequest = broker !== undefined && correlationId !== undefined;
-    return new KafkaJSRequestTimeoutError(message, isOfRequest ? { broker, correlationId } : {});
+    const request =
+      api === ""
+        ? "Request"
+        : `Request ${api}(key: ${apiKey}, version: ${context.apiVersion ?? "unknown"})`;
+    return new KafkaJSRequestTimeoutError(
+      `${request} timed out: ${message}`,
+      isOfRequest ? { broker, correlationId } : {},
+    );
   }
   if (code.startsWith("SASL_") && code !== "SASL_REQUIRED") {
     return new KafkaJSSASLAuthenticationError(message);
   }
   const address = code === "CONNECTION_CLOSED" ? addressOf(broker ?? "") : undefined;
-  if (address !== undefined) return new KafkaJSConnectionClosedError(message, address);
+  if (address !== undefined)
+    return new KafkaJSConnectionClosedError(`${socketSentenceOf(error)}: ${message}`, address);
   const { cause } = errorFacts[code];
   if (cause === "connection" || cause === "authentication") {
-    return new KafkaJSConnectionError(message, socketFailureOf(error));
+    return new KafkaJSConnectionError(
+      `${socketSentenceOf(error)}: ${message}`,
+      socketFailureOf(error),
+    );
   }
   if (cause === "closed") return new KafkaJSError(message);
   return retriable ? new KafkaJSError(message) : new KafkaJSNonRetriableError(message);
+}
+
+/** How kafkajs reports the failure of a socket, which is the innermost cause. */
+function socketSentenceOf(error: KafkaError): string {
+  const { code, broker = "" } = socketFailureOf(error);
+  if (code === "ETIMEDOUT") return "Connection timeout";
+  let inner: Error = error;
+  while (inner.cause instanceof Error) inner = inner.cause;
+  if (inner instanceof KafkaError || inner instanceof WireError) {
+    return inner.code === "CONNECTION_CLOSED" ? "Closed connection" : "Connection error";
+  }
+  // Node gives no message if a name has several addresses.
+  const lacksCode = code === "ECONNREFUSED" && !inner.message.includes(code);
+  return `Connection error: ${lacksCode ? `connect ${code} ${broker}` : inner.message}`;
 }
 
 /** The broker and the system's error code, from the innermost causes that have them. */

@@ -1,6 +1,4 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Deadline } from "../../client/cluster/deadline.ts";
-import { IdempotentIdentity } from "../../client/producer/batches/identity.ts";
 import { ProducerEngine, type MakeIdentities } from "../../client/producer/engine/engine.ts";
 import {
   IN_FLIGHT_REQUESTS_MAX,
@@ -11,6 +9,7 @@ import {
 import type { ClientOwner } from "../connection/client-owner.ts";
 import { randomPauseMs } from "../connection/retry.ts";
 import { numberOr } from "../number-option.ts";
+import { ReusedIdentity } from "./reused-identity.ts";
 import type { Acks } from "./send-call.ts";
 import type { ProducerConfig } from "./types.ts";
 
@@ -57,7 +56,7 @@ export class Engines {
     if (known !== undefined && known.fatalError === undefined) return known;
     void known?.close({ drainMs: 0 });
     const options = this.#optionsFor(acks);
-    const identities = this.#config.idempotent ? this.#requiredIdentity(options) : undefined;
+    const identities = acks === -1 ? this.#identity(options) : undefined;
     const engine = new ProducerEngine(this.#cluster, options, identities);
     this.#engines.set(acks, engine);
     return engine;
@@ -77,33 +76,36 @@ export class Engines {
     return {
       ...resolveOptions({ ...sharedOptions(this.#owner, this.#config), acks }, requestTimeoutMs),
       channel: this.#channel,
-      mayBeRefused: true,
       resendPauseMs: (attempts) =>
         attempts > retry.retries ? undefined : randomPauseMs(retry, attempts - 1, platform),
     };
   }
 
-  #requiredIdentity({ retryBackoff }: ResolvedOptions): MakeIdentities {
+  #identity({ retryBackoff }: ResolvedOptions): MakeIdentities {
+    const isOptional = !this.#config.idempotent;
     return (onChange) => {
       this.#identified = Promise.withResolvers();
       const { resolve } = this.#identified;
-      const options = { mayDoWithout: false, retryBackoff };
-      const identity = new IdempotentIdentity(this.#cluster, options, () => {
+      const options = {
+        mayDoWithout: isOptional,
+        mayBeRefused: isOptional,
+        retryBackoff,
+        login: this.#owner.login,
+      };
+      const identity = new ReusedIdentity(this.#cluster, options, () => {
         resolve();
         onChange();
       });
-      identity.want();
+      // This request checks the permission. If an earlier id takes the place of the new one, no partition learns of that.
+      if (!isOptional) identity.want();
       return identity;
     };
   }
 
-  /** Fails the records that are not acknowledged. Those with `acks: 0` may leave the process until the deadline. */
-  async close(deadline: Deadline): Promise<void> {
+  /** Call this when all calls have settled. Records with `acks: 0` get the request timeout to leave the process. */
+  async close(): Promise<void> {
     this.#identified.resolve();
-    const unacknowledged = this.#engines.get(0);
-    if (unacknowledged !== undefined) {
-      await deadline.within(unacknowledged.drain()).catch(() => undefined);
-    }
+    await this.#engines.get(0)?.drain();
     await Promise.all([...this.#engines.values()].map((engine) => engine.close({ drainMs: 0 })));
   }
 }

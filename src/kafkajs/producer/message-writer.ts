@@ -1,11 +1,10 @@
 import { KafkaError } from "../../client/errors.ts";
 import type { SetRecord } from "../../client/producer/batches/record-set.ts";
 import type { ProducerEngine } from "../../client/producer/engine/engine.ts";
-import { ErrorCode } from "../../protocol/error-code.ts";
-import { KafkaJSProtocolError } from "../errors/errors.ts";
-import { protocolError } from "../errors/translate.ts";
+import type { Logger } from "../logger.ts";
 import { CallResult, type FailedPartition } from "./call-result.ts";
 import { PendingCalls } from "./pending-calls.ts";
+import type { QueueSizes } from "./queue-sizes.ts";
 import type { SendCall, TopicRecords } from "./send-call.ts";
 import type { TopicPartitions } from "./topic-partitions.ts";
 import type { PartitionerArgs, RecordMetadata } from "./types.ts";
@@ -26,16 +25,11 @@ interface TopicCalls {
 }
 
 /** The records of a call for one topic, by partition. */
-interface Partitioned {
+export interface Partitioned {
   readonly topic: string;
   readonly partitions: ReadonlyMap<number, SetRecord[]>;
-}
-
-/** A partitioner has chosen a partition that the cached metadata does not have. */
-interface MissingPartition {
-  readonly topic: string;
-  readonly chosen: unknown;
-  readonly count: number;
+  /** The partitioner's result for each message whose partition the cached metadata does not have. */
+  readonly missing: readonly string[] | undefined;
 }
 
 /**
@@ -47,8 +41,17 @@ export class MessageWriter {
   readonly #partitions: TopicPartitions;
   readonly #partitioner: (args: PartitionerArgs) => unknown;
   readonly #topics = new Map<string, TopicCalls>();
+  readonly #queues: QueueSizes;
+  readonly #logger: Logger;
 
-  constructor(partitions: TopicPartitions, partitioner: (args: PartitionerArgs) => number) {
+  constructor(
+    partitions: TopicPartitions,
+    partitioner: (args: PartitionerArgs) => number,
+    queues: QueueSizes,
+    logger: Logger,
+  ) {
+    this.#queues = queues;
+    this.#logger = logger;
     this.#partitions = partitions;
     this.#partitioner = partitioner;
   }
@@ -57,7 +60,7 @@ export class MessageWriter {
   write(call: SendCall, engine: Engine): Promise<RecordMetadata[]> {
     if (call.topics.every(({ topic }) => this.#isReady(topic, engine))) {
       const partitioned = this.#partition(call);
-      if (Array.isArray(partitioned)) return this.#hand(call, partitioned, engine);
+      if (partitioned.every(isComplete)) return this.#hand(call, partitioned, engine);
     }
     return this.#writeInTurn(call, engine);
   }
@@ -113,11 +116,14 @@ export class MessageWriter {
           continue;
         }
         const partitioned = this.#partition(call);
-        // Without `await`, because the turn ends when the engine has the records.
-        if (Array.isArray(partitioned)) return this.#hand(call, partitioned, engine);
-        if (refreshed.has(partitioned.topic)) throw noSuchPartition(partitioned);
-        refreshed.add(partitioned.topic);
-        await this.#partitions.refresh(partitioned.topic);
+        const outdated = partitioned.find((one) => !isComplete(one) && !refreshed.has(one.topic));
+        if (outdated === undefined) {
+          this.#reportMissing(partitioned);
+          // Without `await`, because the turn ends when the engine has the records.
+          return this.#hand(call, partitioned, engine);
+        }
+        refreshed.add(outdated.topic);
+        await this.#partitions.refresh(outdated.topic);
       }
     } finally {
       // A call that fails early must not let later calls overtake the earlier ones.
@@ -128,32 +134,39 @@ export class MessageWriter {
     }
   }
 
-  #partition(call: SendCall): Partitioned[] | MissingPartition {
-    const all: Partitioned[] = [];
-    for (const records of call.topics) {
-      const partitioned = this.#partitionTopic(records);
-      if ("chosen" in partitioned) return partitioned;
-      all.push(partitioned);
-    }
-    return all;
+  #partition(call: SendCall): Partitioned[] {
+    return call.topics.map((records) => this.#partitionTopic(records));
   }
 
-  #partitionTopic({ topic, messages, records }: TopicRecords): Partitioned | MissingPartition {
+  /** kafkajs drops these messages without a word, and writes the others. */
+  #reportMissing(topics: readonly Partitioned[]): void {
+    for (const { topic, missing } of topics) {
+      if (missing === undefined) continue;
+      const fields = { topic, partitions: [...new Set(missing)], messages: missing.length };
+      this.#logger.error("Messages are dropped, because their partitions do not exist", fields);
+    }
+  }
+
+  #partitionTopic({ topic, messages, records }: TopicRecords): Partitioned {
     const partitionMetadata = this.#partitions.known(topic)!;
     const count = partitionMetadata.length;
     const partitioner = this.#partitioner;
     const partitions = new Map<number, SetRecord[]>();
+    let missing: string[] | undefined;
     for (let index = 0; index < messages.length; index++) {
       const chosen = partitioner({ topic, partitionMetadata, message: messages[index]! });
       // kafkajs also takes "3" for partition 3.
-      const partition = typeof chosen === "string" && chosen !== "" ? Number(chosen) : chosen;
-      const exists = typeof partition === "number" && Number.isInteger(partition);
-      if (!exists || partition < 0 || partition >= count) return { topic, chosen, count };
+      const isWhole = typeof chosen === "number" && Number.isInteger(chosen);
+      const partition = isWhole ? chosen : Number.parseInt(String(chosen), 10);
+      if (!(partition >= 0 && partition < count)) {
+        (missing ??= []).push(String(chosen));
+        continue;
+      }
       const list = partitions.get(partition);
       if (list === undefined) partitions.set(partition, [records[index]!]);
       else list.push(records[index]!);
     }
-    return { topic, partitions };
+    return { topic, partitions, missing };
   }
 
   #hand(call: SendCall, topics: readonly Partitioned[], engine: Engine): Promise<RecordMetadata[]> {
@@ -166,7 +179,7 @@ export class MessageWriter {
       if (rest.topics.some(({ topic }) => this.#partitions.known(topic) === undefined))
         throw thrown;
       const partitioned = this.#partition(rest);
-      if (!Array.isArray(partitioned)) throw noSuchPartition(partitioned);
+      this.#reportMissing(partitioned);
       return firstOfEachPartition([
         ...result.written,
         ...(await addSets(rest, partitioned, engine).promise),
@@ -180,6 +193,7 @@ export class MessageWriter {
       calls.writing.add(written);
       calls.settled = calls.settled.then(() => settled);
     }
+    this.#queues.add(topics, settled);
     return written;
   }
 
@@ -234,8 +248,6 @@ function firstOfEachPartition(results: readonly RecordMetadata[]): RecordMetadat
   return [...groups.values()].map((group) => group[0]!);
 }
 
-function noSuchPartition({ topic, chosen, count }: MissingPartition): Error {
-  const message = `Topic "${topic}" has no partition ${String(chosen)}; its last partition is ${count - 1}`;
-  const error = protocolError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message);
-  return new KafkaJSProtocolError(error, { retriable: false });
+function isComplete({ missing }: Partitioned): boolean {
+  return missing === undefined;
 }

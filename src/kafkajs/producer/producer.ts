@@ -4,7 +4,9 @@ import { environmentVariable } from "../environment.ts";
 import { KafkaJSError, KafkaJSNonRetriableError } from "../errors/errors.ts";
 import { connectionEvents } from "../instrumentation.ts";
 import type { Logger } from "../logger.ts";
+import { warnOfNumbers } from "../number-option.ts";
 import { Partitioners } from "./partitioners.ts";
+import { checkRegisteredCodec } from "./registered-codecs.ts";
 import { batchOf, readCall, type Batch, type SendCall } from "./send-call.ts";
 import { Session } from "./session.ts";
 import { Transactions } from "./transactions.ts";
@@ -18,23 +20,25 @@ export function createProducer(context: ClientContext, given: ProducerConfig = {
   const { idempotent = false, transactionalId, retry, metadataMaxAge } = config;
   const owner = context.createOwner({ kind: "producer", retry, metadataMaxAge });
   if (idempotent && owner.retry.retries < 1) {
-    throw new KafkaJSNonRetriableError("An idempotent producer needs retry.retries of at least 1");
+    throw new KafkaJSNonRetriableError(
+      "Idempotent producer must allow retries to protect against transient errors",
+    );
   }
   if (!config.createPartitioner) warnOfPartitioner(context.logger);
   const lifecycle = new Lifecycle(owner, config);
   const read = (batch: Batch, isIdempotent: boolean): SendCall => {
     const call = readCall(batch, isIdempotent, context.platform.clock.nowMs());
-    lifecycle.connected();
+    lifecycle.checkConnected();
+    if (batch.timeout !== undefined) warnOfNumbers(context.logger, batch);
+    checkRegisteredCodec(call.settings.compression, context.logger);
     return call;
   };
-  const send = (batch: Batch): Promise<RecordMetadata[]> => {
-    const call = read(batch, idempotent);
-    return lifecycle.connected().send(call);
-  };
+  const send = (batch: Batch): Promise<RecordMetadata[]> => lifecycle.send(read(batch, idempotent));
   const transactions = new Transactions({
     transactionalId,
     sentOffsets: context.sentOffsets,
-    session: () => lifecycle.session(),
+    logger: owner.logger,
+    withSession: (use) => lifecycle.withSession(use),
     readCall: (batch) => read(batch, true),
   });
   return {
@@ -68,34 +72,45 @@ class Lifecycle {
     this.#partitioner = (config.createPartitioner ?? Partitioners.DefaultPartitioner)();
   }
 
-  /** The session for a call that sends. Programs look for the first words of these messages. */
-  connected(): Session {
+  checkConnected(): void {
     if (this.#disconnecting !== undefined) {
       throw new KafkaJSNonRetriableError(
-        "The producer is disconnecting and takes no more messages",
+        "The producer is disconnecting; therefore, it can't safely accept messages anymore",
       );
     }
-    if (!this.#isConnected || this.#session === undefined) throw disconnected();
-    return this.#session;
+    if (!this.#isConnected) throw new KafkaJSError("The producer is disconnected");
   }
 
-  /** The session, which is opened if necessary. Rejects if the program disconnects meanwhile. */
-  async session(): Promise<Session> {
+  send(call: SendCall): Promise<RecordMetadata[]> {
+    return this.#session?.send(call) ?? this.withSession((session) => session.send(call));
+  }
+
+  /** Runs a call with the session, which is opened if necessary. */
+  async withSession<T>(use: (session: Session) => Promise<T>): Promise<T> {
+    while (this.#session === undefined) await this.#open();
+    return use(this.#session);
+  }
+
+  /** Opens the session, unless the program disconnects meanwhile. */
+  async #open(): Promise<void> {
     const disconnects = this.#disconnects;
     if (this.#disconnecting !== undefined) await this.#disconnecting.catch(() => undefined);
-    if (disconnects !== this.#disconnects) throw disconnected();
+    if (disconnects !== this.#disconnects) return;
     const client = await this.#owner.client();
-    if (disconnects !== this.#disconnects) throw disconnected();
-    this.#session ??= new Session(client, this.#owner, this.#config, this.#partitioner);
-    return this.#session;
+    if (disconnects !== this.#disconnects) await this.#disconnecting?.catch(() => undefined);
+    else this.#session ??= new Session(client, this.#owner, this.#config, this.#partitioner);
   }
 
+  /**
+   * If `disconnect` overtakes this call, kafkajs stays connected. Here the connections close, so that the process can
+   * exit, and the next `send` opens them again.
+   */
   async connect(): Promise<void> {
-    const session = await this.session();
-    if (session !== this.#session) throw disconnected();
+    if (this.#session === undefined) await this.#open();
     this.#isConnected = true;
     this.#owner.instrumentation.emit(events.CONNECT);
-    if (!this.#config.idempotent || session !== this.#session) return;
+    const session = this.#session;
+    if (!this.#config.idempotent || session === undefined) return;
     try {
       await session.engines.identify();
     } catch (thrown) {
@@ -113,16 +128,8 @@ class Lifecycle {
     const session = this.#session;
     this.#session = undefined;
     this.#isConnected = false;
-    try {
-      await session?.close();
-    } finally {
-      await this.#owner.disconnect();
-    }
+    await this.#owner.disconnect(session?.close());
   }
-}
-
-function disconnected(): Error {
-  return new KafkaJSError("The producer is disconnected");
 }
 
 let hasWarned = false;

@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import { isUint8Array } from "node:util/types";
 import type { SetRecord, SetSettings } from "../../client/producer/batches/record-set.ts";
+import { messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { NewField, NewHeader } from "../../records/build.ts";
 import type { CompressionCodec } from "../../records/compression.ts";
@@ -46,13 +47,15 @@ export type Batch = { [Field in keyof ProducerBatch]: ProducerBatch[Field] | und
 export function readCall(batch: Batch, isIdempotent: boolean, nowMs: number): SendCall {
   const { acks = -1, timeout, compression, topicMessages = [] } = batch;
   if (topicMessages.some(({ topic }) => typeof topic !== "string" || topic === "")) {
-    throw new KafkaJSNonRetriableError("A topic name is missing: give each topic as a string");
+    throw new KafkaJSNonRetriableError("Invalid topic");
   }
   const required = acksOf(acks, isIdempotent);
   const topics = new Map<string, TopicRecords>();
   for (const { topic, messages } of topicMessages) {
     if (!Array.isArray(messages)) {
-      throw new KafkaJSNonRetriableError(`The messages for topic "${topic}" must be an array`);
+      throw new KafkaJSNonRetriableError(
+        `Invalid messages array [${String(messages)}] for topic "${topic}"`,
+      );
     }
     const merged = topics.get(topic) ?? { topic, messages: [], records: [] };
     topics.set(topic, merged);
@@ -67,15 +70,15 @@ export function readCall(batch: Batch, isIdempotent: boolean, nowMs: number): Se
 
 // Numbers may be strings here and below: programs take them from the environment, and kafkajs converts them.
 function acksOf(given: unknown, isIdempotent: boolean): Acks {
-  const acks = Number(given);
+  const acks = Math.trunc(Number(given));
   if (isIdempotent && acks !== -1) {
     throw new KafkaJSNonRetriableError(
-      `An idempotent producer and a transaction need acks -1, not ${inspect(given)}`,
+      "Not requiring ack for all messages invalidates the idempotent producer's EoS guarantees",
     );
   }
   if (acks === -1 || acks === 1) return acks;
   // `null` and an empty variable also convert to 0, with which a lost record would go unreported.
-  if (acks === 0 && String(given).includes("0")) return acks;
+  if (Number(given) === 0 && String(given).includes("0")) return 0;
   const message = `acks must be -1, 0 or 1, not ${inspect(given)}`;
   throw protocolError(ErrorCode.INVALID_REQUIRED_ACKS, message);
 }
@@ -89,15 +92,14 @@ function codecOf(given: unknown): CompressionCodec {
 
 function timeoutOf(given: unknown): number {
   const timeoutMs = Math.trunc(numberOr(given, TIMEOUT_MS));
-  if (timeoutMs >= 0) return Math.min(timeoutMs, INT32_MAX);
-  throw new KafkaJSNonRetriableError(`timeout must be milliseconds, not ${String(given)}`);
+  return timeoutMs < 0 ? TIMEOUT_MS : Math.min(timeoutMs, INT32_MAX);
 }
 
 function recordOf(topic: string, message: Message, nowMs: number): SetRecord {
   const { key, value, headers, timestamp } = message;
   if (value === undefined) {
     throw new KafkaJSNonRetriableError(
-      `A message for topic "${topic}" has no value; use null for a tombstone`,
+      `Invalid message without value for topic "${topic}": ${JSON.stringify(message)}`,
     );
   }
   return {
@@ -118,7 +120,14 @@ export function isBytes(value: unknown): value is Uint8Array {
 function fieldOf(topic: string, name: string, field: unknown): NewField {
   if (typeof field === "string" || isBytes(field)) return field;
   if (field === undefined || field === null) return null;
-  const message = `The ${name} of a message for topic "${topic}" must be a string or a Buffer, but its type is ${typeof field}`;
+  let sentence = "Invalid argument";
+  try {
+    // kafkajs fails in this function of Node, whose words depend on its version.
+    Buffer.byteLength(field as string);
+  } catch (thrown) {
+    sentence = messageOf(thrown);
+  }
+  const message = `${sentence}; the ${name} of a message for topic "${topic}" must be a string or a Buffer`;
   throw Object.assign(new TypeError(message), { code: "ERR_INVALID_ARG_TYPE" });
 }
 
@@ -137,10 +146,11 @@ function headerOf(topic: string, key: string, value: unknown): NewHeader {
   return { key, value: typeof field === "string" ? Buffer.from(field) : field };
 }
 
-/** Kafka writes -1 for a record without a timestamp, so a program that forwards records may pass it on. */
 function timestampOf(topic: string, given: unknown): number {
   const timestamp = Number(given);
-  if (Number.isSafeInteger(timestamp) && timestamp >= -1) return timestamp;
+  if (Number.isSafeInteger(timestamp)) return timestamp;
+  // kafkajs writes the string of an invalid date's time as 0.
+  if (given === "NaN") return 0;
   throw new KafkaJSNonRetriableError(
     `The timestamp of a message for topic "${topic}" must be whole milliseconds since 1970, not ${String(given)}`,
   );

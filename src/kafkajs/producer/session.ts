@@ -1,6 +1,8 @@
-import { setMaxListeners } from "node:events";
 import { KafkaError } from "../../client/errors.ts";
-import type { TransactionalProducer } from "../../client/producer/transactional-producer.ts";
+import {
+  partsOf,
+  type TransactionalProducer,
+} from "../../client/producer/transactional-producer.ts";
 import { messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Client, ClientOwner } from "../connection/client-owner.ts";
@@ -11,6 +13,7 @@ import { numberOr } from "../number-option.ts";
 import { Engines, sharedOptions } from "./engines.ts";
 import { MessageWriter, type Engine } from "./message-writer.ts";
 import { PendingCalls } from "./pending-calls.ts";
+import { QueueSizes } from "./queue-sizes.ts";
 import type { SendCall } from "./send-call.ts";
 import { TopicPartitions } from "./topic-partitions.ts";
 import type { PartitionerArgs, ProducerConfig, RecordMetadata } from "./types.ts";
@@ -23,7 +26,6 @@ export class Session {
   readonly #config: ProducerConfig;
   readonly #writer: MessageWriter;
   readonly #pending = new PendingCalls();
-  readonly #stop = new AbortController();
   #transactional: TransactionalProducer | undefined;
 
   constructor(
@@ -38,11 +40,10 @@ export class Session {
     this.#config = config;
     this.engines = new Engines(cluster, owner, config);
     const { createTopics = true } = sharedOptions(owner, config);
-    const { signal } = this.#stop;
-    // Each call that waits for a topic listens to the signal.
-    setMaxListeners(0, signal);
-    const partitions = new TopicPartitions({ cluster, owner, createTopics, signal });
-    this.#writer = new MessageWriter(partitions, partitioner);
+    const partitions = new TopicPartitions({ cluster, owner, createTopics });
+    const inFlightMax = Math.ceil(numberOr(config.maxInFlightRequests, 0)) || Infinity;
+    const queues = new QueueSizes(cluster, owner.instrumentation, inFlightMax);
+    this.#writer = new MessageWriter(partitions, partitioner, queues, owner.logger);
   }
 
   /** Writes the messages of a call, with the engine of a transaction or with that of its `acks`. */
@@ -86,7 +87,8 @@ export class Session {
     const retries = { retryCount: retry.retries, retryTime: pauseMs(retry, retry.retries) };
     const exceeded = new KafkaJSNumberOfRetriesExceeded(translateError(cause), retries);
     // Only the outer message says whether records may be in the log, or a transaction may be committed.
-    exceeded.message = thrown.message;
+    if (cause !== thrown)
+      exceeded.message = exceeded.message.replace(cause.message, () => thrown.message);
     return exceeded;
   }
 
@@ -96,22 +98,22 @@ export class Session {
     if (known !== undefined && known.fatalError === undefined) return known;
     void known?.close();
     const options = sharedOptions(this.#owner, this.#config);
-    const transactionTimeoutMs = numberOr(this.#config.transactionTimeout, 60_000);
+    const transactionTimeoutMs = Math.trunc(numberOr(this.#config.transactionTimeout, 60_000));
     this.#transactional = this.client.transactionalProducer(transactionalId, {
       ...options,
       transactionTimeoutMs,
     });
+    partsOf(this.#transactional).manager.mayLackRecords = true;
     return this.#transactional;
   }
 
-  /** Waits up to the request timeout for pending calls and for the abort of an open transaction. The rest fails. */
+  /** Waits for pending calls, and then up to the request timeout for the abort of an open transaction. */
   async close(): Promise<void> {
-    const { logger, requestTimeoutMs: timeoutMs } = this.#owner;
-    const deadline = this.client.cluster.deadline({ timeoutMs });
-    await deadline.within(this.#pending.idle()).catch(() => undefined);
-    this.#stop.abort();
-    await this.engines.close(deadline);
+    const { logger } = this.#owner;
+    while (!this.#pending.isIdle) await this.#pending.idle();
+    await this.engines.close();
     if (this.#transactional === undefined) return;
+    const deadline = this.client.cluster.deadline();
     try {
       await deadline.within(this.#transactional.close());
     } catch (thrown) {

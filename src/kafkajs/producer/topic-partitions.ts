@@ -10,8 +10,6 @@ export interface TopicPartitionsOptions {
   readonly cluster: Cluster;
   readonly owner: ClientOwner;
   readonly createTopics: boolean;
-  /** Aborted when the producer disconnects. */
-  readonly signal: AbortSignal;
 }
 
 /** The partitions of topics as partitioners see them, from the client's metadata. */
@@ -39,9 +37,9 @@ export class TopicPartitions {
 
   /** Resolves when the topic is in the cache. A missing topic is retried as `retry` says, because it may appear. */
   async load(topic: string): Promise<void> {
-    const { cluster, owner, signal } = this.#options;
+    const { cluster, owner } = this.#options;
     try {
-      await retrying({ retry: owner.retry, platform: cluster.platform, signal }, async () => {
+      await retrying({ retry: owner.retry, platform: cluster.platform }, async () => {
         if (this.known(topic) === undefined) await this.refresh(topic);
       });
     } catch (thrown) {
@@ -62,9 +60,9 @@ export class TopicPartitions {
   }
 
   async #request(topic: string): Promise<void> {
-    const { cluster, owner, createTopics: create, signal } = this.#options;
+    const { cluster, owner, createTopics: create } = this.#options;
     try {
-      const options = { create, signal, timeoutMs: owner.callTimeoutMs };
+      const options = { create, timeoutMs: owner.callTimeoutMs };
       const [found] = await cluster.metadataOf([topic], options);
       if (this.known(topic) !== undefined) return;
       throwOnError(found?.errorCode ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, { topic });

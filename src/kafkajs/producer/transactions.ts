@@ -7,18 +7,22 @@ import {
 import type { Transaction as ClientTransaction } from "../../client/producer/transactions/transaction.ts";
 import { messageOf } from "../../core/errors.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
+import type { Logger } from "../logger.ts";
 import type { SentOffsets } from "../sent-offsets.ts";
 import { PendingCalls } from "./pending-calls.ts";
 import { batchOf, type Batch, type SendCall } from "./send-call.ts";
 import type { Session } from "./session.ts";
 import type { Offsets, RecordMetadata, Transaction } from "./types.ts";
 
+const ENDED = "Cannot continue to use transaction once ended";
+
 /** What transactions need of their producer. */
 export interface TransactionHost {
   readonly transactionalId: string | undefined;
+  readonly logger: Logger;
   readonly sentOffsets: SentOffsets;
   /** Connects if necessary. */
-  session(): Promise<Session>;
+  withSession<T>(use: (session: Session) => Promise<T>): Promise<T>;
   /** Checks the argument of a call, and that the producer is connected. */
   readCall(batch: Batch): SendCall;
 }
@@ -37,20 +41,23 @@ export class Transactions {
   async begin(): Promise<Transaction> {
     const { transactionalId } = this.#host;
     if (!transactionalId) {
-      throw new KafkaJSNonRetriableError("A producer needs a transactionalId for transactions");
+      throw new KafkaJSNonRetriableError(
+        "Must provide transactional id for transactional producer",
+      );
     }
     if (this.#isBeginning || this.#last?.isOngoing === true) {
       throw new KafkaJSNonRetriableError(
-        "The producer has an open transaction; commit or abort it before you begin the next one",
+        "There is already an ongoing transaction for this producer. Please end the transaction before beginning another.",
       );
     }
     this.#isBeginning = true;
     try {
-      const session = await this.#host.session();
-      this.#last = await session.run(async () => {
-        const producer = this.#producerOf(session, transactionalId);
-        return new OpenTransaction(this.#host, session, producer, await producer.begin());
-      });
+      this.#last = await this.#host.withSession((session) =>
+        session.run(async () => {
+          const producer = this.#producerOf(session, transactionalId);
+          return new OpenTransaction(this.#host, session, producer, await producer.begin());
+        }),
+      );
       return this.#last.methods();
     } finally {
       this.#isBeginning = false;
@@ -80,8 +87,11 @@ class OpenTransaction {
   readonly #producer: TransactionalProducer;
   readonly #transaction: ClientTransaction;
   readonly #pending = new PendingCalls();
+  /** The records that the producer had written before this transaction. */
+  readonly #recordsBefore: number;
+  #hasOffsets = false;
   #state: "open" | "ending" | "ended" = "open";
-  /** The error of the first call that failed. A transaction that lacks a record or an offset must not be committed. */
+  /** The error of the first call that failed. */
   #loss: { readonly cause: unknown } | undefined;
 
   constructor(
@@ -94,6 +104,7 @@ class OpenTransaction {
     this.#session = session;
     this.#producer = producer;
     this.#transaction = transaction;
+    this.#recordsBefore = producer.metrics.recordsSent;
   }
 
   /** Whether the transaction keeps the producer from beginning another one. */
@@ -118,10 +129,10 @@ class OpenTransaction {
     const { fatalError, isClosed } = this.#producer;
     if (fatalError !== undefined) throw this.#session.errorOf(fatalError);
     if (this.#state !== "open") {
-      throw new KafkaJSNonRetriableError("The transaction has ended; begin a new one");
+      throw new KafkaJSNonRetriableError(ENDED);
     }
     if (isClosed) {
-      throw new KafkaJSNonRetriableError("The transaction was aborted by disconnect()");
+      throw new KafkaJSNonRetriableError(`${ENDED}; it was aborted by disconnect()`);
     }
   }
 
@@ -143,11 +154,12 @@ class OpenTransaction {
 
   async #sendOffsets(argument: Offsets & { consumerGroupId: string }): Promise<void> {
     const { consumerGroupId: group } = argument;
-    if (!group) throw new KafkaJSNonRetriableError("sendOffsets needs a consumerGroupId");
+    if (!group) throw new KafkaJSNonRetriableError("Missing consumerGroupId");
     const offsets = this.#host.sentOffsets.withTopicIds(group, offsetsOf(argument));
     // kafkajs's API does not name the member, so the coordinator cannot check its generation.
     const metadata = { group, memberId: "", generationId: -1, instanceId: null };
     await this.#session.run(() => this.#transaction.commitOffsets({ metadata, offsets }));
+    this.#hasOffsets ||= offsets.length > 0;
     this.#host.sentOffsets.publish(group, offsets);
   }
 
@@ -167,17 +179,24 @@ class OpenTransaction {
   }
 
   async #commit(): Promise<void> {
-    if (this.#loss !== undefined) {
-      const message = `The transaction can only be aborted, because one of its calls failed: ${messageOf(this.#loss.cause)}`;
+    if (this.#loss === undefined) return this.#transaction.commit();
+    const reason = messageOf(this.#loss.cause);
+    if (partsOf(this.#producer).manager.state !== "open") {
+      const message = `The transaction can only be aborted, because one of its calls failed: ${reason}`;
       throw new KafkaJSNonRetriableError(message, this.#loss);
     }
-    await this.#transaction.commit();
+    // The coordinator may not know a transaction whose records were all refused, and would then refuse its commit.
+    const isEmpty = !this.#hasOffsets && this.#producer.metrics.recordsSent === this.#recordsBefore;
+    await (isEmpty ? this.#transaction.abort() : this.#transaction.commit());
+    this.#host.logger.error(
+      `A transaction was committed although one of its calls failed: ${reason}`,
+    );
   }
 }
 
 function offsetsOf({ topics }: Offsets): OffsetToCommit[] {
   if (!Array.isArray(topics)) {
-    throw new KafkaJSNonRetriableError("sendOffsets needs topics, an array of offsets by topic");
+    throw new KafkaJSNonRetriableError("Missing offset topics");
   }
   return topics.flatMap(({ topic, partitions }) =>
     partitions.map((entry) => {
@@ -192,7 +211,7 @@ function offsetsOf({ topics }: Offsets): OffsetToCommit[] {
 
 /** kafkajs itself gives partitions as strings in `uncommittedOffsets()`. */
 function wholeNumber(given: unknown, subject: string): number {
-  const text = String(given);
+  const text = String(given).trim();
   if (/^-?\d+$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
   throw new KafkaJSNonRetriableError(`${subject} must be a whole number, not ${text}`);
 }

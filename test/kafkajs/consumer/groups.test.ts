@@ -127,7 +127,7 @@ test("an assigner can look up leaders, log ends and committed offsets", async ()
     { topic: TOPIC, partitions: [{ partition: 0, offset: "2" }] },
   ]);
   const coordinator = (await cluster.findGroupCoordinator({ groupId: GROUP })) as Record<
-    "offsetFetch" | "produce",
+    "offsetFetch" | "offsetCommit" | "listOffsets" | "apiVersions" | "produce",
     (request: object) => Promise<unknown>
   >;
   assert.partialDeepStrictEqual(
@@ -136,6 +136,14 @@ test("an assigner can look up leaders, log ends and committed offsets", async ()
       responses: [{ topic: TOPIC, partitions: [{ partition: 0, offset: "1", metadata: "m" }] }],
     },
   );
+  const ends = [{ topic: TOPIC, partitions: [{ partition: 0, offset: "2" }] }];
+  assert.partialDeepStrictEqual(await coordinator.listOffsets({ topics: [query] }), {
+    responses: ends,
+  });
+  const other = { groupId: "other", groupGenerationId: -1, memberId: "", topics: ends };
+  await coordinator.offsetCommit(other);
+  assert.partialDeepStrictEqual(await coordinator.offsetFetch(other), { responses: ends });
+  assert.partialDeepStrictEqual(await coordinator.apiVersions({}), { 18: { minVersion: 0 } });
   await assert.rejects(coordinator.produce({}), { name: "KafkaJSNotImplemented" });
 });
 

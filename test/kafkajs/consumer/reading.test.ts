@@ -243,7 +243,7 @@ test("invalid arguments are refused with an error that is not retriable", async 
   assert.throws(() => scene.consumer({ heartbeatInterval: 30_000 }), refused);
   const consumer = scene.consumer();
   const position = { topic: TOPIC, partition: 0, offset: "0" };
-  assert.throws(() => consumer.seek(position), /call run before seek/);
+  assert.throws(() => consumer.seek(position), /run must be called first/);
   await assert.rejects(consumer.run({ partitionsConsumedConcurrently: 0 }), refused);
   await scene.run(consumer, {});
   await assert.rejects(consumer.subscribe({ topic: TOPIC }), refused);

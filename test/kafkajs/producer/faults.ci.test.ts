@@ -64,9 +64,8 @@ describe("the order of calls in the drop-in for kafkajs", () => {
         if (error === undefined) {
           assert.equal(offset, expected.length);
           for (const value of values) expected.push(value);
-        } else if (values.length < TOO_MANY) {
-          // A batch that may be in the log is not split, so its calls fail together.
-          assert.match(error.message, /MESSAGE_TOO_LARGE.*may have been written/);
+        } else {
+          assert.equal(values.length, TOO_MANY, error.message);
         }
       }
       assert.ok(expected.length > 60, "most calls must be written");
@@ -100,6 +99,40 @@ describe("retries of the drop-in for kafkajs", () => {
     await faults.start();
     await late;
     assert.deepEqual(await scene.values(), ["a", "b"]);
+  });
+
+  test("a call outlasts a silent network for as long as its attempts would take, and no longer", async () => {
+    await using scene = await producerScene();
+    const { faults, clock } = scene.broker;
+    const producer = await scene.connect();
+    await producer.send(orders("a"));
+    faults.cut();
+    const calls = Promise.all(
+      ["orders", "new"].map((topic) => producer.send({ ...orders("b"), topic })),
+    );
+    await clock.advance(180_000);
+    faults.heal();
+    await calls;
+    faults.cut();
+    const beganMs = clock.nowMs();
+    await Promise.all(
+      ["orders", "newer"].map((topic) => failureOf(producer.send({ ...orders("c"), topic }))),
+    );
+    assert.ok(clock.nowMs() - beganMs < 240_000, "the calls must end after their retries");
+  });
+
+  test("a call does without a producer id that does not come, and waits for a deleted topic", async () => {
+    await using scene = await producerScene();
+    const { faults, clock } = scene.broker;
+    const { admin } = await scene.broker.connect();
+    const producer = await scene.connect({ allowAutoTopicCreation: false });
+    faults.answer("InitProducerId", "COORDINATOR_LOAD_IN_PROGRESS", { times: Infinity });
+    await producer.send(orders("a"));
+    await admin.deleteTopic("orders");
+    const call = producer.send(orders("b"));
+    await clock.advance(9_000);
+    await admin.createTopic({ name: "orders", partitions: 1 });
+    await call;
   });
 
   test("timeout limits how long the leader waits for its followers", async () => {
@@ -197,25 +230,26 @@ describe("connect and disconnect of a producer of the drop-in for kafkajs", () =
     assert.deepEqual(events, ["producer.connect", "producer.disconnect", "producer.connect"]);
   });
 
-  test("a disconnect during connect leaves the producer disconnected", async () => {
+  test("after a disconnect during connect the producer can send, as in kafkajs", async () => {
     await using scene = await producerScene();
     const producer = scene.create();
-    await Promise.all([failureOf(producer.connect()), producer.disconnect()]);
-    assert.equal(await failureOf(producer.send(orders("lost"))), "KafkaJSError");
+    await Promise.all([producer.connect(), producer.disconnect()]);
+    await Promise.all([producer.send(orders("a")), producer.send(orders("b"))]);
+    assert.deepEqual(await scene.values(), ["a", "b"]);
   });
 
-  test("in an outage disconnect ends after the request timeout, and reports the calls", async () => {
+  test("in an outage disconnect ends after the request timeout, and earlier calls continue", async () => {
     await using scene = await producerScene();
     const { faults, clock } = scene.broker;
     const producer = await scene.connect({ retry: { retries: Infinity } });
     await producer.send(orders("a"));
     await faults.stop();
-    const failures = ["orders", "new"].map((topic) =>
-      failureOf(producer.send({ ...orders("lost"), topic })),
-    );
+    const calls = ["orders", "new"].map((topic) => producer.send({ ...orders("b"), topic }));
     const beganMs = clock.nowMs();
     await producer.disconnect();
     assert.equal(Math.round((clock.nowMs() - beganMs) / 1000), 30);
-    for (const failure of await Promise.all(failures)) assert.match(failure, /^KafkaJS/);
+    await faults.start();
+    await Promise.all(calls);
+    assert.deepEqual([await scene.values(), await scene.values("new")], [["a", "b"], ["b"]]);
   });
 });

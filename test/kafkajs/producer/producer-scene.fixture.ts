@@ -15,6 +15,8 @@ export const CLIENT_ID = "shop";
 /** A broker on virtual time, and producers of the drop-in that are disconnected with it. */
 export interface ProducerScene extends AsyncDisposable {
   readonly broker: TestBroker;
+  /** The warnings and errors of the producers, each with its level. */
+  readonly logged: string[];
   /** Creates a producer without connecting it. */
   create(config?: ProducerConfig, kafka?: Partial<KafkaConfig>): Producer;
   connect(config?: ProducerConfig, kafka?: Partial<KafkaConfig>): Promise<Producer>;
@@ -27,12 +29,18 @@ export async function producerScene(options: TestBrokerOptions = {}): Promise<Pr
   const broker = await testBroker({ clock: "virtual", seed: 1, ...options });
   await broker.topic("orders").create({ partitions: 1 });
   const producers: Producer[] = [];
+  const platform = broker.platform(CLIENT_ID);
+  const logged: string[] = [];
+  const logCreator: KafkaConfig["logCreator"] =
+    () =>
+    ({ label, log }) =>
+      void logged.push(`${label} ${log.message}`);
   const create: ProducerScene["create"] = (config, kafka) => {
     const brokers = broker.bootstrap.split(",");
     // The defaults of `retry` depend on NODE_ENV.
     const retry = { retries: 5, initialRetryTime: 300, multiplier: 2, maxRetryTime: 30_000 };
-    const common = { brokers, retry, clientId: CLIENT_ID, logLevel: logLevel.NOTHING };
-    const producer = new Kafka({ ...common, ...kafka }, broker.platform(CLIENT_ID)).producer({
+    const common = { brokers, retry, clientId: CLIENT_ID, logLevel: logLevel.WARN, logCreator };
+    const producer = new Kafka({ ...common, ...kafka }, platform).producer({
       createPartitioner: Partitioners.DefaultPartitioner,
       ...config,
     });
@@ -41,6 +49,7 @@ export async function producerScene(options: TestBrokerOptions = {}): Promise<Pr
   };
   return {
     broker,
+    logged,
     create,
     async connect(config, kafka) {
       const producer = create(config, kafka);

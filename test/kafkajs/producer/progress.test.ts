@@ -106,10 +106,11 @@ describe("a producer of the drop-in for kafkajs", () => {
     }
   });
 
-  test("rejects a message that names a partition which the re-created topic lacks", async () => {
+  test("reports a message that names a partition which the re-created topic lacks", async () => {
     await using scene = await producerScene();
     const producer = await afterShrinking(scene);
-    assert.match(await failureOf(sendTo(producer, "shrunk", 2)), /^UNKNOWN_TOPIC_OR_PARTITION/);
+    assert.deepEqual(await sendTo(producer, "shrunk", 2), []);
+    assert.match(scene.logged.join(), /ERROR Messages are dropped/);
     assert.deepEqual(await scene.values("shrunk"), []);
   });
 

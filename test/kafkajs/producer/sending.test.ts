@@ -97,10 +97,6 @@ describe("send of the drop-in for kafkajs", () => {
       [{ value: "", key: {} }, "TypeError"],
       [{ value: "", headers: { count: [1] } }, "TypeError"],
       [{ value: "", timestamp: "today" }, refused],
-      ...[1, -1, 0.5, "", Number.NaN].map((partition): [object, string] => [
-        { value: "", partition },
-        "UNKNOWN_TOPIC_OR_PARTITION",
-      ]),
     ];
     for (const [message, failure] of messages) {
       const call = { topic: "orders", messages: [{ value: "valid" }, message as Message] };
@@ -114,7 +110,6 @@ describe("send of the drop-in for kafkajs", () => {
         "INVALID_REQUIRED_ACKS",
       ]),
       [{ compression: 5 }, refused],
-      [{ timeout: -1 }, refused],
     ];
     for (const [option, failure] of options) {
       const call = producer.send({ ...orders("valid"), ...option });
@@ -124,6 +119,40 @@ describe("send of the drop-in for kafkajs", () => {
     const failure = await failureOf(producer.sendBatch({ topicMessages }));
     assert.equal(failure, `${refused} < INVALID_TOPIC_EXCEPTION`);
     assert.deepEqual(await scene.values(), []);
+  });
+
+  test("drops a message for a missing partition as kafkajs does, but logs an error", async () => {
+    await using scene = await producerScene();
+    const producer = await scene.connect();
+    for (const partition of [1, -1, Number.NaN]) {
+      await producer.send({
+        topic: "orders",
+        messages: [{ value: "a" }, { value: "lost", partition }],
+      });
+      assert.match(scene.logged.splice(0).join(), /^ERROR Messages are dropped/);
+    }
+    assert.deepEqual(await scene.values(), ["a", "a", "a"]);
+  });
+
+  test("warns once of a duration with a unit, and of a codec that kafkajs would lack", async () => {
+    await using scene = await producerScene();
+    const producer = await scene.connect(
+      JSON.parse('{ "retry": { "maxRetryTime": "1m" }, "metadataMaxAge": "" }'),
+      JSON.parse('{ "requestTimeout": "30s", "connectionTimeout": "1000" }'),
+    );
+    for (const compression of [1, 2, 2])
+      await producer.send({ ...orders("a"), compression, timeout: JSON.parse('"5s"') });
+    const subjects = scene.logged.map((line) => /(?:option|built-in) ([\w.]+)/.exec(line)?.[1]);
+    assert.deepEqual(subjects, ["requestTimeout", "retry.maxRetryTime", "timeout", "snappy"]);
+  });
+
+  test("reports the calls beyond maxInFlightRequests as the size of the queue", async () => {
+    await using scene = await producerScene();
+    const producer = await scene.connect({ maxInFlightRequests: 1 });
+    const sizes: number[] = [];
+    producer.on(producer.events.REQUEST_QUEUE_SIZE, ({ payload }) => sizes.push(payload.queueSize));
+    await Promise.all(["a", "b", "c"].map((value) => producer.send(orders(value))));
+    assert.deepEqual(sizes, [1, 2, 1, 0]);
   });
 
   for (const acks of [-1, 1]) {

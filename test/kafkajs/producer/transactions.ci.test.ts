@@ -62,29 +62,44 @@ for (const version of [1, 2]) {
       assert.equal((await admin.groupOffsets("billing"))[0]?.offset, 1);
     });
 
-    test("a transaction of which a call has failed can only be aborted", async () => {
+    test("a transaction can be committed without its refused calls, which is logged", async () => {
       await using scene = await sceneOf(version);
       const producer = await scene.connect(config);
       const mistakes: ((transaction: Transaction) => Promise<unknown>)[] = [
         (transaction) => transaction.send(orders("x".repeat(1_100_000))),
         (transaction) => transaction.send({ ...orders("a"), topic: "no name" }),
         (transaction) => transaction.send({ ...orders("a"), acks: 1 }),
-        (transaction) => transaction.send({ ...orders(), messages: [{ value: "", partition: 1 }] }),
         (transaction) => transaction.sendOffsets(offsetsAt("next")),
       ];
       for (const mistake of mistakes) {
+        const empty = await producer.transaction();
+        await failureOf(mistake(empty));
+        await empty.commit();
         const transaction = await producer.transaction();
-        await transaction.send(orders("lost"));
-        const [, failure] = await Promise.all(
-          [mistake(transaction), transaction.commit()].map(failureOf),
-        );
-        assert.ok(
-          failure?.startsWith(`${REFUSED} < `),
-          "the error must have the first as its cause",
-        );
-        assert.equal(transaction.isActive(), true);
-        await transaction.abort();
+        await transaction.send(orders("a"));
+        scene.broker.faults.loseAnswer("Produce");
+        // Calls with different codecs do not share a batch, so these wait behind the mistake.
+        await Promise.all([
+          failureOf(mistake(transaction)),
+          ...["b", "c", "d"].map((value, at) =>
+            transaction.send({ ...orders(value), compression: at % 2 }),
+          ),
+          transaction.commit(),
+        ]);
+        assert.match(scene.logged.splice(0).at(-1)!, /^ERROR A transaction was committed although/);
       }
+      assert.equal((await scene.values()).join(""), "abcd".repeat(mistakes.length));
+    });
+
+    test("a transaction can only be aborted if a failed call may have been written", async () => {
+      await using scene = await sceneOf(version);
+      const producer = await scene.connect(config);
+      const transaction = await producer.transaction();
+      scene.broker.faults.loseAnswer("Produce", { times: Infinity });
+      await failureOf(transaction.send(orders("lost")));
+      scene.broker.faults.heal();
+      assert.match(await failureOf(transaction.commit()), /^KafkaJSNonRetriableError < /);
+      await transaction.abort();
       await commit(producer, "a");
       assert.deepEqual(await scene.values(), ["a"]);
     });

@@ -7,7 +7,7 @@ import {
 } from "../../../protocol/messages/init-producer-id.ts";
 import { apiCall } from "../../../wire/api-call.ts";
 import { backoffMs, type BackoffBounds } from "../../../wire/backoff.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
+import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
 import { isRetriableError, KafkaError, throwOnError } from "../../errors.ts";
 import { errorOf } from "../records/producer-error.ts";
 
@@ -43,6 +43,11 @@ export interface IdentitySource {
   readonly transactionalId: string | null;
   /** Whether writing to a partition adds it to the transaction (KIP-890). */
   readonly addsImplicitly: boolean;
+  /**
+   * Whether {@link continuesAfter} can be true. A partition then has one batch in flight, because a later batch could not
+   * safely change its sequence after it was sent.
+   */
+  readonly mayLackRecords?: boolean;
   /** Requests an identity if there is none. */
   want(): void;
   /** Replaces an identity after lost sequences. This may take a while. */
@@ -55,6 +60,10 @@ export interface IdentitySource {
   refused(error: Error): void;
   /** Gives up idempotence after a broker has refused it, if the options allow that. Returns whether they do. */
   doWithout?(refusal: KafkaError): boolean;
+  /** Whether a transaction may be committed without the records that have failed with this error. */
+  continuesAfter?(error: Error): boolean;
+  /** Called before sets of records for a topic are put into batches. */
+  beforeSets?(topic: TopicMetadata): void;
 }
 
 /** The identity of a producer without idempotence. */
@@ -72,6 +81,14 @@ export const anonymous: IdentitySource = {
   gaveUp: () => undefined,
   refused: () => undefined,
 };
+
+export interface IdentityOptions {
+  /** Whether the producer works without idempotence if the broker does not support producer ids. */
+  readonly mayDoWithout: boolean;
+  /** The same if the broker refuses them for any other reason, or has none to give for a while. */
+  readonly mayBeRefused?: boolean | undefined;
+  readonly retryBackoff: BackoffBounds;
+}
 
 /**
  * The identity of an idempotent producer. It increases its epoch without a request whenever a partition has to start
@@ -91,22 +108,12 @@ export class IdempotentIdentity implements IdentitySource {
   readonly #onChange: () => void;
   readonly #backoff: BackoffBounds;
   #failures = 0;
+  /** The sum of the pauses after transient refusals in a row. */
+  #refusedMs = 0;
   #isAsking = false;
   #timer: Timer | undefined;
 
-  /**
-   * With `mayDoWithout` the producer works without idempotence if the broker does not support producer ids, and with
-   * `mayBeRefused` if the broker refuses them for any other reason.
-   */
-  constructor(
-    cluster: Cluster,
-    options: {
-      readonly mayDoWithout: boolean;
-      readonly mayBeRefused?: boolean | undefined;
-      readonly retryBackoff: BackoffBounds;
-    },
-    onChange: () => void,
-  ) {
+  constructor(cluster: Cluster, options: IdentityOptions, onChange: () => void) {
     this.#cluster = cluster;
     this.#clock = cluster.platform.clock;
     this.#mayDoWithout = options.mayDoWithout;
@@ -127,7 +134,8 @@ export class IdempotentIdentity implements IdentitySource {
       (identity) => {
         this.#isAsking = false;
         this.#failures = 0;
-        this.current = identity;
+        this.#refusedMs = 0;
+        this.current ??= identity;
         this.#onChange();
       },
       (thrown: unknown) => this.#failed(thrown),
@@ -158,7 +166,7 @@ export class IdempotentIdentity implements IdentitySource {
     if (!this.#mayBeRefused) return false;
     if (this.isIdempotent) {
       const message = "the broker refuses an idempotent producer: retries may write twice";
-      this.#cluster.logger.info(message, { code: refusal.code });
+      this.#cluster.logger[refusal.retriable ? "warn" : "info"](message, { code: refusal.code });
     }
     this.isIdempotent = false;
     return true;
@@ -185,9 +193,15 @@ export class IdempotentIdentity implements IdentitySource {
   }
 
   #failed(thrown: unknown): void {
-    if (isRetriableError(thrown)) {
+    // A broker without a controller runs out of ids, but still takes records.
+    const isOverdue =
+      this.#mayBeRefused &&
+      isRefusal(thrown) &&
+      this.#refusedMs >= this.#cluster.requestTimeoutMs / 2;
+    if (isRetriableError(thrown) && !isOverdue) {
       this.#failures++;
       const pauseMs = backoffMs(this.#cluster.platform.random, this.#failures, this.#backoff);
+      if (isRefusal(thrown)) this.#refusedMs += pauseMs;
       this.#timer = this.#clock.setTimer(pauseMs, () => {
         this.#isAsking = false;
         this.want();

@@ -263,6 +263,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     this.identity = from.identity;
     this.baseSequence = baseSequence;
     this.lastError = from.lastError;
+    this.mayBeWritten = from.mayBeWritten;
   }
 
   /** Settles all records as written. `baseOffset` is the offset of the first, -1 if it is not known. */

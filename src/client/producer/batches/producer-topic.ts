@@ -208,6 +208,23 @@ export class PartitionQueue implements PartitionLoad {
     this.isCareful = true;
   }
 
+  /**
+   * Lets the later batches move up to the place of a removed one, under the same identity. Returns false if that is not
+   * safe: a broker that got one of them with its former sequence would take another batch for a duplicate.
+   */
+  leaveOut(batch: QueuedBatch): boolean {
+    if (batch.identity === undefined) return true;
+    const later = this.pending.filter(({ order }) => order > batch.order);
+    const wasSent = this.inFlight.length > 0 || later.some(({ attempts }) => attempts > 0);
+    if (this.#hasGap || batch.mayBeWritten || wasSent) return false;
+    this.#nextSequence = batch.baseSequence;
+    for (const one of later) {
+      one.identity = undefined;
+      one.baseSequence = -1;
+    }
+    return true;
+  }
+
   /** A removed batch will not be sent again, so its place in the sequence stays empty. */
   giveUp(batch: QueuedBatch): void {
     if (batch.identity === undefined || batch.identity !== this.#identity) return;

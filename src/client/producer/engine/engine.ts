@@ -275,6 +275,7 @@ export class ProducerEngine {
     if (fatal !== undefined) throw fatal;
     const state = this.#accumulator.topicOf(topic);
     this.#lookup.takeKnown(state);
+    if (state.metadata !== undefined) this.#identities.beforeSets?.(state.metadata);
     for (const set of sets) {
       const queue = state.queues[set.partition];
       assert(queue !== undefined, "the partition of a set must be known");
@@ -546,10 +547,9 @@ function knownField(field: EncodedField): Uint8Array | null {
 }
 
 function defaultIdentities(cluster: Cluster, options: ResolvedOptions): MakeIdentities {
-  const { idempotent, idempotentByDefault: mayDoWithout, mayBeRefused, retryBackoff } = options;
+  const { idempotent, idempotentByDefault: mayDoWithout, retryBackoff } = options;
   if (!idempotent) return () => ({ ...anonymous, close: () => undefined });
-  return (onChange) =>
-    new IdempotentIdentity(cluster, { mayDoWithout, mayBeRefused, retryBackoff }, onChange);
+  return (onChange) => new IdempotentIdentity(cluster, { mayDoWithout, retryBackoff }, onChange);
 }
 
 function checkTimestamp(timestamp: number): void {

@@ -9,6 +9,7 @@ import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
 import { brokerError, isRetriableError, type KafkaError } from "../../errors.ts";
 import { traceFailed, traceSent, traceWritten } from "./batch-trace.ts";
 import { BrokerLink } from "./broker-link.ts";
+import { DeliveryTimeout } from "./delivery-timeout.ts";
 import type { IdentitySource } from "../batches/identity.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import {
@@ -16,12 +17,7 @@ import {
   type PartitionResponse,
   type ProduceParameters,
 } from "./produce-request.ts";
-import {
-  closedBefore,
-  deliveryTimedOut,
-  errorOf,
-  maybeWritten,
-} from "../records/producer-error.ts";
+import { closedBefore, errorOf, maybeWritten } from "../records/producer-error.ts";
 import type { PartitionQueue, ProducerTopic, QueuedBatch } from "../batches/producer-topic.ts";
 import type { RecordAccumulator } from "../batches/record-accumulator.ts";
 import type { TopicLookup } from "./topic-lookup.ts";
@@ -44,15 +40,16 @@ const outOfSequence: ReadonlySet<number> = new Set<number>([
   ErrorCode.UNKNOWN_PRODUCER_ID,
   ErrorCode.INVALID_PRODUCER_EPOCH,
 ]);
+/** Codes for a batch of which a single record may be the cause. */
+const invalidRecord: ReadonlySet<number> = new Set<number>([
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.INVALID_TIMESTAMP,
+]);
 /** Codes of brokers before Kafka 3.0 for a batch with a producer id: no permission, or an old format of the topic. */
 const noIdempotence: ReadonlySet<number> = new Set<number>([
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
 ]);
-/** Expired batches are looked for this often within their timeout, within these bounds. */
-const EXPIRY_CHECKS = 10;
-const EXPIRY_CHECK_MS_MIN = 5;
-const EXPIRY_CHECK_MS_MAX = 1_000;
 
 /** With acks 0: bytes that a connection may have to write before it gets more. */
 const UNWRITTEN_BYTES_MAX = 1024 * 1024;
@@ -80,6 +77,7 @@ export class Sender {
   readonly #parts: SenderParts;
   readonly #clock: Clock;
   readonly #channel: string;
+  readonly #timeout: DeliveryTimeout;
   readonly #links = new Map<number, BrokerLink>();
   #isScheduled = false;
   #isUrgent = false;
@@ -91,6 +89,7 @@ export class Sender {
   constructor(parts: SenderParts) {
     this.#parts = parts;
     this.#clock = parts.cluster.platform.clock;
+    this.#timeout = new DeliveryTimeout(parts.cluster, parts.options, parts.lookup);
     this.#channel = parts.options.channel ?? parts.cluster.newChannel("producer");
   }
 
@@ -165,6 +164,7 @@ export class Sender {
     if (inFlight.length > 0) {
       if (queue.isCareful || !identities.isIdempotent) return false;
       if (inFlight.length >= options.inFlightRequestsMax) return false;
+      if (identities.mayLackRecords === true) return false;
     }
     if (queue.notBeforeMs > nowMs) {
       this.#wakeAt(queue.notBeforeMs);
@@ -320,7 +320,7 @@ export class Sender {
     const { options } = this.#parts;
     const { acks, requestTimeoutMs } = options;
     const request = new ProduceRequest(batches, connection, this.#parameters());
-    if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#expiryCheckMs();
+    if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#timeout.checkMs;
     if (acks === 0) {
       this.#post(link, connection, request);
       return;
@@ -467,7 +467,15 @@ export class Sender {
       this.#retry(batch, error, isFirst);
       return;
     }
-    if (isTooLarge(code) && batch.canSplit && !batch.mayBeWritten && !batch.isAbandoned) {
+    // The transaction can continue without this batch only if the earlier attempt was refused too.
+    if (batch.mayBeWritten && identities.continuesAfter?.(error) === true) {
+      this.#lookFor(batch, error);
+      return;
+    }
+    // Sets belong to different callers, who must not fail together.
+    const mayBeSplit =
+      batch.canSplit && !batch.isAbandoned && (batch.hasSets || !batch.mayBeWritten);
+    if (isTooLarge(code) && mayBeSplit) {
       accumulator.replace(batch, batch.split());
       return;
     }
@@ -477,6 +485,10 @@ export class Sender {
     }
     if (!error.retriable) {
       if (answer !== undefined && this.#sortOut(batch, error, answer)) return;
+      if (batch.hasSets && mayBeSplit && invalidRecord.has(code)) {
+        accumulator.replace(batch, batch.split());
+        return;
+      }
       this.#giveUp(batch, batch.mayBeWritten ? maybeWritten(error) : error);
       return;
     }
@@ -540,7 +552,7 @@ export class Sender {
       return;
     }
     queue.putBack(batch);
-    if (this.#isLate(batch, nowMs)) {
+    if (this.#timeout.isLate(batch, nowMs)) {
       this.#expireBatch(batch);
       return;
     }
@@ -553,8 +565,8 @@ export class Sender {
   }
 
   /**
-   * All earlier batches are acknowledged, and still this one is out of order. Either it is in the log and the broker
-   * has forgotten it, or the broker has lost acknowledged batches. Asks which.
+   * Asks whether an earlier attempt of a refused batch is in the log. If all earlier batches are acknowledged and still
+   * this one is out of order, the broker has either forgotten it or lost acknowledged batches.
    */
   #lookFor(batch: QueuedBatch, error: KafkaError): void {
     const { queue } = batch;
@@ -592,11 +604,11 @@ export class Sender {
     }
     if (found === false) {
       batch.mayBeWritten = false;
-      queue.loseSequence();
+      if (!batch.format.isTransactional) queue.loseSequence();
       return;
     }
     queue.drop(batch);
-    if (found === true) this.#succeed(batch, -1, -1);
+    if (found === true && !batch.format.isTransactional) this.#succeed(batch, -1, -1);
     else this.#giveUp(batch, maybeWritten(errorOf(batch.lastError)));
   }
 
@@ -608,25 +620,14 @@ export class Sender {
   /** Fails a batch that was removed from its queue. */
   #giveUp(batch: QueuedBatch, error: Error): void {
     const { accumulator, identities, metrics, onGivenUp } = this.#parts;
-    batch.queue.giveUp(batch);
+    const isLeftOut = identities.continuesAfter?.(error) === true && batch.queue.leaveOut(batch);
+    if (!isLeftOut) batch.queue.giveUp(batch);
     if (!batch.isAbandoned) {
       metrics.recordsFailed += batch.count;
       onGivenUp(batch, error);
     }
-    identities.gaveUp(error);
+    if (!isLeftOut) identities.gaveUp(error);
     accumulator.complete(batch);
-  }
-
-  #isLate(batch: QueuedBatch, nowMs: number): boolean {
-    const { createdMs, hasSets, queue } = batch;
-    const sinceMs = hasSets ? Math.max(createdMs, queue.progressMs) : createdMs;
-    return sinceMs + this.#parts.options.deliveryTimeoutMs <= nowMs;
-  }
-
-  #expiryCheckMs(): number {
-    const { deliveryTimeoutMs, blockTimeoutMs } = this.#parts.options;
-    const intervalMs = Math.min(deliveryTimeoutMs, blockTimeoutMs) / EXPIRY_CHECKS;
-    return Math.min(Math.max(intervalMs, EXPIRY_CHECK_MS_MIN), EXPIRY_CHECK_MS_MAX);
   }
 
   /** Fails batches that were not acknowledged in time. */
@@ -635,39 +636,33 @@ export class Sender {
     for (const queue of accumulator.busy) {
       // In reverse order, so that later batches can take their places in the sequence.
       for (const batch of queue.pending.toReversed()) {
-        if (this.#isLate(batch, nowMs)) this.#expireBatch(batch);
+        if (this.#timeout.isLate(batch, nowMs)) this.#expireBatch(batch);
       }
       for (const batch of queue.inFlight) {
-        if (this.#isLate(batch, nowMs) && !batch.isAbandoned) this.#abandon(batch);
+        if (this.#timeout.isLate(batch, nowMs) && !batch.isAbandoned) this.#abandon(batch);
       }
     }
     for (const topic of accumulator.parkedTopics) {
       accumulator.expireParked(topic, nowMs, lookup.errorOf(topic));
     }
-    this.#expireAtMs = nowMs + this.#expiryCheckMs();
+    this.#expireAtMs = nowMs + this.#timeout.checkMs;
   }
 
   #expireBatch(batch: QueuedBatch): void {
     batch.queue.drop(batch);
-    this.#giveUp(batch, this.#late(batch));
+    this.#giveUp(batch, this.#timeout.errorOf(batch));
   }
 
   /** Fails the records of a batch in flight. Later batches still need its result. */
   #abandon(batch: QueuedBatch): void {
     const { accumulator, metrics, onGivenUp } = this.#parts;
+    const error = this.#timeout.errorOf(batch);
     metrics.recordsFailed += batch.count;
-    onGivenUp(batch, this.#late(batch));
+    onGivenUp(batch, error);
+    // A transaction must not be committed while it is unknown whether it has these records.
+    if (batch.hasSets) this.#parts.identities.refused(error);
     batch.isAbandoned = true;
     accumulator.settled(batch);
-  }
-
-  #late(batch: QueuedBatch): Error {
-    const { topic, partition } = batch.queue;
-    const { deliveryTimeoutMs } = this.#parts.options;
-    const { mayBeWritten } = batch;
-    const cause = batch.lastError ?? this.#parts.lookup.errorOf(topic);
-    const details = { timeoutMs: deliveryTimeoutMs, mayBeWritten, cause };
-    return deliveryTimedOut(topic.name, partition, details);
   }
 
   /** Fails all batches that were not sent. Those in flight are still answered. */
@@ -714,7 +709,7 @@ export class Sender {
       this.#timerAtMs = Infinity;
       return;
     }
-    if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#expiryCheckMs();
+    if (this.#expireAtMs === Infinity) this.#expireAtMs = nowMs + this.#timeout.checkMs;
     this.#wakeAt(this.#expireAtMs);
   }
 

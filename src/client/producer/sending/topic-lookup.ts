@@ -1,6 +1,7 @@
 import type { Timer } from "../../../platform/clock.ts";
 import { backoffMs, type BackoffBounds } from "../../../wire/backoff.ts";
 import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
+import { retryLimitsOf } from "../../cluster/connection-hooks.ts";
 import { isRetriableError, KafkaError } from "../../errors.ts";
 import type { PartitionQueue, ProducerTopic } from "../batches/producer-topic.ts";
 import { errorOf } from "../records/producer-error.ts";
@@ -152,6 +153,9 @@ export class TopicLookup {
   #mayAppear(topic: ProducerTopic, thrown: unknown): boolean {
     const isMissing = thrown instanceof KafkaError && thrown.code === "UNKNOWN_TOPIC_OR_PARTITION";
     if (!isMissing) return false;
+    // The batches end with their retries.
+    if (retryLimitsOf(this.#cluster.platform, this.#options.blockTimeoutMs) !== undefined)
+      return true;
     const isNew = topic.metadata === undefined;
     if (isNew && this.#cluster.brokers.size === 1) return false;
     const nowMs = this.#cluster.platform.clock.monotonicMs();

@@ -61,7 +61,12 @@ async function isBehindLast(cluster: Cluster, batch: QueuedBatch): Promise<boole
   const known = producers.activeProducers.find(
     ({ producerId }) => producerId === identity?.producerId,
   );
-  if (known === undefined || known.producerEpoch !== identity?.producerEpoch) return undefined;
+  // A leader does not forget a producer that has an open transaction.
+  if (known === undefined && batch.format.isTransactional) return false;
+  if (known === undefined || identity === undefined) return undefined;
+  // The first batch of an epoch raises the epoch that the leader knows.
+  if (known.producerEpoch < identity.producerEpoch) return false;
+  if (known.producerEpoch > identity.producerEpoch) return undefined;
   const behind = (known.lastSequence - (baseSequence + count - 1) + 2 * SEQUENCES) % SEQUENCES;
   return behind < SEQUENCES / 2;
 }

@@ -54,6 +54,18 @@ const fatalCodes: ReadonlySet<string> = new Set([
   "CLOSED",
 ]);
 
+/** Codes that concern records or their topic, and say nothing about the transaction. */
+const recordCodes: ReadonlySet<string> = new Set([
+  "MESSAGE_TOO_LARGE",
+  "RECORD_LIST_TOO_LARGE",
+  "INVALID_RECORD",
+  "INVALID_TIMESTAMP",
+  "INVALID_TOPIC_EXCEPTION",
+  "UNSUPPORTED_COMPRESSION_TYPE",
+  "TOPIC_AUTHORIZATION_FAILED",
+  "TIMED_OUT",
+]);
+
 export interface TransactionManagerOptions {
   readonly transactionalId: string;
   readonly timeoutMs: number;
@@ -74,6 +86,8 @@ export class TransactionManager implements IdentitySource {
   readonly transactionalId: string;
   current: ProducerIdentity | undefined;
   fatal: Error | undefined;
+  /** Whether a program may commit after records were refused, as with kafkajs. */
+  mayLackRecords = false;
   readonly #coordinator: TransactionCoordinator;
   readonly #cluster: Cluster;
   readonly #options: TransactionManagerOptions;
@@ -296,6 +310,15 @@ export class TransactionManager implements IdentitySource {
     }
     this.#adding = undefined;
     this.#onChange();
+  }
+
+  continuesAfter(error: Error): boolean {
+    return (
+      this.mayLackRecords &&
+      this.#isTakingRecords &&
+      error instanceof KafkaError &&
+      recordCodes.has(error.code)
+    );
   }
 
   gaveUp(error: Error): void {

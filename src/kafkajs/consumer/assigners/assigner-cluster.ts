@@ -13,21 +13,14 @@ import {
 } from "../../errors/errors.ts";
 import { toPartitionMetadata, type PartitionMetadata } from "../../partition-metadata.ts";
 import type { TopicOffsets } from "../../producer/types.ts";
+import { brokerRequests } from "./broker-requests.ts";
 import type { BrokerMetadata, Cluster, CoordinatorMetadata, TopicOffsetQuery } from "./types.ts";
 
 /** How long a topic may be unknown after the request to create it. Later the broker evidently creates no topics. */
 const CREATION_MS = 3_000;
 const CREATION_PAUSE_MS = 50;
-/** The requests of kafkajs's broker class that do not help to assign partitions. */
-const ABSENT_REQUESTS = [
-  "apiVersions",
-  "disconnect",
-  "fetch",
-  "produce",
-  "offsetCommit",
-  "alterPartitionReassignments",
-  "listPartitionReassignments",
-];
+/** The requests of kafkajs's broker class that move records or replicas, and do not help to assign partitions. */
+const ABSENT_REQUESTS = ["fetch", "produce", "alterPartitionReassignments"];
 
 export interface AssignerClusterOptions {
   readonly createsTopics: boolean;
@@ -61,7 +54,7 @@ export class AssignerCluster implements Cluster {
   findTopicPartitionMetadata(topic: string): PartitionMetadata[] {
     const cluster = this.#owner.current?.cluster;
     if (cluster === undefined) {
-      const message = `The partitions of ${topic} are not known before the consumer connects`;
+      const message = `Topic metadata not loaded: the partitions of ${topic} are not known before the consumer connects`;
       throw new KafkaJSTopicMetadataNotLoaded(message, { topic });
     }
     return toPartitionMetadata(cluster.knownTopic(topic)?.partitions ?? []);
@@ -153,7 +146,7 @@ export class AssignerCluster implements Cluster {
   async findBroker({ nodeId }: { nodeId: string | number }): Promise<object> {
     const { cluster } = await this.#owner.client();
     if (!cluster.brokers.has(Number(nodeId))) {
-      throw new KafkaJSBrokerNotFound(`The cluster has no broker ${nodeId}`);
+      throw new KafkaJSBrokerNotFound(`Broker ${nodeId} not found in the cached metadata`);
     }
     return this.#broker(Number(nodeId));
   }
@@ -207,7 +200,7 @@ export class AssignerCluster implements Cluster {
     );
   }
 
-  /** The requests of this object go to the broker that can answer them, which may be another one. */
+  /** `metadata`, `describeGroups` and `offsetFetch` go to the broker that can answer them, which may be another one. */
   #broker(nodeId: number): object {
     const absent = ABSENT_REQUESTS.map((name) => {
       const message = `Assigners cannot call broker.${name} in Moldau's drop-in for kafkajs`;
@@ -215,7 +208,10 @@ export class AssignerCluster implements Cluster {
     });
     return {
       ...Object.fromEntries(absent),
+      ...brokerRequests(this.#owner, nodeId),
       nodeId,
+      // The client closes idle connections by itself, and kafkajs would connect again.
+      disconnect: () => Promise.resolve(),
       isConnected: () => this.isConnected(),
       connect: () => this.connect(),
       metadata: (topics: string[] = []) => this.metadata({ topics }),
