@@ -3,7 +3,7 @@ import type { OffsetToCommit } from "../client/group/membership.ts";
 /** A running consumer, as transactions see it. */
 export interface SentOffsetsListener {
   readonly groupId: string;
-  /** Binds offsets to the topics that the consumer has read, and leaves out those of deleted topics. */
+  /** Adds the topic ids and leader epochs with which the consumer has read these offsets, and leaves out those of deleted topics. */
   withTopicIds(offsets: readonly OffsetToCommit[]): readonly OffsetToCommit[];
   onSent(offsets: readonly OffsetToCommit[]): void;
 }

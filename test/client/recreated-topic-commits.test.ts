@@ -80,19 +80,18 @@ for (const count of [1, 5]) {
   });
 }
 
-test("a position is left out if the consumer has reached it only in the old topic", async () => {
-  await using scene = await startScene(1);
-  await scene.readNew();
-  for (const [offset, expected] of [
-    [1, 1],
-    [2, 1],
-    [3, 1],
-    [4, 4],
-  ] as const) {
-    await scene.consumer.commit([at(offset)]);
-    assert.deepEqual(await scene.committed(), [expected]);
-  }
-});
+for (const count of [1, 5]) {
+  test(`after ${count} records of the new topic, positions are left out until those of the old topic have passed`, async () => {
+    await using scene = await startScene(count);
+    await scene.readNew();
+    for (const offset of [1, 2, 3, 3]) await scene.consumer.commit([at(offset)]);
+    assert.deepEqual(await scene.committed(), []);
+    for (const offset of [1, 4]) {
+      await scene.consumer.commit([at(offset)]);
+      assert.deepEqual(await scene.committed(), [offset]);
+    }
+  });
+}
 
 test("of a commit with offsets of both topics, only those of the new one are stored", async () => {
   await using scene = await startScene(1);
@@ -112,6 +111,7 @@ test("of a commit with offsets of both topics, only those of the new one are sto
 test("a position that was reached in the new topic is committed after a seek back", async () => {
   await using scene = await startScene(2);
   const [first] = await scene.readNew();
+  await scene.consumer.commit(first);
   scene.consumer.seek(first!, 0);
   await scene.consumer.commit([at(2)]);
   assert.deepEqual(await scene.committed(), [2]);

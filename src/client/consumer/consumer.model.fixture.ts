@@ -1,36 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/error-code.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
-import { baseOffsetAt, batchSizeAt } from "../../records/record-batch.ts";
 import { SimRandom } from "../../platform/simulated/random.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import { Consumer } from "./consumer.ts";
 import { ModelCluster } from "./model-cluster.fixture.ts";
+import { ModelEvents } from "./model-events.fixture.ts";
 
 const STEPS = 120;
 const PARTITIONS = 4;
 const BROKERS = 3;
 const PREFETCH_BYTES = 40_000;
 const BATCH_BYTES_MAX = 19_000;
-
-const partitionErrors = [
-  ErrorCode.NOT_LEADER_OR_FOLLOWER,
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ErrorCode.KAFKA_STORAGE_ERROR,
-  ErrorCode.UNKNOWN_LEADER_EPOCH,
-  ErrorCode.UNKNOWN_SERVER_ERROR,
-  ErrorCode.OFFSET_NOT_AVAILABLE,
-];
-const fetchErrors = [
-  "lost",
-  "unanswered",
-  ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
-  ErrorCode.INVALID_FETCH_SESSION_EPOCH,
-  ErrorCode.REQUEST_TIMED_OUT,
-] as const;
-const codecs = ["none", "none", "gzip", "snappy", "lz4", "zstd"] as const;
 
 /** One run: a program reads in different ways while the cluster has random faults. */
 class Run {
@@ -43,8 +25,6 @@ class Run {
   readonly seen: [offset: number, value: string][][] = Array.from({ length: PARTITIONS }, () => []);
   mostBytes = 0;
   isOver = false;
-  #values = 0;
-  readonly #damages = new Map<string, number>();
 
   constructor(seed: number, model: ModelCluster, cluster: Cluster) {
     this.model = model;
@@ -59,63 +39,6 @@ class Run {
       fetchMinBytes: this.random.chance(0.3) ? 500 : 1,
       metadataMaxAgeMs: 5_000,
     });
-  }
-
-  /** Causes a random event. */
-  step(): void {
-    const { random, model } = this;
-    const log = model.log("t", random.below(PARTITIONS));
-    const dice = random.fraction();
-    if (dice < 0.5) this.#append();
-    else if (dice < 0.6) log.moveTo(random.between(1, BROKERS));
-    else if (dice < 0.65) log.appendEmpty(random.between(1, 4));
-    else if (dice < 0.75) {
-      log.endTransaction(random.between(1, 2), random.chance(0.5) ? "committed" : "aborted");
-    } else if (dice < 0.8) model.forgetSessions();
-    else if (dice < 0.85) model.givesHints = random.chance(0.5);
-    else if (dice < 0.9) {
-      for (const connection of model.brokers.get(random.between(1, BROKERS))!.connections) {
-        connection.destroy();
-      }
-    }
-    model.changed();
-  }
-
-  #append(): void {
-    const { random, model } = this;
-    const log = model.log("t", random.below(PARTITIONS));
-    const filler = "x".repeat(random.chance(0.1) ? 3_000 : random.below(200));
-    const values = Array.from(
-      { length: random.between(1, 6) },
-      () => `${this.#values++} ${filler}`,
-    );
-    log.append(values, {
-      compression: random.pick(codecs),
-      gap: random.chance(0.2) ? random.below(3) : 0,
-      producerId: random.chance(0.3) ? random.between(1, 2) : undefined,
-    });
-  }
-
-  /** Causes faults from now on, as often as `badness` says. */
-  disturb(badness: number): void {
-    const { random, model } = this;
-    model.faults = {
-      fetch: () => (random.chance(badness) ? random.pick(fetchErrors) : undefined),
-      partition: () => (random.chance(badness) ? random.pick(partitionErrors) : undefined),
-      damage: (bytes, partition) => {
-        if (bytes.length === 0) return bytes;
-        // The consumer retries damaged bytes twice, and reports more as an error.
-        const place = `${partition} ${baseOffsetAt(bytes, 0)}`;
-        const damages = this.#damages.get(place) ?? 0;
-        if (damages === 2 || !random.chance(badness / 2)) return bytes;
-        this.#damages.set(place, damages + 1);
-        const damaged = Buffer.from(bytes);
-        // The first 21 bytes of a batch are not in its checksum.
-        const end = batchSizeAt(bytes, 0);
-        damaged[random.between(21, end - 1)]! ^= 1 << random.below(8);
-        return damaged;
-      },
-    };
   }
 
   /** Reads until the run is over, in different ways. */
@@ -230,16 +153,13 @@ async function run(seed: number): Promise<void> {
   const scene = new Run(seed, model, cluster);
   const reading = scene.read();
   reading.catch(() => undefined);
-  scene.disturb(scene.random.pick([0, 0.05, 0.3]));
+  const events = new ModelEvents(model, scene.random);
+  events.disturb(scene.random.pick([0, 0.05, 0.3]));
   for (let step = 0; step < STEPS; step++) {
-    scene.step();
+    events.step();
     await clock.advance(scene.random.below(100));
   }
-  model.faults = {};
-  for (const producerId of [1, 2]) {
-    for (const log of model.topics.get("t")!.logs) log.endTransaction(producerId, "committed");
-  }
-  model.changed();
+  events.calmDown();
   for (let i = 0; i < 600 && !scene.isDone; i++) await clock.advance(100);
   scene.isOver = true;
   await clock.wait(scene.consumer.close());

@@ -326,7 +326,9 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     this.#inGroup();
     const core = this.#core;
     const offsets =
-      done === undefined ? undefined : offsetsToCommit(done, (all) => core.withTopicIds(all));
+      done === undefined
+        ? undefined
+        : offsetsToCommit(done, (all) => this.#committer.queue.identify(all));
     if (offsets === undefined && this.#isToCommit && core.loop?.isConcurrent === true) {
       throw clientError(
         "INVALID_ARGUMENT",
@@ -350,7 +352,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   /** Called by a producer after a transaction with these offsets was committed. */
   committed(offsets: readonly OffsetToCommit[]): void {
-    this.#committer.stored(offsets);
+    this.#committer.queue.storedByTransaction(offsets);
   }
 
   /** Identifies this consumer in the commits of a transaction (KIP-447). */
@@ -375,7 +377,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
       );
     }
     this.#checkLost();
-    return this.#core.withTopicIds(this.#positions());
+    return this.#committer.queue.bind(this.#positions());
   }
 
   /** The next owner reads uncommitted records again, so their results must not be committed here. */
@@ -504,7 +506,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     this.#committer.stop();
     await membership.leave(core.cluster.deadline());
     // Leaving may have timed out. The next member must not send the commits of this one.
-    await this.#committer.settled();
+    await this.#committer.queue.settled();
     if (core.membership === membership) core.membership = undefined;
   }
 
@@ -534,6 +536,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     this.#registration.resume();
     await IdleConsumer.relieve(core.cluster, group);
     await checkGroupTopics(core);
+    if (core.options.from === "latest") await core.noteTopics(core.selection.names ?? null);
     const options = this.#membershipOptions(group);
     const assignment = new GroupAssignment(
       core,
@@ -552,7 +555,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     await core.membership.join(
       core.cluster.deadline({ timeoutMs: Infinity, signal: core.closing }),
     );
-    this.#committer.start();
+    if (!core.isDrained) this.#committer.start();
   }
 
   #membershipOptions(group: string): MembershipOptions {

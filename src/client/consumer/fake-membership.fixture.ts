@@ -67,6 +67,10 @@ export class FakeMembership implements Membership {
     return Promise.resolve(wanted);
   }
 
+  listCommitted(): Promise<readonly OffsetToCommit[]> {
+    return Promise.resolve(this.stored);
+  }
+
   async leave(): Promise<void> {
     await this.listener.onRevoked(this.assignment, "closing");
     this.hasLeft = true;

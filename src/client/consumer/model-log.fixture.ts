@@ -149,6 +149,15 @@ export class ModelLog {
     while (this.batches.length > 0 && this.batches.at(-1)!.lastOffset >= offset) this.batches.pop();
     this.endOffset = (this.batches.at(-1)?.lastOffset ?? this.logStartOffset - 1) + 1;
     this.moveTo(leaderId);
+    const kept = this.transactions.splice(0).filter((one) => one.firstOffset < this.endOffset);
+    const unended = kept.filter(({ lastOffset }) => lastOffset >= this.endOffset);
+    for (const transaction of kept) this.transactions.push(transaction);
+    // A transaction that has lost its marker gets it again.
+    for (const transaction of unended) {
+      const { producerId, outcome } = transaction;
+      transaction.outcome = "open";
+      if (outcome !== "open") this.endTransaction(producerId, outcome);
+    }
   }
 
   deleteBefore(offset: number): void {
@@ -186,7 +195,7 @@ export class ModelLog {
   /** The end of an epoch: the last epoch that is not newer, and the offset after it. */
   epochEnd(epoch: number): { epoch: number; endOffset: number } {
     const older = this.batches.filter((batch) => batch.epoch <= epoch);
-    const found = older.at(-1)?.epoch ?? -1;
+    const found = older.at(-1)?.epoch ?? epoch;
     if (epoch >= this.leaderEpoch) return { epoch: this.leaderEpoch, endOffset: this.endOffset };
     const next = this.batches.find((batch) => batch.epoch > epoch);
     return { epoch: found, endOffset: next?.baseOffset ?? this.endOffset };

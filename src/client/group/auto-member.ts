@@ -124,6 +124,10 @@ export class AutoMember implements Membership {
     return this.#joined().fetchCommitted(partitions, deadline);
   }
 
+  listCommitted(deadline: Deadline): Promise<readonly OffsetToCommit[]> {
+    return this.#joined().listCommitted(deadline);
+  }
+
   async leave(deadline: Deadline): Promise<void> {
     this.#isLeft = true;
     await this.#member?.leave(deadline);

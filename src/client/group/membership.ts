@@ -101,6 +101,8 @@ export interface Membership {
     partitions: readonly TopicPartition[],
     deadline: Deadline,
   ): Promise<readonly OffsetToCommit[]>;
+  /** Fetches all offsets of the group, without waiting for the transactions of other members. */
+  listCommitted(deadline: Deadline): Promise<readonly OffsetToCommit[]>;
   /** Gives all partitions up and leaves the group. A static member keeps its place. Never throws. */
   leave(deadline: Deadline): Promise<void>;
 }

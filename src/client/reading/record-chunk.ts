@@ -33,6 +33,8 @@ export interface ChunkOwner {
   positionEpoch: number;
   /** Reading stops before this offset. `Infinity` for no end. */
   readonly untilOffset: number;
+  /** Called before the position moves through a batch. */
+  onBatch?(leaderEpoch: number, nextOffset: number): void;
 }
 
 export interface ChunkOptions {
@@ -211,6 +213,8 @@ export abstract class RecordChunk<R> {
       const opened = isLegacy ? this.#openLegacy(at) : this.#openCurrent(at);
       this.#at = at + size;
       this.bytesRead += size;
+      if (this.#batchNext > owner.position)
+        owner.onBatch?.(this.#origin.leaderEpoch, this.#batchNext);
       if (opened) return true;
       this.#closeBatch();
     }

@@ -17,7 +17,7 @@ const running = sharedByCopies("transaction-reads", new AsyncLocalStorage<Transa
  * so the consumers read these records again.
  */
 export class TransactionReads {
-  readonly #undo = new Map<unknown, (isOutcomeKnown: boolean) => void>();
+  readonly #undo = new Map<unknown, { offset: number; undo: (isOutcomeKnown: boolean) => void }>();
 
   /** The reads of the calling transaction function; `undefined` outside of transactions. */
   static get current(): TransactionReads | undefined {
@@ -30,10 +30,11 @@ export class TransactionReads {
 
   /** The program gets a record of this partition. */
   add<P>(consumer: Rereader<P>, partition: P, offset: number): void {
-    if (this.#undo.has(partition)) return;
-    this.#undo.set(partition, (isOutcomeKnown) =>
-      consumer.readAgain(partition, offset, isOutcomeKnown),
-    );
+    // After a truncation, the function may get a lower offset than its first one.
+    if ((this.#undo.get(partition)?.offset ?? Infinity) <= offset) return;
+    const undo = (isOutcomeKnown: boolean): void =>
+      consumer.readAgain(partition, offset, isOutcomeKnown);
+    this.#undo.set(partition, { offset, undo });
   }
 
   /** Whether the function got records of this partition. */
@@ -43,7 +44,7 @@ export class TransactionReads {
 
   /** The transaction has failed. */
   undo(isOutcomeKnown: boolean): void {
-    for (const undo of this.#undo.values()) undo(isOutcomeKnown);
+    for (const { undo } of this.#undo.values()) undo(isOutcomeKnown);
     this.#undo.clear();
   }
 }

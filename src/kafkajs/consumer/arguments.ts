@@ -110,7 +110,7 @@ export function readPosition(given: GivenPosition, offsetMin = 0): Position {
   const { topic, metadata = null } = given;
   checkTopic(topic);
   const partition = readInteger("partition", given.partition);
-  const offset = readInteger("offset", given.offset);
+  const offset = readOffset(given.offset);
   if (offset < offsetMin) throw invalid("Offset must not be a negative number");
   if (metadata !== null && typeof metadata !== "string") {
     throw invalid(
@@ -145,8 +145,19 @@ export function readChoices(
   });
 }
 
+/** No log reaches this offset, so it stands for all larger ones. */
+const OFFSET_MAX = 2 ** 52;
+
+/** Reads an offset as kafkajs does, for which `NaN` and its like are 0. */
+export function readOffset(given: unknown): number {
+  const text = String(given);
+  if (text === "NaN" || (typeof given === "string" && /^[+-]?Infinity$/.test(text))) return 0;
+  const isOtherSpelling = /^\s*(?:\+?\d+|0x[\da-f]+)\s*$/i.test(text);
+  return readInteger("offset", isOtherSpelling ? Math.min(Number(text), OFFSET_MAX) : given);
+}
+
 /** Accepts numbers, strings, bigints and objects such as `Long`. */
-export function readInteger(name: "partition" | "offset", given: unknown): number {
+function readInteger(name: "partition" | "offset", given: unknown): number {
   const text = String(given);
   const value = /^\s*-?\d+\s*$/.test(text) ? Number(text) : NaN;
   if (Number.isSafeInteger(value)) return value;

@@ -1,9 +1,10 @@
 import { OffsetSpec } from "../../client/consumer/positions/list-offsets.ts";
-import { FormerReads } from "../../client/consumer/state/former-reads.ts";
+import { ReadHistory } from "../../client/consumer/state/read-history.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { ClientContext } from "../connection/client-context.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
+import { mergeRetry } from "../connection/retry.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import { warnOfNumbers } from "../number-option.ts";
 import {
@@ -40,6 +41,14 @@ export function createConsumer(
 ): Consumer {
   const life = new ConsumerLife(context, config);
   const { owner } = life;
+  // Taking "0" for 0 would skip or hold back records that kafkajs delivers.
+  const isFound = (method: string, partition: unknown): boolean => {
+    if (typeof partition === "number") return true;
+    owner.logger.error(
+      `As in kafkajs, ${method} has no effect on a partition that is given as a ${typeof partition}; pass a number`,
+    );
+    return false;
+  };
   return {
     connect: async () => void (await owner.connect()),
     disconnect: () => life.disconnect(),
@@ -52,12 +61,16 @@ export function createConsumer(
     },
     seek: ({ topic, partition, offset }) => {
       const position = readPosition({ topic, partition, offset }, OffsetSpec.earliest);
-      life.running().seek(position);
+      const run = life.running();
+      if (isFound("seek", partition)) run.seek(position);
     },
     describeGroup: async () =>
       (await life.cluster.describeGroups([life.settings.groupId])).groups[0]!,
     pause: (topics) => {
-      const choices = readChoices("pause", topics);
+      const choices = readChoices("pause", topics).map(({ topic }, index) => ({
+        topic,
+        partitions: topics[index]!.partitions?.filter((one) => isFound("pause", one)),
+      }));
       life.running().pause(choices);
     },
     paused: () => life.current?.paused() ?? [],
@@ -86,7 +99,7 @@ class ConsumerLife {
   #subscribing: Promise<unknown> = Promise.resolve();
   #stopping: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
-  readonly #formerReads = new FormerReads();
+  readonly #history = new ReadHistory();
   #ignoreSentOffsets: (() => void) | undefined;
   /** Counts the calls of `run`, `stop` and `disconnect`. Each of them cancels a restart. */
   #commands = 0;
@@ -173,7 +186,8 @@ class ConsumerLife {
       assigners: this.#assigners,
       topics: this.#topics,
       targetTopics: this.cluster.targetTopics,
-      formerReads: this.#formerReads,
+      history: this.#history,
+      connectRetry: mergeRetry(this.#context.config.retry),
       prepare: async () => {
         await this.#subscribing;
         await this.cluster.refreshMetadataIfNecessary();
@@ -182,8 +196,8 @@ class ConsumerLife {
     });
     this.#ignoreSentOffsets = this.#context.sentOffsets.subscribe({
       groupId: this.settings.groupId,
-      withTopicIds: (offsets) => this.current?.ledger?.withTopicIds(offsets) ?? offsets,
-      onSent: (offsets) => this.current?.ledger?.stored(offsets),
+      withTopicIds: (offsets) => this.current?.ledger?.identify(offsets) ?? offsets,
+      onSent: (offsets) => this.current?.ledger?.queue.storedByTransaction(offsets),
     });
     return this.current.start();
   }

@@ -190,7 +190,7 @@ test("no commit passes a seek back, even if the consumer stops before it is appl
   assert.deepEqual([commits, await scene.committed()], [["2"], [2]]);
 });
 
-test("an outage is logged and does not end the consumer, which commits afterwards", async () => {
+test("a long outage crashes and restarts the consumer, which commits afterwards", async () => {
   await using scene = await startScene();
   await scene.produce(1);
   const consumer = scene.consumer({ retry: { retries: 0 } });
@@ -203,15 +203,13 @@ test("an outage is logged and does not end the consumer, which commits afterward
       await scene.broker.faults.kill();
     }),
   });
-  await scene.pass(120_000);
+  await scene.pass(30_000);
+  assert.equal(events.length, 0);
+  await scene.pass(90_000);
   await scene.broker.faults.start();
   await scene.produce(1);
   await scene.until("both records are committed", async () => (await scene.committed())[0] === 2);
-  assert.deepEqual(events, []);
-  assert.ok(
-    scene.warnings.some((line) => line.includes("keeps trying")),
-    "the outage must be logged",
-  );
+  assert.deepEqual(events.slice(0, 2), ["STOP", "CRASH"]);
 });
 
 test("a commit that failed is repeated without a further batch", async () => {

@@ -208,7 +208,7 @@ test("offsets are committed at the threshold, at the interval, or not at all", a
   }
 });
 
-test("seek moves a paused partition and commits, and -2 and -1 are its beginning and its end", async () => {
+test("seek moves a paused partition and commits, and both -2 and -1 go to where the subscription begins", async () => {
   await using scene = await startScene();
   await scene.produce(3);
   const consumer = scene.consumer();
@@ -222,7 +222,8 @@ test("seek moves a paused partition and commits, and -2 and -1 are its beginning
   assert.deepEqual(consumer.paused(), [{ topic: TOPIC, partitions: [0] }]);
   for (const [offset, committed] of [
     ["-1", 3],
-    ["-2", 0],
+    ["0", 0],
+    ["-2", 3],
     ["1", 1],
   ] as const) {
     consumer.seek({ topic: TOPIC, partition: 0, offset });

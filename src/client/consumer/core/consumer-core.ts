@@ -4,14 +4,13 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import { brokerError, clientError, kafkaError } from "../../errors.ts";
-import type { OffsetToCommit } from "../../group/membership.ts";
 import { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ResolvedOptions, StartPlace } from "../consumer-options.ts";
 import { Fetcher } from "../fetching/fetcher.ts";
 import { leaderEpochOf, topicIdOf } from "../../reading/leaders.ts";
 import { Positioner } from "../positions/positioner.ts";
 import type { ReadingContext, ReadingRules } from "../state/consumer-context.ts";
-import { FormerReads } from "../state/former-reads.ts";
+import { ReadHistory } from "../state/read-history.ts";
 import { RecordBuffer } from "../state/record-buffer.ts";
 import type { TopicSelection } from "../../reading/topic-selection.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
@@ -47,17 +46,14 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
    * records again. Only without automatic commits.
    */
   readonly lost = new Map<string, AssignedPartition>();
-  /** Names of all partitions that this consumer has ever read. */
-  readonly readPartitions = new Set<string>();
+  readonly history: ReadHistory;
+  onStartAtEnd: (() => void) | undefined;
   /** Whether `close` of the consumer no longer waits for the program. */
   isDrained = false;
   readonly buffer: RecordBuffer;
   readonly tracker: TopicTracker;
   readonly #fetcher: Fetcher;
   readonly #positioner: Positioner;
-  /** Ids of topics that were deleted and created again while this consumer read them. */
-  readonly #pastIds = new Set<Uuid>();
-  readonly #formerReads: FormerReads;
   #emptySinceMs: number | undefined;
 
   constructor(
@@ -71,7 +67,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     this.selection = selection;
     this.options = options;
     this.rules = rules;
-    this.#formerReads = rules.formerReads ?? new FormerReads();
+    this.history = rules.history ?? new ReadHistory();
     this.buffer = new RecordBuffer(
       { onFilled: () => this.wakeLoop(), onDrained: () => this.#onDrained() },
       metrics,
@@ -142,13 +138,13 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       const decoder = this.selection.decoderOf(topic);
       const added = new AssignedPartition({ topic, partition }, decoder, startsAt);
       added.topicId = topicIdOf(this.cluster, topic);
+      added.reads = this.history.open(name);
       added.resetsTo = this.rules.startOf?.(topic);
       added.startsWithoutCommit = added.resetsTo;
       added.before = this.away.get(name);
       added.isPaused = added.before?.isPaused ?? false;
       this.away.delete(name);
       this.partitions.set(name, added);
-      this.readPartitions.add(name);
     }
     this.metrics.assignedPartitions = this.partitions.size;
     this.#emptySinceMs = undefined;
@@ -158,7 +154,6 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   /** Removes partitions and drops their buffered records. */
   remove(partitions: readonly AssignedPartition[]): void {
     for (const partition of partitions) {
-      if (!partition.isGone) this.#formerReads.add(partition);
       partition.isGone = true;
       this.buffer.drop(partition);
       if (partition.uncommittedFrom >= 0 && this.options.commit === "manual") {
@@ -207,37 +202,6 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     return this.loop?.isConcurrent === true ? this.doneOffset(partition) : partition.position;
   }
 
-  /**
-   * Binds offsets to the topics that this consumer has read, and leaves out those of topics that it knows to be
-   * replaced. Committed to a re-created topic, they would make the group skip its first records.
-   */
-  withTopicIds(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
-    return offsets.flatMap((given) => {
-      const { topicId: givenId, ...offset } = given;
-      const partition = this.find(offset.topic, offset.partition);
-      const cachedId = topicIdOf(this.cluster, offset.topic);
-      const topicId = givenId ?? this.#likelyTopicId(offset, partition);
-      if (topicId === ZERO_UUID) return [offset];
-      // The coordinator decides whether a former id is valid. The partition's own id may come from a lagging broker.
-      if (this.#isDisputed(cachedId)) {
-        return [this.#pastIds.has(topicId) ? { ...offset, topicId } : offset];
-      }
-      const isFormer = this.#pastIds.has(topicId) || partition?.isOfOtherTopic(topicId) === true;
-      if (!isFormer) return [{ ...offset, topicId }];
-      this.cluster.logger.warn(
-        "an offset of a deleted topic was not committed to the re-created topic",
-        { topic: offset.topic, partition: offset.partition, offset: offset.offset },
-      );
-      return [];
-    });
-  }
-
-  /** An offset without a topic id belongs to the last topic in which this consumer has reached it. */
-  #likelyTopicId(offset: OffsetToCommit, partition: AssignedPartition | undefined): Uuid {
-    if (partition !== undefined && offset.offset <= partition.position) return partition.topicId;
-    return this.#formerReads.topicIdOf(offset) ?? partition?.topicId ?? ZERO_UUID;
-  }
-
   isReplaced(partition: AssignedPartition): boolean {
     const cachedId = topicIdOf(this.cluster, partition.topic);
     return partition.isOfOtherTopic(cachedId) && !this.#isDisputed(cachedId);
@@ -245,7 +209,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
 
   /** Whether the metadata has a former id again, so that brokers disagree about which of two ids is the newer one. */
   #isDisputed(cachedId: Uuid): boolean {
-    return this.#pastIds.has(cachedId);
+    return this.history.pastIds.has(cachedId);
   }
 
   // Positions
@@ -255,19 +219,22 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     partition.seeks++;
     const isThere = offset === partition.position && partition.wanted === undefined;
     if (isThere && partition.failure === undefined) return;
-    this.#formerReads.add(partition);
+    // An offset that was read keeps its epoch, so that a truncation is noticed. After an error the program knows of it.
+    const keepsEpoch = partition.failure === undefined && this.membership !== undefined;
+    const epoch = keepsEpoch ? partition.epochAt(offset) : -1;
+    if (offset > partition.position) partition.leaderEpoch = -1;
     // The program has been told of the re-created topic, and chooses an offset in it.
-    if (this.#pastIds.has(partition.topicId)) {
+    if (this.history.pastIds.has(partition.topicId)) {
       partition.topicId = topicIdOf(this.cluster, partition.topic);
     }
     partition.isMovedAway = partition.isGone;
     this.buffer.drop(partition);
     if (offset < partition.position) partition.mayCommitBack = true;
-    partition.moveTo(offset, -1);
+    partition.moveTo(offset, epoch);
     if (partition.wanted?.kind === "start" && this.options.untilEnd)
       partition.startsAt = { offset };
     else partition.wanted = undefined;
-    partition.leaderEpoch = leaderEpochOf(this.cluster, partition);
+    if (epoch < 0) partition.leaderEpoch = leaderEpochOf(this.cluster, partition);
     this.retry();
   }
 
@@ -285,7 +252,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   putBack(partition: AssignedPartition, offset: number): void {
     if (partition.isGone || partition.position <= offset) return;
     this.buffer.drop(partition);
-    partition.moveTo(offset, -1);
+    partition.moveTo(offset, partition.epochAt(offset));
     partition.wanted = undefined;
     this.#fetcher.wake();
   }
@@ -320,6 +287,12 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   endHold(partition: AssignedPartition): void {
     partition.isHeld = false;
     this.buffer.enqueue(partition);
+  }
+
+  setRenewing(partition: AssignedPartition, isRenewing: boolean): void {
+    partition.isRenewing = isRenewing;
+    if (isRenewing) this.buffer.setAside(partition);
+    else this.buffer.enqueue(partition);
   }
 
   // Waiting
@@ -368,6 +341,15 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
 
   // Changes of topics
 
+  /** Notes these topics, or all, so that later partitions are recognised. Retries until the cluster answers. */
+  async noteTopics(names: readonly string[] | null): Promise<void> {
+    const topics = await this.cluster.metadataOf(names, {
+      timeoutMs: Infinity,
+      signal: this.closing,
+    });
+    this.history.noteTopics(topics, names === null);
+  }
+
   #onTopics(topics: readonly TopicMetadata[]): void {
     for (const { name, topicId, partitions, isInternal } of topics) {
       if (name === null) continue;
@@ -390,8 +372,8 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
 
   #onOtherId(partition: AssignedPartition, topicId: Uuid): void {
     // A broker that lags behind still reports the former topic.
-    if (this.#pastIds.has(topicId)) return;
-    this.#pastIds.add(partition.topicId);
+    if (this.history.pastIds.has(topicId)) return;
+    this.history.pastIds.add(partition.topicId);
     this.#onRecreated(partition);
   }
 

@@ -108,7 +108,7 @@ for (const [offset, uncommittedFrom, expected] of [
       const partition = scene.own(0, { uncommittedFrom, mayCommitBack: true });
       let progress = 0;
       scene.core.onProgress(() => progress++);
-      scene.committer.stored([at(5, 2), at(offset)]);
+      scene.committer.queue.storedByTransaction([at(5, 2), at(offset)]);
       const { committedOffset, mayCommitBack } = partition;
       assert.deepEqual(
         [committedOffset, partition.uncommittedFrom, mayCommitBack, progress],
@@ -131,7 +131,7 @@ commitTest(
     assert.deepEqual(scene.commits, ["t-0@15"]);
     await refused;
     assert.equal(partition.committedOffset, 10);
-    await committer.settled();
+    await committer.queue.settled();
     assert.deepEqual([scene.commits, partition.committedOffset], [["t-0@15", "t-0@12"], 12]);
   },
 );

@@ -106,7 +106,7 @@ export class GroupAssignment implements MembershipListener {
 
   async #commit(going: readonly AssignedPartition[]): Promise<void> {
     try {
-      await this.#committer.flush(going);
+      await this.#committer.handOver(going);
     } catch (thrown) {
       const reason = messageOf(thrown);
       this.#core.cluster.logger.warn(

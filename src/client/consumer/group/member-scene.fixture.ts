@@ -72,7 +72,7 @@ export class MemberScene {
       state,
     );
     this.core.partitions.set(owned.name, owned);
-    this.core.readPartitions.add(owned.name);
+    owned.reads = this.core.history.open(owned.name);
     return owned;
   }
 

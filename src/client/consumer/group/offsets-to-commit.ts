@@ -23,12 +23,21 @@ export function offsetsToCommit(
     if (Array.isArray(done) && isPosition(one)) return { leaderEpoch: NO_EPOCH, ...one };
     throw neither();
   });
-  const ofEachTopic = highestBy(given, (offset) => `${nameOf(offset)} ${offset.topicId ?? ""}`);
-  return highestBy(select(ofEachTopic), nameOf);
+  const ofEachLog = highestBy(
+    given,
+    (offset) => `${nameOf(offset)} ${offset.topicId ?? ""} ${offset.leaderEpoch}`,
+  );
+  return highestBy(select(ofEachLog), nameOf);
 }
 
-function offsetAfter({ topic, partition, offset, topicId }: AnyRecord): OffsetToCommit {
-  const after = { topic, partition, offset: offset + 1, leaderEpoch: NO_EPOCH };
+function offsetAfter({
+  topic,
+  partition,
+  offset,
+  leaderEpoch,
+  topicId,
+}: AnyRecord): OffsetToCommit {
+  const after = { topic, partition, offset: offset + 1, leaderEpoch };
   return topicId === undefined ? after : { ...after, topicId };
 }
 

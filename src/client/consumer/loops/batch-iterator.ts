@@ -12,6 +12,7 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
   /** Where the last record came from: consecutive records mostly come from the same partition. */
   #last: AssignedPartition | undefined;
   #lastSeeks = -1;
+  #lastOffset = -1;
 
   get isAtWork(): boolean {
     return this.isOpen && this.#undone.size > 0;
@@ -24,7 +25,10 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
   protected add(record: ConsumerRecord): void {
     const partition = this.owner.core.buffer.takenFrom;
     const isSame = partition === this.#last && partition?.seeks === this.#lastSeeks;
-    if (partition !== undefined && !isSame) this.#begin(partition, record.offset);
+    const { offset } = record;
+    if (partition !== undefined && (!isSame || offset <= this.#lastOffset))
+      this.#begin(partition, offset);
+    this.#lastOffset = offset;
     this.#batch.push(record);
   }
 
@@ -33,7 +37,11 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
     const { seeks } = partition;
     this.#last = partition;
     this.#lastSeeks = seeks;
-    if (this.#seeks.get(partition) === seeks) return;
+    if (this.#seeks.get(partition) === seeks) {
+      // After a truncation, the batch continues at a lower offset.
+      this.#undone.set(partition, Math.min(offset, this.#undone.get(partition) ?? offset));
+      return;
+    }
     if (this.#undone.has(partition)) this.#leaveOut(partition);
     this.#undone.set(partition, offset);
     this.#seeks.set(partition, seeks);

@@ -113,7 +113,10 @@ class StreamFeed implements ConsumerLoop {
       return undefined;
     }
     const taken = { partition, offset, seeks };
-    if (this.#beginnings.get(partition)?.seeks !== seeks) this.#beginnings.set(partition, taken);
+    const beginning = this.#beginnings.get(partition);
+    // After a truncation, the stream continues at a lower offset.
+    if (beginning?.seeks !== seeks || offset < beginning.offset)
+      this.#beginnings.set(partition, taken);
     this.#offsets.begin(partition, offset);
     this.#taken.push(taken);
     return record;

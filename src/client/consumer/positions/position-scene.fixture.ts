@@ -20,6 +20,7 @@ import { ModelCluster } from "../model-cluster.fixture.ts";
 import { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
 import type { FetchedChunk } from "../state/fetched-chunk.ts";
+import { ReadHistory } from "../state/read-history.ts";
 import { RecordBuffer } from "../state/record-buffer.ts";
 import { Positioner } from "./positioner.ts";
 
@@ -40,6 +41,7 @@ export interface SceneOptions {
 /** A positioner with two brokers, of which the first leads partition 0 of `t` and `u`, and the second partition 1. */
 export class PositionScene implements ReadingContext {
   readonly channel = "consumer";
+  readonly history = new ReadHistory();
   readonly cluster: Cluster;
   readonly model: ModelCluster;
   readonly options: ResolvedOptions;

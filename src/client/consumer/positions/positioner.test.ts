@@ -7,6 +7,7 @@ import { resolveOptions } from "../consumer-options.ts";
 import { ModelCluster } from "../model-cluster.fixture.ts";
 import { Positioner } from "./positioner.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
+import { ReadHistory } from "../state/read-history.ts";
 import { RecordBuffer } from "../state/record-buffer.ts";
 
 test("a lookup added while another one ends is done as well", async () => {
@@ -25,6 +26,7 @@ test("a lookup added while another one ends is done as well", async () => {
   const context: ReadingContext = {
     cluster,
     channel: "consumer",
+    history: new ReadHistory(),
     options: resolveOptions({}, undefined),
     metrics,
     partitions: new Map([[partition.name, partition]]),

@@ -7,6 +7,7 @@ import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { StartPlace } from "../consumer-options.ts";
 import { leaderEpochOf, leaderOf } from "../../reading/leaders.ts";
 import { askOffsets, OffsetSpec, type PartitionOffset } from "./list-offsets.ts";
+import { findAdded, readStartNotes } from "./added-partitions.ts";
 import { askEpochEnds, type EpochEnd } from "./epoch-ends.ts";
 import { withFormerLeaders } from "./former-leaders.ts";
 import { retryPauseMs } from "../../reading/partition-retry.ts";
@@ -128,18 +129,36 @@ export class Positioner {
       partition.untilOffset = until === Infinity ? offset : until;
     }
     const left = await this.#startAtCommitted(ready, committed);
-    const byPlace = Map.groupBy(
-      left,
-      ({ startsAt, startsWithoutCommit }) => startsAt ?? startsWithoutCommit ?? options.from,
-    );
-    for (const [place, group] of byPlace) {
-      for (const [partition, found] of await this.#find(group, place)) {
-        if (!isStill(partition, "start")) continue;
-        this.#begin(partition, found.offset, NO_EPOCH);
-        if (partition.isRecreated) this.#context.rules?.onReset?.(partition);
-      }
-    }
+    await this.#startWithoutCommit(left);
     return ready.some(({ wanted }) => wanted === undefined);
+  }
+
+  async #startWithoutCommit(partitions: readonly AssignedPartition[]): Promise<void> {
+    const context = this.#context;
+    const placeOf = ({ startsAt, startsWithoutCommit }: AssignedPartition): StartPlace =>
+      startsAt ?? startsWithoutCommit ?? context.options.from;
+    const added = new Set(
+      await findAdded(
+        context,
+        this.#membership(),
+        partitions.filter((one) => placeOf(one) === "latest"),
+      ),
+    );
+    for (const [place, group] of Map.groupBy(partitions, (one) =>
+      added.has(one) ? "earliest" : placeOf(one),
+    )) {
+      const isAtEnd = place === "latest" && context.options.group !== undefined;
+      for (const [partition, { offset, leaderEpoch = NO_EPOCH }] of await this.#find(
+        group,
+        place,
+      )) {
+        if (!isStill(partition, "start")) continue;
+        this.#begin(partition, offset, isAtEnd ? leaderEpoch : NO_EPOCH);
+        if (isAtEnd) partition.start = partition.offsetToCommit(offset);
+        if (partition.isRecreated) context.rules?.onReset?.(partition);
+      }
+      if (isAtEnd) context.onStartAtEnd?.();
+    }
   }
 
   /** The partitions that start at the offsets of the group, each with its offset if it has one. */
@@ -149,6 +168,7 @@ export class Positioner {
     if (membership === undefined || asked.length === 0) return new Map();
     const { cluster, closing } = this.#context;
     const offsets = await membership.fetchCommitted(asked, cluster.deadline({ signal: closing }));
+    readStartNotes(this.#context, offsets);
     // kafkajs resets a group by committing -2, which it reads as no offset.
     const real = offsets.filter(({ offset }) => offset >= 0);
     const byName = new Map(real.map((one) => [topicPartitionName(one.topic, one.partition), one]));
@@ -210,6 +230,7 @@ export class Positioner {
     if (before === undefined || before.wanted?.kind === "start" || partition.isGone) return;
     if (before.committedOffset !== committedOffset && !before.isMovedAway) return;
     this.#begin(partition, before.position, before.positionEpoch);
+    partition.start = before.start;
     partition.mayCommitBack = before.mayCommitBack || before.isMovedAway;
   }
 
@@ -217,7 +238,7 @@ export class Positioner {
   async #find(
     partitions: readonly AssignedPartition[],
     place: StartPlace,
-  ): Promise<Map<AssignedPartition, { readonly offset: number }>> {
+  ): Promise<Map<AssignedPartition, { readonly offset: number; readonly leaderEpoch?: number }>> {
     if (place === "none") {
       for (const partition of partitions) this.#context.buffer.fail(partition, noOffset(partition));
       return new Map();
@@ -365,6 +386,7 @@ export class Positioner {
       return true;
     }
     buffer.drop(partition);
+    if (isKnown) partition.reads.truncate(answer.endOffset, partition.fetchEpoch);
     if (isKnown && answer.endOffset >= partition.position) {
       // Only records that were fetched ahead are lost.
       partition.moveTo(partition.position, answer.epoch);
@@ -397,6 +419,7 @@ export class Positioner {
     const { cluster, buffer } = this.#context;
     buffer.drop(partition);
     partition.moveTo(offset, epoch);
+    if (epoch >= 0) partition.onBatch(epoch, offset);
     // The committed offset is no longer in the log.
     if (offset < partition.committedOffset) partition.mayCommitBack = true;
     // An offset that the leader sent needs no validation. A committed offset has an epoch to validate.

@@ -88,9 +88,12 @@ for (const [readCommitted, lastStableOffset, end] of [
   });
 }
 
-test("only a commit of the position has its leader epoch", () => {
-  const partition = partitionWith({ position: 8, positionEpoch: 3 });
-  const place = { topic: "orders", partition: 2 };
-  assert.deepEqual(partition.offsetToCommit(8), { ...place, offset: 8, leaderEpoch: 3 });
-  assert.deepEqual(partition.offsetToCommit(7), { ...place, offset: 7, leaderEpoch: -1 });
+test("a commit has the leader epoch of the record before its offset, if that was read", () => {
+  const partition = partitionWith({ position: 2 });
+  partition.onBatch(1, 5);
+  partition.moveTo(5, 1);
+  partition.onBatch(3, 8);
+  partition.moveTo(8, 3);
+  const epochs = [1, 2, 5, 6, 8, 9].map((offset) => partition.offsetToCommit(offset).leaderEpoch);
+  assert.deepEqual(epochs, [-1, 1, 1, 3, 3, -1]);
 });

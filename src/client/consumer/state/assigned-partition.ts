@@ -5,6 +5,7 @@ import type { KafkaError } from "../../errors.ts";
 import type { StartPlace } from "../consumer-options.ts";
 import type { ChunkOwner } from "../../reading/record-chunk.ts";
 import type { FetchedChunk } from "./fetched-chunk.ts";
+import { PartitionReads } from "./partition-reads.ts";
 import type { TopicDecoder } from "../../reading/topic-decoder.ts";
 
 /** Why the partition cannot be fetched yet. */
@@ -50,6 +51,10 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   before: AssignedPartition | undefined;
   /** `ZERO_UUID` if the id is not known, or topics have none. */
   topicId: Uuid = ZERO_UUID;
+  /** Includes the reads of earlier assignments. */
+  reads = new PartitionReads();
+  /** Where reading began, if that was the end of the log because the group had no offset. */
+  start: OffsetToCommit | undefined;
 
   /** Offset of the next record; undefined while {@link wanted} is `start`. */
   position = 0;
@@ -87,6 +92,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   isQueued = false;
   /** Whether `forEach` is processing a record of it, and takes no other. */
   isHeld = false;
+  /** Whether its committed offset is being renewed, during which the program gets no records of it. */
+  isRenewing = false;
 
   /** No request before this time of the monotonic clock. */
   retryAtMs = 0;
@@ -107,6 +114,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
 
   /** The committed offset, as far as this consumer knows; -1 without one. */
   committedOffset = -1;
+  /** When this consumer last committed or renewed that offset, by the wall clock. */
+  committedAtMs = -Infinity;
   /** Offset of the first record that the program got and has not committed; -1 without one. */
   uncommittedFrom = -1;
   /** Whether a commit may go back, because the program moved the position back. */
@@ -126,7 +135,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
 
   /** Whether loops may take records of it. */
   get isReadable(): boolean {
-    return !this.isPaused && !this.isRevoked && !this.isGone && !this.isHeld;
+    return !this.isPaused && !this.isRevoked && !this.isGone && !this.isHeld && !this.isRenewing;
   }
 
   /** Whether all records up to `untilOffset` were read. */
@@ -164,10 +173,18 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
     return topicId !== this.topicId && topicId !== ZERO_UUID && this.topicId !== ZERO_UUID;
   }
 
-  /** The offset with the leader epoch, if that is known. */
+  onBatch(leaderEpoch: number, nextOffset: number): void {
+    this.reads.add(this.topicId, leaderEpoch, this.position, nextOffset);
+  }
+
+  /** The leader epoch that belongs to an offset of the present log; -1 if it is not known. */
+  epochAt(offset: number): number {
+    return offset === this.position ? this.positionEpoch : this.reads.epochAt(this.topicId, offset);
+  }
+
+  /** An offset of the present log, with its leader epoch and topic id. */
   offsetToCommit(offset: number): OffsetToCommit {
-    const { topic, partition } = this;
-    const leaderEpoch = offset === this.position ? this.positionEpoch : NO_EPOCH;
-    return { topic, partition, offset, leaderEpoch };
+    const { topic, partition, topicId } = this;
+    return { topic, partition, offset, leaderEpoch: this.epochAt(offset), topicId };
   }
 }

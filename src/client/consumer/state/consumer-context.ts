@@ -2,7 +2,7 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
 import type { ResolvedOptions } from "../consumer-options.ts";
-import type { FormerReads } from "./former-reads.ts";
+import type { ReadHistory } from "./read-history.ts";
 import type { RecordBuffer } from "./record-buffer.ts";
 
 /** How a library above the client changes the way in which its consumer reads. */
@@ -16,7 +16,7 @@ export interface ReadingRules {
    */
   readonly fetchesInRounds?: boolean;
   /** What earlier runs of the same consumer have read. */
-  readonly formerReads?: FormerReads;
+  readonly history?: ReadHistory;
   /** The position was moved because the log does not have it: it was out of range, truncated, or of a deleted topic. */
   onReset?(partition: AssignedPartition): void;
   /** A Fetch begins. The result is called when it has ended, with the error if it failed. */
@@ -34,6 +34,9 @@ export interface ReadingContext {
   /** The partitions that this consumer reads, by `topic-partition`. */
   readonly partitions: ReadonlyMap<string, AssignedPartition>;
   readonly buffer: RecordBuffer;
+  readonly history: ReadHistory;
+  /** Called when partitions without a committed offset were begun at their end. */
+  readonly onStartAtEnd?: (() => void) | undefined;
   /** Aborted when the consumer is closed. */
   readonly closing: AbortSignal;
   /** Whether an error waits for the program. Nothing is retried until the program asks for records again. */

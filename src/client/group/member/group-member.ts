@@ -3,6 +3,7 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import type { KafkaError } from "../../errors.ts";
 import { forgetCoordinator } from "../coordinator.ts";
+import { fetchOffsets } from "../group-offsets.ts";
 import type {
   GroupMetadata,
   Membership,
@@ -114,6 +115,10 @@ export abstract class GroupMember<
 
   commit(offsets: readonly OffsetToCommit[], deadline: Deadline): Promise<void> {
     return commitAsMember(this, this.cluster, offsets, deadline);
+  }
+
+  listCommitted(deadline: Deadline): Promise<readonly OffsetToCommit[]> {
+    return fetchOffsets(this.cluster, { group: this.options.group, partitions: null }, deadline);
   }
 
   async leave(deadline: Deadline): Promise<void> {

@@ -21,7 +21,8 @@ export class PollWatch {
   /** Starts to count the time without progress. */
   expect(): void {
     this.polled();
-    if (this.#timer === undefined) this.#schedule(this.#maxIntervalMs);
+    if (this.#timer === undefined && this.#maxIntervalMs < Infinity)
+      this.#schedule(this.#maxIntervalMs);
   }
 
   stop(): void {

@@ -1,3 +1,4 @@
+import { OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { untilAborted } from "../../../platform/waiting.ts";
@@ -26,7 +27,7 @@ export class ConsumerRun implements RunControls {
   readonly #options: ConsumerRunOptions;
   readonly #stopping = new AbortController();
   #session: GroupSession | undefined;
-  #joining: Promise<unknown> = Promise.resolve();
+  #hasJoined = false;
 
   constructor(options: ConsumerRunOptions) {
     this.#options = options;
@@ -34,10 +35,9 @@ export class ConsumerRun implements RunControls {
 
   /** Resolves when the consumer has joined its group, was stopped, or has crashed. */
   async start(): Promise<void> {
-    const joining = this.#join();
-    this.#joining = joining.catch(() => undefined);
     try {
-      const { dispatcher } = await joining;
+      const { dispatcher } = await this.#join();
+      this.#hasJoined = true;
       dispatcher
         .dispatch()
         .catch((thrown: unknown) => this.#crash(readingError(this.#errorOf(thrown))));
@@ -71,15 +71,55 @@ export class ConsumerRun implements RunControls {
   }
 
   seek({ topic, partition, offset }: Position): void {
-    this.seeks.set(topicPartitionName(topic, partition), offset);
+    this.seeks.set(
+      topicPartitionName(topic, partition),
+      offset < 0 ? this.#meaningOf(topic, offset) : offset,
+    );
     const assigned = this.#session?.run.core.find(topic, partition);
     if (assigned !== undefined) this.#session?.dispatcher.update(assigned);
   }
 
-  /** Commits offsets for the program. Before the first join it waits for that. */
+  /** kafkajs takes -2 and -1 alike for "no offset". It then reads from offset 0, or with `autoCommit` where the subscription begins. */
+  #meaningOf(topic: string, spec: number): number {
+    const { settings, topics, logger } = this.#options;
+    const isEnd = settings.autoCommit && topics.get(topic) !== true;
+    if (isEnd !== (spec === OffsetSpec.latest)) {
+      logger.warn(
+        `As in kafkajs, this seek to ${spec} goes to the ${isEnd ? "end" : "beginning"} of the partition; to choose the place, seek to an offset from admin.fetchTopicOffsets`,
+        { topic },
+      );
+    }
+    if (!settings.autoCommit) return 0;
+    return isEnd ? OffsetSpec.latest : OffsetSpec.earliest;
+  }
+
+  /**
+   * Commits offsets for the program. As in kafkajs, it does nothing before the first join and after `stop`: a handler that has left
+   * its batch early may still name the end of that batch.
+   */
   async commit(offsets: readonly Position[]): Promise<void> {
-    await this.#joining;
-    await this.#session?.ledger.commit(offsets);
+    const { logger, consumer } = this.#options;
+    try {
+      if (this.#hasJoined && this.isRunning) {
+        await this.#session?.ledger.commit(offsets);
+        for (const position of offsets) this.#followCommit(position);
+        return;
+      }
+    } catch (thrown) {
+      if (this.isRunning) throw thrown;
+    }
+    logger.warn(
+      "As in kafkajs, commitOffsets has no effect before the consumer has joined and while it stops",
+      { groupId: consumer.groupId, offsets },
+    );
+  }
+
+  /** kafkajs takes the position of a partition from its commit when it first fetches it, which a pause delays. */
+  #followCommit(position: Position): void {
+    const { run, ledger } = this.#session!;
+    const partition = run.core.find(position.topic, position.partition);
+    if (partition?.isPaused !== true || this.seeks.has(partition.name)) return;
+    if (!ledger.hasBegun(partition) && position.offset < partition.position) this.seek(position);
   }
 
   /** The offsets of this run, once it has joined its group. */
@@ -95,6 +135,7 @@ export class ConsumerRun implements RunControls {
     signal.throwIfAborted();
     const session = new GroupSession(cluster, this.#options, this);
     this.#session = session;
+    session.outages.watch(signal).catch((thrown: unknown) => this.#crash(this.#errorOf(thrown)));
     try {
       await session.join(signal);
     } catch (thrown) {

@@ -1,6 +1,6 @@
-import type { Deadline } from "../../../client/cluster/deadline.ts";
 import { listOffsets } from "../../../client/consumer/positions/list-offsets.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
+import { leaderOf } from "../../../client/reading/leaders.ts";
 import { sleep } from "../../../platform/waiting.ts";
 import { isWorthRetrying, randomPauseMs } from "../../connection/retry.ts";
 import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from "../../errors/errors.ts";
@@ -8,8 +8,8 @@ import { HandlerCall } from "./handler-calls.ts";
 import type { OffsetLedger } from "./offset-ledger.ts";
 import type { RunContext } from "./run-context.ts";
 
-/** How often a consumer without work reports to its membership that it is alive. */
-const POLLED_MS = 1_000;
+/** How often a handler that has not returned is logged. */
+const SLOW_HANDLER_MS = 300_000;
 /** How long `stop` waits for handlers before it logs that. */
 const SLOW_STOP_MS = 10_000;
 
@@ -30,6 +30,8 @@ export class Dispatcher {
    * again is another object, and must not get a second handler.
    */
   readonly #busy = new Map<string, AssignedPartition>();
+  /** When each of them began, or was last logged as slow. */
+  readonly #busySinceMs = new Map<string, number>();
   /** The partitions that the client has reset, until the ledger knows of it. */
   readonly #reset = new WeakSet<AssignedPartition>();
   /** The first error since the last retry. Partitions finish their fetched batch, and then stay held until the retry. */
@@ -37,6 +39,7 @@ export class Dispatcher {
   /** As in kafkajs, only joining the group resets this count. */
   #retryCount = 0;
   readonly #stopping = new AbortController();
+  #isSeekDue = false;
 
   constructor(run: RunContext, ledger: OffsetLedger) {
     this.#run = run;
@@ -49,13 +52,12 @@ export class Dispatcher {
 
   /** Resolves after {@link stop}. Rejects with the error with which the consumer crashes. */
   async dispatch(): Promise<void> {
-    const { core, member, controls } = this.#run;
+    const { core, controls } = this.#run;
     while (controls.isRunning) {
       core.throwFailure();
       this.#startHandlers();
-      if (this.isIdle) member.polled();
       if (this.isIdle && this.#failure !== undefined) await this.#retry(this.#failure);
-      else await core.waitForChange(POLLED_MS);
+      else await core.waitForChange();
     }
   }
 
@@ -77,12 +79,26 @@ export class Dispatcher {
     timer.cancel();
   }
 
-  /** Resolves when the handlers of these partitions have ended, or at the deadline. */
-  async drain(partitions: readonly AssignedPartition[], deadline: Deadline): Promise<void> {
+  /** Resolves when the handlers of these partitions have ended, or the group has continued without this member. */
+  async drain(partitions: readonly AssignedPartition[], lost?: AbortSignal): Promise<void> {
+    const { core } = this.#run;
     const isBusy = (partition: AssignedPartition): boolean =>
       this.#busy.get(partition.name) === partition;
-    while (partitions.some(isBusy) && deadline.remainingMs() > 0 && !deadline.signal?.aborted) {
-      await this.#run.core.waitForChange(Math.min(deadline.remainingMs(), POLLED_MS));
+    lost?.addEventListener("abort", () => core.wakeLoop());
+    while (partitions.some(isBusy) && lost?.aborted !== true) await core.waitForChange();
+  }
+
+  /** Logs the handlers that have been running for long. As in kafkajs with several brokers, they keep their partitions. */
+  reportSlowHandlers(): void {
+    const { core, logger, member } = this.#run;
+    const nowMs = core.cluster.platform.clock.monotonicMs();
+    for (const [partition, sinceMs] of this.#busySinceMs) {
+      if (nowMs - sinceMs < SLOW_HANDLER_MS) continue;
+      this.#busySinceMs.set(partition, nowMs);
+      logger.warn(
+        "A handler has not finished its batch for five minutes, and its partition waits for it",
+        { groupId: member.metadata.group, partition },
+      );
     }
   }
 
@@ -92,6 +108,7 @@ export class Dispatcher {
 
   onReset(partition: AssignedPartition): void {
     this.#reset.add(partition);
+    this.#ledger.limit(partition);
     this.update(partition);
   }
 
@@ -104,10 +121,31 @@ export class Dispatcher {
     const isPaused = controls.pauses.has(partition);
     if (isPaused && !partition.isPaused) core.pause(partition);
     if (!isPaused && partition.isPaused) core.resume(partition);
-    const offset = controls.seeks.get(name);
-    if (offset === undefined) return;
-    if (offset >= 0) this.#seek(partition, offset);
-    else if (controls.isRunning) this.#occupy(partition, () => this.#seekToEnd(partition, offset));
+    if (controls.seeks.has(name)) core.hold(partition);
+    if (controls.seeks.size === 0 || this.#isSeekDue) return;
+    this.#isSeekDue = true;
+    core.cluster.platform.clock.defer(() => this.#applySeeks());
+  }
+
+  /** kafkajs applies and commits a seek only before the next Fetch from its broker, and so not if the consumer stops before. */
+  #applySeeks(): void {
+    const { core, controls } = this.#run;
+    this.#isSeekDue = false;
+    if (!controls.isRunning) return;
+    const brokerOf = (partition: AssignedPartition): unknown =>
+      leaderOf(core.cluster, partition)?.leaderId;
+    const busyBrokers = new Set([...this.#busy.values()].map(brokerOf));
+    for (const [name, offset] of controls.seeks) {
+      const partition = core.partitions.get(name);
+      if (partition === undefined || partition.isRevoked || busyBrokers.has(brokerOf(partition)))
+        continue;
+      if (offset < 0) this.#occupy(partition, () => this.#seekToEnd(partition, offset));
+      else {
+        this.#seek(partition, offset);
+        this.#release(partition);
+      }
+    }
+    core.requestRecords();
   }
 
   #seek(partition: AssignedPartition, offset: number): void {
@@ -126,8 +164,9 @@ export class Dispatcher {
       const isWanted = controls.seeks.get(partition.name) === spec && !partition.isRevoked;
       if (isWanted && !partition.isGone) this.#seek(partition, found!.offset);
     } catch (thrown) {
+      if (!controls.isRunning) return;
       controls.seeks.delete(partition.name);
-      if (controls.isRunning) core.fail(owner.errorOf(thrown));
+      core.fail(owner.errorOf(thrown));
     }
   }
 
@@ -145,16 +184,18 @@ export class Dispatcher {
   }
 
   #occupy(partition: AssignedPartition, work: () => Promise<void>): void {
-    const { core, member } = this.#run;
+    const { core } = this.#run;
     this.#busy.set(partition.name, partition);
+    this.#busySinceMs.set(partition.name, core.cluster.platform.clock.monotonicMs());
     core.hold(partition);
     void work()
       .catch((thrown: unknown) => this.#onFailure(partition, thrown))
       .then(() => {
         this.#busy.delete(partition.name);
-        if (this.#run.controls.isRunning) member.polled();
+        this.#busySinceMs.delete(partition.name);
         const current = core.partitions.get(partition.name);
         if (current !== undefined) this.#release(current);
+        else this.#applySeeks();
         core.requestRecords();
       });
   }
@@ -162,7 +203,9 @@ export class Dispatcher {
   #release(partition: AssignedPartition): void {
     this.update(partition);
     const isFree = this.#failure === undefined && !this.#busy.has(partition.name);
-    if (isFree && this.#run.controls.isRunning) this.#run.core.endHold(partition);
+    const { core, controls } = this.#run;
+    if (isFree && controls.isRunning && !controls.seeks.has(partition.name))
+      core.endHold(partition);
   }
 
   #onFailure(partition: AssignedPartition, thrown: unknown): void {

@@ -1,7 +1,7 @@
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
 import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
-import type { FormerReads } from "../../../client/consumer/state/former-reads.ts";
+import type { ReadHistory } from "../../../client/consumer/state/read-history.ts";
 import { ClassicMember } from "../../../client/group/classic/classic-member.ts";
 import type {
   JoinedGeneration,
@@ -16,6 +16,7 @@ import { TopicSelection } from "../../../client/reading/topic-selection.ts";
 import { messageOf } from "../../../core/errors.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { ClientOwner } from "../../connection/client-owner.ts";
+import type { Retry } from "../../connection/retry.ts";
 import { KafkaJSNonRetriableError } from "../../errors/errors.ts";
 import type { Logger } from "../../logger.ts";
 import type { ConsumerSettings, RunSettings } from "../arguments.ts";
@@ -26,12 +27,11 @@ import { Dispatcher } from "./dispatcher.ts";
 import { FetchEvents } from "./fetch-events.ts";
 import { MissingTopics } from "./missing-topics.ts";
 import { OffsetLedger, STOPPING_TIMEOUT_MS } from "./offset-ledger.ts";
+import { OutageWatch } from "./outage-watch.ts";
 import type { RunContext, RunControls } from "./run-context.ts";
 
-/** How long a handler may take without calling `heartbeat`, unless `sessionTimeout` is longer. */
-const POLL_INTERVAL_MS = 300_000;
-/** The share of `rebalanceTimeout` that a rebalance waits for handlers. The rest is for the commit and the join. */
-const HANDLER_SHARE = 0.8;
+/** How long a consumer that stops right after joining waits for its positions. */
+const POSITIONS_WAIT_MS = 1_000;
 /** The fetched bytes that a consumer holds at most, unless `maxBytes` is more. */
 const BUFFER_BYTES = 64 * 1024 * 1024;
 /** Keeps `metadataMaxAge: 0` from sending requests without a pause. */
@@ -48,7 +48,9 @@ export interface SessionOptions {
   readonly topics: ReadonlyMap<string, boolean>;
   /** The topics that must exist. A topic whose `subscribe` was rejected is not among them. */
   readonly targetTopics: ReadonlySet<string>;
-  readonly formerReads: FormerReads;
+  readonly history: ReadHistory;
+  /** The `retry` of the `Kafka`, with which kafkajs connects. */
+  readonly connectRetry: Retry;
 }
 
 /** The membership of one run. It connects the client's member and fetcher with the assigners, handlers and events. */
@@ -56,6 +58,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
   readonly run: RunContext;
   readonly ledger: OffsetLedger;
   readonly dispatcher: Dispatcher;
+  readonly outages: OutageWatch;
   readonly #options: SessionOptions;
   readonly #topics: readonly string[];
   readonly #fetchEvents: FetchEvents;
@@ -84,7 +87,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
         sessionTimeoutMs,
         heartbeatIntervalMs,
         rebalanceTimeoutMs,
-        maxPollIntervalMs: Math.max(POLL_INTERVAL_MS, sessionTimeoutMs),
+        maxPollIntervalMs: Infinity,
         metadataMaxAgeMs: Math.max(METADATA_AGE_MS_MIN, consumer.metadataMaxAgeMs),
       },
       this,
@@ -94,11 +97,12 @@ export class GroupSession implements MembershipListener, RawAssignors {
     this.run = { owner, logger, settings, controls, core, member };
     this.ledger = new OffsetLedger(this.run);
     this.dispatcher = new Dispatcher(this.run, this.ledger);
+    this.outages = new OutageWatch(this.run, sessionTimeoutMs, options.connectRetry);
     this.#missingTopics = new MissingTopics(this.run, options.targetTopics, consumer.createsTopics);
   }
 
   #createCore(cluster: Cluster): ConsumerCore {
-    const { consumer, topics, formerReads } = this.#options;
+    const { consumer, topics, history, settings } = this.#options;
     const {
       groupId: group,
       fetchMinBytes,
@@ -109,7 +113,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
     const options = resolveOptions(
       {
         group,
-        commit: "manual",
+        commit: settings.autoCommit ? "processed" : "manual",
         isolation: consumer.readCommitted ? "read_committed" : "read_uncommitted",
         fetchMinBytes,
         fetchWaitMs,
@@ -124,7 +128,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
     return new ConsumerCore(cluster, selection, options, cluster.metrics.addConsumer(group), {
       startOf: (topic) => (topics.get(topic) === true ? "earliest" : "latest"),
       fetchesInRounds: true,
-      formerReads,
+      history,
       onReset: (partition) => this.dispatcher.onReset(partition),
       onFetch: (nodeId) => this.#fetchEvents.begin(nodeId),
     });
@@ -133,6 +137,10 @@ export class GroupSession implements MembershipListener, RawAssignors {
   /** Resolves after the first join. It retries for as long as brokers are unavailable. */
   join(signal: AbortSignal): Promise<void> {
     const { member, core } = this.run;
+    core.history.noteTopics(
+      this.#topics.flatMap((topic) => core.cluster.knownTopic(topic) ?? []),
+      false,
+    );
     return member.join(core.cluster.deadline({ timeoutMs: Infinity, signal }));
   }
 
@@ -147,7 +155,14 @@ export class GroupSession implements MembershipListener, RawAssignors {
     const { core, member } = this.run;
     this.ledger.hurry();
     await this.dispatcher.stop();
-    await this.#handOver([...core.partitions.values()], false);
+    await this.#lastCommit(async () => {
+      // Without positions, a new group has no start to commit.
+      await core.cluster
+        .deadline({ timeoutMs: POSITIONS_WAIT_MS })
+        .within(core.positioned())
+        .catch(() => undefined);
+      await this.ledger.handOver();
+    });
     await member.leave(core.cluster.deadline({ timeoutMs: STOPPING_TIMEOUT_MS }));
     this.ledger.close();
     this.#fetchEvents.close();
@@ -169,13 +184,16 @@ export class GroupSession implements MembershipListener, RawAssignors {
   /** The assigners are eager, so all partitions are revoked together. */
   async onRevoked(_: unknown, reason: RevocationReason, signal?: AbortSignal): Promise<void> {
     const { core, logger } = this.run;
-    const { groupId, rebalanceTimeoutMs } = this.#options.consumer;
+    const { groupId } = this.#options.consumer;
     const going = [...core.partitions.values()];
     for (const partition of going) partition.isRevoked = true;
     if (reason === "rebalance") {
-      const timeoutMs = rebalanceTimeoutMs * HANDLER_SHARE;
-      await this.dispatcher.drain(going, core.cluster.deadline({ timeoutMs, signal }));
-      if (signal?.aborted !== true) await this.#handOver(going, true);
+      await this.#lastCommit(async () => {
+        // A handler may outlast the rebalance.
+        await this.ledger.commitForRebalance();
+        await this.dispatcher.drain(going, signal);
+        if (signal?.aborted !== true) await this.ledger.handOver();
+      });
     } else if (reason === "lost") {
       logger.warn("The consumer is no longer a member of its group, and has lost its partitions", {
         groupId,
@@ -190,9 +208,9 @@ export class GroupSession implements MembershipListener, RawAssignors {
     this.run.core.fail(error);
   }
 
-  async #handOver(...args: Parameters<OffsetLedger["handOver"]>): Promise<void> {
+  async #lastCommit(commit: () => Promise<void>): Promise<void> {
     try {
-      await this.ledger.handOver(...args);
+      await commit();
     } catch (thrown) {
       const details = { groupId: this.#options.consumer.groupId, error: messageOf(thrown) };
       this.run.logger.error("The last offsets of partitions could not be committed", details);
@@ -306,6 +324,8 @@ export class GroupSession implements MembershipListener, RawAssignors {
   onHeartbeat({ group: groupId, memberId, generationId: groupGenerationId }: GroupMetadata): void {
     this.run.owner.instrumentation.emit(events.HEARTBEAT, { groupId, memberId, groupGenerationId });
     this.ledger.catchUp();
+    this.dispatcher.reportSlowHandlers();
+    this.outages.onContact();
     this.#missingTopics.check();
   }
 

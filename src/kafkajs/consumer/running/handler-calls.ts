@@ -3,7 +3,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import { yieldToEventLoop } from "../../../platform/waiting.ts";
 import { KafkaJSError } from "../../errors/errors.ts";
 import { protocolError } from "../../errors/translate.ts";
-import { readInteger, readPosition } from "../arguments.ts";
+import { readOffset, readPosition } from "../arguments.ts";
 import { events } from "../events.ts";
 import type { EachBatchHandler, EachMessageHandler } from "../types.ts";
 import { FetchedBatch } from "./fetched-batch.ts";
@@ -22,6 +22,8 @@ export class HandlerCall {
   readonly #progress: Progress;
   /** Whether a helper has advised the handler to end. It may then return before the end of its batch. */
   #wasInterrupted = false;
+  /** Whether the handler has returned. The program may have saved its functions. */
+  #hasEnded = false;
   #turnBeganMs: number;
 
   constructor(run: RunContext, ledger: OffsetLedger, partition: AssignedPartition) {
@@ -41,6 +43,7 @@ export class HandlerCall {
     try {
       await this.#handle();
     } finally {
+      this.#hasEnded = true;
       try {
         await this.#ledger.autoCommit();
       } finally {
@@ -108,14 +111,17 @@ export class HandlerCall {
     const ledger = this.#ledger;
     const progress = this.#progress;
     const { seeks } = progress;
+    const epoch = partition.positionEpoch;
     try {
       await handler({
         batch: batch.forProgram(),
         heartbeat: this.#heartbeat,
         pause: this.#pause,
         resolveOffset: (offset) => {
-          const next = batch.offsetAfter(readInteger("offset", offset));
+          const next = Math.max(0, batch.offsetAfter(readOffset(offset)));
           if (partition.isGone || progress.seeks !== seeks) return;
+          // A new leader has written other records at the offsets of this batch.
+          if (next <= batch.end && partition.epochAt(next) > epoch) return;
           ledger.resolve(progress, next);
           // The call comes after the end of the handler.
           if (!partition.isHeld) core.seek(partition, next);
@@ -128,7 +134,10 @@ export class HandlerCall {
         },
         uncommittedOffsets: () => ({ topics: ledger.uncommitted() }),
         isRunning: () => !this.#interruptIf(!controls.isRunning),
-        isStale: () => this.#interruptIf(partition.isGone || controls.seeks.has(partition.name)),
+        isStale: () =>
+          this.#interruptIf(
+            (partition.isGone && !this.#hasEnded) || controls.seeks.has(partition.name),
+          ),
       });
     } catch (thrown) {
       this.#logFailure("eachBatch", Number(batch.summary().firstOffset), thrown);
@@ -145,10 +154,9 @@ export class HandlerCall {
 
   readonly #heartbeat = async (): Promise<void> => {
     if (this.#nowMs() - this.#turnBeganMs >= TURN_MS) await this.#endTurn();
-    const { isRevoked, isGone, name } = this.#partition;
-    if (!this.#interruptIf(isRevoked || isGone)) return;
-    const message = `The group is rebalancing, so the consumer gives up partition ${name}`;
-    throw protocolError(ErrorCode.REBALANCE_IN_PROGRESS, message);
+    const { isRevoked, isGone } = this.#partition;
+    if (this.#hasEnded || !this.#interruptIf(isRevoked || isGone)) return;
+    throw protocolError(ErrorCode.REBALANCE_IN_PROGRESS);
   };
 
   readonly #pause = (): (() => void) => {
@@ -160,7 +168,6 @@ export class HandlerCall {
   };
 
   async #endTurn(): Promise<void> {
-    this.#run.member.polled();
     await yieldToEventLoop(this.#run.core.cluster.platform.clock);
     this.#turnBeganMs = this.#nowMs();
   }

@@ -1,9 +1,12 @@
 import type { Deadline } from "../../../client/cluster/deadline.ts";
+import { CommitQueue, isTransient } from "../../../client/consumer/group/commit-queue.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { KafkaError } from "../../../client/errors.ts";
-import { OffsetCommitError } from "../../../client/group/group-offsets.ts";
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
+import { isStartNote } from "../../../client/consumer/positions/added-partitions.ts";
 import { OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
+import { messageOf } from "../../../core/errors.ts";
+import { topicPartitionName } from "../../../core/topic-partition.ts";
 import type { Timer } from "../../../platform/clock.ts";
 import type { TopicOffsets } from "../../producer/types.ts";
 import type { Position } from "../arguments.ts";
@@ -21,23 +24,28 @@ export interface Progress {
   committed: number;
   /** Whether `resolved` has changed since the last commit. */
   isDirty: boolean;
+  /** The offset of an automatic commit that has not succeeded yet. */
+  owed: number | undefined;
+  /** The log was truncated to this offset while a handler was running. */
+  resolvedMax: number;
+  /** Whether the position comes from a batch or an uncommitted seek, and not from a commit. */
+  hasBegun: boolean;
   /** Counts the seeks of the program. A handler from before a seek resolves nothing after it. */
   seeks: number;
 }
 
 /**
- * Keeps the resolved offsets, and commits them. Commits are sent one at a time and in order. An automatic commit reads
- * its offsets when its turn has come, so it has none of a partition that the consumer has lost meanwhile.
+ * Keeps the resolved offsets, and decides when they are committed: never further than kafkajs would commit them. An automatic commit
+ * reads its offsets when its turn has come, so it has none of a partition that the consumer has lost meanwhile.
  */
 export class OffsetLedger {
+  readonly queue: CommitQueue;
   readonly #run: RunContext;
   readonly #progress = new WeakMap<AssignedPartition, Progress>();
-  /** Without `autoCommit`: the offsets that must replace committed offsets beyond the end of their logs. */
-  readonly #corrections = new Map<AssignedPartition, number>();
-  #tail: Promise<unknown> = Promise.resolve();
   #lastCommitMs: number;
   /** The number of resolved offsets that are not committed. */
   #uncommitted = 0;
+  #isCounted = true;
   /** Whether an automatic commit has failed, and no other one is under way. */
   #isBehind = false;
   readonly #impatience = new AbortController();
@@ -45,19 +53,26 @@ export class OffsetLedger {
 
   constructor(run: RunContext) {
     this.#run = run;
+    this.queue = new CommitQueue(run.core, (partition) => this.#onStored(partition));
+    this.queue.startRenewals();
+    run.core.onStartAtEnd = () => this.#inBackground(this.#commitOwed(false));
     this.#lastCommitMs = this.#nowMs();
   }
 
   /** A batch begins at this offset. It differs from the resolved one only if the log no longer has that offset. */
   begin(partition: AssignedPartition, from: number): Progress {
-    const isFirst = !this.#progress.has(partition);
     const progress = this.#progressOf(partition, from);
     this.resolve(progress, from);
-    if (isFirst) this.#inBackground(this.#commitStarts([partition]));
+    progress.hasBegun = true;
     return progress;
   }
 
-  resolve(progress: Progress, offset: number): void {
+  hasBegun(partition: AssignedPartition): boolean {
+    return this.#progress.get(partition)?.hasBegun === true;
+  }
+
+  resolve(progress: Progress, wanted: number): void {
+    const offset = Math.min(wanted, progress.resolvedMax);
     if (offset === progress.resolved) return;
     this.#uncommitted += offset - progress.resolved;
     progress.resolved = offset;
@@ -68,15 +83,25 @@ export class OffsetLedger {
   moved(partition: AssignedPartition, offset: number): void {
     const progress = this.#progressOf(partition, partition.committedOffset);
     progress.seeks++;
+    progress.hasBegun = !this.#run.settings.autoCommit;
+    progress.resolvedMax = Infinity;
     progress.resolved = offset;
     progress.isDirty = true;
-    this.#count();
+    this.#isCounted = false;
     if (!this.#run.settings.autoCommit) return;
     // Until the commit succeeds, the group's offset may differ from any that this consumer knows.
     progress.committed = -1;
-    const offsetsOf = (): Position[] =>
-      partition.isGone ? [] : this.#positionOf(partition, offset);
-    this.#inBackground(this.#commitAutomatically(offsetsOf, false));
+    progress.owed = offset;
+    this.#inBackground(this.#commitOwed(false));
+  }
+
+  /** The client has moved the position. A running handler has records that the log has lost, and must not resolve their offsets. */
+  limit(partition: AssignedPartition): void {
+    const progress = this.#progress.get(partition);
+    if (progress === undefined) return;
+    progress.resolvedMax = partition.position;
+    progress.owed = undefined;
+    this.resolve(progress, progress.resolved);
   }
 
   /**
@@ -87,33 +112,18 @@ export class OffsetLedger {
     const { position, committedOffset } = partition;
     this.moved(partition, position);
     if (this.#run.settings.autoCommit || committedOffset <= position) return;
-    this.#corrections.set(partition, position);
-    this.#inBackground(this.#commitCorrections());
+    this.#progressOf(partition, position).owed = position;
+    this.#inBackground(this.#commitOwed(false));
   }
 
-  /** Binds the offsets of this consumer's partitions for a transaction. The others may be those of another consumer. */
-  withTopicIds(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
-    const { core } = this.#run;
+  /** Completes the offsets for a transaction. Those of partitions that this consumer never had may be those of another one. */
+  identify(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
+    const { history } = this.#run.core;
     return offsets.flatMap((offset) =>
-      core.find(offset.topic, offset.partition) === undefined
+      history.find(topicPartitionName(offset.topic, offset.partition)) === undefined
         ? offset
-        : core.withTopicIds([offset]),
+        : this.queue.identify([offset]),
     );
-  }
-
-  /** Offsets were committed, by this consumer or in a transaction. */
-  stored(offsets: readonly OffsetToCommit[]): void {
-    for (const { topic, partition, offset, topicId } of offsets) {
-      const assigned = this.#run.core.find(topic, partition);
-      if (assigned === undefined || assigned.isOfOtherTopic(topicId)) continue;
-      assigned.committedOffset = offset;
-      this.#corrections.delete(assigned);
-      const progress = this.#progress.get(assigned);
-      if (progress === undefined) continue;
-      progress.committed = offset;
-      if (progress.resolved === offset) progress.isDirty = false;
-    }
-    this.#count();
   }
 
   /** The resolved offsets that are not committed. Partitions are strings at run time, as in kafkajs. */
@@ -123,41 +133,61 @@ export class OffsetLedger {
 
   /** Whether `autoCommitInterval` or `autoCommitThreshold` is reached. */
   isDue(nowMs: number): boolean {
+    if (!this.#isCounted) this.#count();
     const { commitIntervalMs, commitThreshold } = this.#run.settings;
     return this.#uncommitted >= commitThreshold || nowMs - this.#lastCommitMs >= commitIntervalMs;
   }
 
   /** Commits the resolved offsets if `autoCommit` is on. Rejects only with errors that a later commit would get too. */
   async autoCommit(): Promise<void> {
-    if (this.#run.settings.autoCommit) await this.#commitAutomatically(() => this.#news(), true);
+    if (!this.#run.settings.autoCommit) return;
+    for (const progress of this.#allProgress()) progress.owed = progress.resolved;
+    await this.#commitOwed(true);
   }
 
   /** Repeats an automatic commit that has failed, because no further batch may come. */
   catchUp(): void {
-    if (!this.#isBehind) return;
-    this.#isBehind = false;
-    this.#inBackground(this.autoCommit());
-    this.#inBackground(this.#commitCorrections());
+    if (this.#isBehind) this.#inBackground(this.#commitOwed(this.#run.settings.autoCommit));
   }
 
   /** Commits for the program: the given offsets, or else the resolved ones. Rejects with an error of kafkajs. */
   async commit(given?: readonly Position[]): Promise<void> {
     const { owner } = this.#run;
-    const offsetsOf = (): readonly Position[] => given ?? this.#news();
+    const named =
+      given && this.queue.identify(given.map((offset) => ({ ...offset, leaderEpoch: -1 })));
     try {
-      await this.#enqueue(offsetsOf, this.#deadline(owner.callTimeoutMs), given ? Number : String);
+      await this.#enqueue(
+        () => named ?? this.#news(),
+        owner.callTimeoutMs,
+        given ? Number : String,
+      );
     } catch (thrown) {
       throw owner.errorOf(thrown);
     }
   }
 
-  /** The last commit before the consumer gives up partitions. Also waits for the commits that are under way. */
-  async handOver(partitions: readonly AssignedPartition[], isRebalance: boolean): Promise<void> {
-    if (isRebalance) await this.#commitStarts(partitions);
-    await this.#commitCorrections();
-    const isOwed = (partition: AssignedPartition): boolean =>
-      this.#run.settings.autoCommit && this.#progress.get(partition)?.isDirty === true;
-    await this.#commitAutomatically(() => this.#news(partitions.filter(isOwed)), true);
+  /** Commits what was resolved since the last commit, because the group is rebalancing. */
+  async commitForRebalance(): Promise<void> {
+    for (const progress of this.#allProgress()) {
+      if (progress.isDirty && this.#run.settings.autoCommit) progress.owed = progress.resolved;
+    }
+    await this.#commitOwed(this.#run.settings.autoCommit);
+  }
+
+  /**
+   * The last commit before the consumer gives up its partitions. kafkajs commits nothing when it stops, so this only completes the
+   * commits that were due, and a waiting seek that goes back.
+   */
+  async handOver(): Promise<void> {
+    const { core, settings, owner } = this.#run;
+    const partitions = [...core.partitions.values()];
+    for (const partition of settings.autoCommit ? partitions : []) {
+      const seek = this.#waitingSeek(partition);
+      if (seek < partition.position) this.#progressOf(partition, partition.position).owed = seek;
+    }
+    await this.#commitOwed(settings.autoCommit);
+    if (!settings.autoCommit)
+      await this.queue.handOver(partitions, () => this.#deadline(owner.requestTimeoutMs));
   }
 
   /** The consumer is stopping, so an unavailable coordinator must not hold it up for long. */
@@ -167,83 +197,84 @@ export class OffsetLedger {
   }
 
   close(): void {
+    this.queue.stopRenewals();
     this.#stopTimer?.cancel();
     this.#impatience.abort();
   }
 
-  /**
-   * Commits where reading began, in partitions that are read from their end and have no commit. Otherwise the next
-   * owner would begin at a later end, and its first commit would skip the records in between.
-   */
-  async #commitStarts(partitions: readonly AssignedPartition[]): Promise<void> {
-    const lacksStart = (partition: AssignedPartition): boolean =>
-      partition.resetsTo === "latest" &&
-      partition.committedOffset < 0 &&
-      partition.wanted?.kind !== "start" &&
-      !partition.isGone;
-    if (!this.#run.settings.autoCommit || !partitions.some(lacksStart)) return;
-    const startOf = (partition: AssignedPartition): Position[] =>
-      this.#positionOf(partition, this.#progress.get(partition)?.committed ?? partition.position);
-    await this.#commitAutomatically(() => partitions.filter(lacksStart).flatMap(startOf), false);
+  #onStored(partition: AssignedPartition): void {
+    const progress = this.#progress.get(partition);
+    if (progress === undefined) return;
+    const { committedOffset, mayCommitBack } = partition;
+    // An offset of truncated records is replaced, even by the same number.
+    progress.committed = mayCommitBack ? -1 : committedOffset;
+    this.#isCounted = false;
+    if (progress.resolved === progress.committed) progress.isDirty = false;
+    if (progress.owed === progress.committed || !this.#run.settings.autoCommit)
+      progress.owed = undefined;
   }
 
-  async #commitCorrections(): Promise<void> {
-    const corrections = this.#corrections;
-    if (corrections.size === 0) return;
-    const offsetsOf = (): Position[] => {
-      for (const partition of corrections.keys())
-        if (partition.isGone) corrections.delete(partition);
-      return [...corrections].flatMap(([partition, offset]) => this.#positionOf(partition, offset));
-    };
-    await this.#commitAutomatically(offsetsOf, false);
+  #allProgress(): Progress[] {
+    return [...this.#run.core.partitions.values()].flatMap((one) => this.#progress.get(one) ?? []);
   }
 
   #progressOf(partition: AssignedPartition, from: number): Progress {
     const known = this.#progress.get(partition);
-    const progress = known ?? { resolved: from, committed: from, isDirty: false, seeks: 0 };
+    const progress = known ?? {
+      resolved: from,
+      committed: from,
+      isDirty: false,
+      owed: undefined,
+      resolvedMax: Infinity,
+      hasBegun: false,
+      seeks: 0,
+    };
     this.#progress.set(partition, progress);
     return progress;
   }
 
-  #news(partitions: Iterable<AssignedPartition> = this.#run.core.partitions.values()): Position[] {
-    const news: Position[] = [];
-    for (const partition of partitions) {
+  /** The offsets that differ from the committed ones. */
+  #news(kind: "resolved" | "owed" = "resolved"): OffsetToCommit[] {
+    const news: OffsetToCommit[] = [];
+    for (const partition of this.#run.core.partitions.values()) {
       const progress = this.#progress.get(partition);
-      if (progress === undefined || partition.isGone) continue;
-      const [position] = this.#positionOf(partition, progress.resolved);
-      if (position !== undefined && position.offset !== progress.committed) news.push(position);
+      const wanted = progress?.[kind];
+      if (progress === undefined || wanted === undefined) continue;
+      // A handler that seeks back has not processed the records from there on, so no commit passes a waiting seek.
+      const offset = Math.min(wanted, this.#waitingSeek(partition));
+      if (offset !== progress.committed) news.push(partition.offsetToCommit(offset));
+      else if (kind === "owed") progress.owed = undefined;
     }
     return news;
   }
 
-  /** A handler that seeks back has not processed the records from there on, so no commit passes a waiting seek. */
-  #positionOf({ topic, partition, name }: AssignedPartition, resolved: number): Position[] {
+  #waitingSeek({ name }: AssignedPartition): number {
     const seek = this.#run.controls.seeks.get(name) ?? OffsetSpec.latest;
-    const offset = seek === OffsetSpec.latest ? resolved : Math.min(resolved, seek);
-    return offset < 0 ? [] : [{ topic, partition, offset }];
+    return seek === OffsetSpec.latest ? Infinity : Math.max(0, seek);
+  }
+
+  async #commitOwed(isEvent: boolean): Promise<void> {
+    const { owner, logger } = this.#run;
+    this.#isBehind = false;
+    try {
+      await this.#enqueue(
+        () => this.#news("owed"),
+        owner.requestTimeoutMs,
+        isEvent ? String : undefined,
+      );
+    } catch (thrown) {
+      const isCancelled = thrown instanceof KafkaError && thrown.code === "CANCELLED";
+      if (!isCancelled && !isTransient(thrown)) throw owner.errorOf(thrown);
+      this.#isBehind = true;
+      const { group: groupId } = this.#run.member.metadata;
+      logger.warn("Offsets could not be committed for now", { groupId, error: messageOf(thrown) });
+    }
   }
 
   #count(): void {
+    this.#isCounted = true;
     if (this.#run.settings.commitThreshold === Infinity) return;
-    this.#uncommitted = 0;
-    for (const partition of this.#run.core.partitions.values()) {
-      const { resolved = 0, committed = 0 } = this.#progress.get(partition) ?? {};
-      if (committed >= 0) this.#uncommitted += Math.max(0, resolved - committed);
-    }
-  }
-
-  async #commitAutomatically(offsetsOf: () => Position[], isEvent: boolean): Promise<void> {
-    const { owner, logger } = this.#run;
-    if (isEvent) this.#isBehind = false;
-    try {
-      const deadline = this.#deadline(owner.requestTimeoutMs);
-      await this.#enqueue(offsetsOf, deadline, isEvent ? String : undefined);
-    } catch (thrown) {
-      if (!isTransient(thrown)) throw owner.errorOf(thrown);
-      this.#isBehind = true;
-      const { group: groupId } = this.#run.member.metadata;
-      logger.warn("Offsets could not be committed for now", { groupId, error: thrown.message });
-    }
+    this.#uncommitted = this.#allProgress().reduce((sum, one) => sum + uncommittedOf(one), 0);
   }
 
   #inBackground(commit: Promise<void>): void {
@@ -258,28 +289,25 @@ export class OffsetLedger {
   }
 
   /** `showPartition` converts the partitions for the event. Without it there is no event. */
-  #enqueue(
-    offsetsOf: () => readonly Position[],
-    deadline: Deadline,
+  async #enqueue(
+    offsetsOf: () => readonly OffsetToCommit[],
+    timeoutMs: number,
     showPartition: ShowPartition | undefined,
   ): Promise<void> {
-    const { core, member, owner } = this.#run;
-    const committing = this.#tail.then(async () => {
-      const offsets = core.withTopicIds(
-        offsetsOf().map((offset) => ({ ...offset, leaderEpoch: -1 })),
-      );
-      const { group: groupId, memberId, generationId: groupGenerationId } = member.metadata;
-      await member.commit(offsets, deadline);
-      this.stored(offsets);
-      if (showPartition === undefined) return;
-      this.#lastCommitMs = this.#nowMs();
-      if (offsets.length === 0 || !owner.instrumentation.has(events.COMMIT_OFFSETS)) return;
-      const topics = byTopic(offsets, showPartition);
-      const payload = { groupId, memberId, groupGenerationId, topics };
-      owner.instrumentation.emit(events.COMMIT_OFFSETS, payload);
+    const { member, owner } = this.#run;
+    const deadline = this.#deadline(timeoutMs);
+    const offsets = await this.queue.commit(offsetsOf, () => deadline);
+    if (showPartition === undefined) return;
+    this.#lastCommitMs = this.#nowMs();
+    if (offsets.length === 0 || !owner.instrumentation.has(events.COMMIT_OFFSETS)) return;
+    const { group: groupId, memberId, generationId: groupGenerationId } = member.metadata;
+    const topics = byTopic(offsets, showPartition);
+    owner.instrumentation.emit(events.COMMIT_OFFSETS, {
+      groupId,
+      memberId,
+      groupGenerationId,
+      topics,
     });
-    this.#tail = committing.catch(() => undefined);
-    return committing;
   }
 
   #nowMs(): number {
@@ -298,15 +326,11 @@ function byTopic(
     partitions: of.map(({ partition, offset, metadata }) => ({
       partition: showPartition(partition) as number,
       offset: String(offset),
-      ...(metadata === undefined ? {} : { metadata }),
+      ...(metadata === undefined || isStartNote(metadata) ? {} : { metadata }),
     })),
   }));
 }
 
-/** Whether a later commit may succeed, or the partitions are about to be revoked. */
-function isTransient(thrown: unknown): thrown is KafkaError {
-  if (thrown instanceof OffsetCommitError)
-    return thrown.failures.every(({ error }) => error.retriable);
-  if (!(thrown instanceof KafkaError)) return false;
-  return thrown.retriable || thrown.needsRejoin || ["TIMED_OUT", "CANCELLED"].includes(thrown.code);
+function uncommittedOf({ resolved, committed }: Progress): number {
+  return committed < 0 ? 0 : Math.max(0, resolved - committed);
 }

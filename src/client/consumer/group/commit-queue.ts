@@ -1,0 +1,285 @@
+import { messageOf } from "../../../core/errors.ts";
+import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
+import { ZERO_UUID, type Uuid } from "../../../core/uuid.ts";
+import type { Timer } from "../../../platform/clock.ts";
+import type { Deadline } from "../../cluster/deadline.ts";
+import { isRetriableError, KafkaError } from "../../errors.ts";
+import { OffsetCommitError } from "../../group/group-offsets.ts";
+import type { Membership, OffsetToCommit } from "../../group/membership.ts";
+import { topicIdOf } from "../../reading/leaders.ts";
+import type { ConsumerCore } from "../core/consumer-core.ts";
+import { startNoteOf } from "../positions/added-partitions.ts";
+import type { AssignedPartition } from "../state/assigned-partition.ts";
+
+/** A crash has no last commit, so offsets are renewed at this age. Brokers keep them for a week by default. */
+const RENEWAL_AGE_MS = 3_600_000;
+const RENEWAL_CHECK_MS = 60_000;
+/** Offsets of this age are renewed when their partitions are given up. */
+const HANDOVER_AGE_MS = 10_000;
+/** How long a renewal waits for the offsets, which an open transaction holds back. */
+const RENEWAL_FETCH_MS = 2_000;
+
+/**
+ * The only place where a consumer commits. It sends one commit at a time and in order, adds the topic id and leader epoch of each
+ * offset, and keeps unchanged offsets from expiring. Its callers decide which offsets are processed.
+ */
+export class CommitQueue {
+  readonly #core: ConsumerCore;
+  readonly #onStored: ((partition: AssignedPartition) => void) | undefined;
+  #tail: Promise<unknown> = Promise.resolve();
+  #renewalTimer: Timer | undefined;
+  /** Whether the program may commit in transactions, which do not pass this queue. Its last commit tells. */
+  #mayUseTransactions: boolean;
+  /** The position of each partition at the last check for renewals, and since when it has been there. */
+  readonly #positions = new WeakMap<AssignedPartition, { position: number; sinceMs: number }>();
+
+  /** `onStored` is called for each partition whose offset was committed. */
+  constructor(core: ConsumerCore, onStored?: (partition: AssignedPartition) => void) {
+    this.#core = core;
+    this.#onStored = onStored;
+    this.#mayUseTransactions = core.options.commit === "manual";
+  }
+
+  /** Resolves when the commits so far have ended, well or not. */
+  async settled(): Promise<void> {
+    await this.#tail;
+  }
+
+  /**
+   * Commits the offsets that `offsetsOf` returns when its turn has come, and resolves with them.
+   * The starts of partitions that were begun at their end go with them: the next owner would otherwise begin at a later end.
+   */
+  commit(
+    offsetsOf: () => readonly OffsetToCommit[],
+    deadlineOf: () => Deadline,
+  ): Promise<readonly OffsetToCommit[]> {
+    return this.#inTurn(async () => {
+      const offsets = this.bind(offsetsOf());
+      if (offsets.length === 0 && this.#core.options.commit === "manual") return offsets;
+      const names = new Set(offsets.map(nameOf));
+      const others = [...this.#core.partitions.values()].filter(({ name }) => !names.has(name));
+      this.#mayUseTransactions = false;
+      await this.#send([...offsets, ...this.#startsOf(others.filter(lacksStart))], deadlineOf());
+      return offsets;
+    });
+  }
+
+  /** Gives offsets that the program has named the topic id and leader epoch with which they were read, and binds them. */
+  identify(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
+    const { history } = this.#core;
+    return this.bind(
+      offsets.map((given) => ({ ...given, ...history.find(nameOf(given))?.identify(given) })),
+    );
+  }
+
+  /**
+   * Prepares offsets for a commit or a transaction. Leaves out those of topics that are known to be replaced: committed to a
+   * re-created topic, they would make the group skip its first records.
+   */
+  bind(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
+    return offsets.flatMap(({ topicId, ...offset }) => {
+      const metadata = offset.metadata ?? startNoteOf(this.#core, offset.topic);
+      return (
+        this.#withTopicId(metadata === undefined ? offset : { ...offset, metadata }, topicId) ?? []
+      );
+    });
+  }
+
+  /** A transaction has committed these offsets. */
+  storedByTransaction(offsets: readonly OffsetToCommit[]): void {
+    this.#mayUseTransactions = true;
+    this.#stored(offsets);
+  }
+
+  /** Renews offsets from now on. */
+  startRenewals(): void {
+    const { cluster, partitions } = this.#core;
+    this.#renewalTimer ??= cluster.platform.clock.setTimer(RENEWAL_CHECK_MS, () => {
+      const timer = this.#renewalTimer;
+      const due = [...partitions.values()].filter((one) => this.#isOlder(one, RENEWAL_AGE_MS));
+      void this.#renew(due, () => cluster.deadline()).then(() => {
+        if (this.#renewalTimer !== timer) return;
+        this.stopRenewals();
+        this.startRenewals();
+      });
+    });
+  }
+
+  stopRenewals(): void {
+    this.#renewalTimer?.cancel();
+    this.#renewalTimer = undefined;
+  }
+
+  /**
+   * Renews the offsets of partitions that the member gives up. With the consumer protocol, their retention counts from their last
+   * commit, so they would expire as soon as the group is empty. Never rejects.
+   */
+  handOver(partitions: readonly AssignedPartition[], deadlineOf: () => Deadline): Promise<void> {
+    const expires = this.#core.membership?.protocol === "consumer";
+    const due = partitions.filter(
+      (one) => lacksStart(one) || (expires && this.#isOlder(one, HANDOVER_AGE_MS)),
+    );
+    return this.#renew(due, deadlineOf);
+  }
+
+  #withTopicId(offset: OffsetToCommit, readId: Uuid | undefined): OffsetToCommit | undefined {
+    const { cluster, history } = this.#core;
+    const partition = this.#core.find(offset.topic, offset.partition);
+    const topicId = readId ?? partition?.topicId ?? ZERO_UUID;
+    if (topicId === ZERO_UUID) return offset;
+    const isPast = history.pastIds.has(topicId);
+    // Brokers disagree about the newer id, so the coordinator decides whether a former one is valid.
+    if (history.pastIds.has(topicIdOf(cluster, offset.topic)))
+      return isPast ? { ...offset, topicId } : offset;
+    if (!isPast && partition?.isOfOtherTopic(topicId) !== true) return { ...offset, topicId };
+    cluster.logger.warn("an offset of a deleted topic was not committed to the re-created topic", {
+      topic: offset.topic,
+      partition: offset.partition,
+      offset: offset.offset,
+    });
+    return undefined;
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const working = this.#tail.then(work);
+    this.#tail = working.catch(() => undefined);
+    return working;
+  }
+
+  async #send(offsets: readonly OffsetToCommit[], deadline: Deadline): Promise<void> {
+    const { cluster, membership, metrics } = this.#core;
+    if (offsets.length === 0 || membership === undefined) return;
+    const { clock } = cluster.platform;
+    const sentMs = clock.monotonicMs();
+    try {
+      await membership.commit(offsets, deadline);
+      this.#stored(offsets);
+    } catch (thrown) {
+      // Offsets of partitions without an error were stored.
+      if (thrown instanceof OffsetCommitError) {
+        const failed = new Set(thrown.failures.map(nameOf));
+        this.#stored(offsets.filter((offset) => !failed.has(nameOf(offset))));
+      }
+      throw thrown;
+    } finally {
+      metrics.commitLatencyMs.add(clock.monotonicMs() - sentMs);
+    }
+  }
+
+  #stored(offsets: readonly OffsetToCommit[]): void {
+    const core = this.#core;
+    for (const stored of offsets) {
+      const { topic, partition, offset, topicId } = stored;
+      const known = core.find(topic, partition);
+      if (known === undefined || known.isOfOtherTopic(topicId)) continue;
+      known.committedOffset = offset;
+      known.committedAtMs = this.#nowMs();
+      known.mayCommitBack = known.reads.isTruncated(stored);
+      if (offset > known.uncommittedFrom)
+        known.uncommittedFrom = offset < known.position ? offset : -1;
+      this.#onStored?.(known);
+    }
+    if (core.watchesProgress) core.progressed();
+  }
+
+  #startsOf(partitions: readonly AssignedPartition[]): OffsetToCommit[] {
+    return this.bind(
+      partitions.filter((one) => this.#exists(one)).flatMap(({ start }) => start ?? []),
+    );
+  }
+
+  /** An offset of a deleted topic would fail the commit of the others. */
+  #exists(partition: AssignedPartition): boolean {
+    const core = this.#core;
+    return (
+      !partition.isGone &&
+      core.cluster.knownTopic(partition.topic) !== undefined &&
+      !core.isReplaced(partition)
+    );
+  }
+
+  /**
+   * A commit that arrives after that of a transaction would undo it, and its records would be processed twice. So if the program may
+   * use transactions, only partitions without records in process are renewed, and they give out no records meanwhile.
+   */
+  #renew(partitions: readonly AssignedPartition[], deadlineOf: () => Deadline): Promise<void> {
+    const core = this.#core;
+    if (partitions.length === 0) return Promise.resolve();
+    return this.#inTurn(async () => {
+      const due = partitions.filter(
+        (one) => this.#exists(one) && (!this.#mayUseTransactions || this.#isAtRest(one)),
+      );
+      const { membership } = core;
+      if (due.length === 0 || membership === undefined) return;
+      const held = this.#mayUseTransactions ? due : [];
+      for (const partition of held) core.setRenewing(partition, true);
+      try {
+        const offsets = await this.#offsetsToRenew(membership, due);
+        if (offsets.length > 0) await membership.commit(offsets, deadlineOf());
+        const renewed = new Set(offsets.map(nameOf));
+        for (const one of due) if (renewed.has(one.name)) one.committedAtMs = this.#nowMs();
+      } catch (thrown) {
+        core.cluster.logger.info("committed offsets could not be renewed", {
+          reason: messageOf(thrown),
+        });
+      } finally {
+        for (const partition of held) core.setRenewing(partition, false);
+      }
+    });
+  }
+
+  /** The offsets are fetched, because this consumer knows neither their metadata nor every transaction. */
+  async #offsetsToRenew(
+    membership: Membership,
+    partitions: readonly AssignedPartition[],
+  ): Promise<OffsetToCommit[]> {
+    const { cluster } = this.#core;
+    const deadline = cluster.deadline({ timeoutMs: RENEWAL_FETCH_MS });
+    const fetched = await membership.fetchCommitted(partitions, deadline);
+    const byName = new Map(fetched.map((offset) => [nameOf(offset), offset]));
+    const unsaved = partitions.filter(
+      ({ name, start }) => start !== undefined && !byName.has(name),
+    );
+    // A program that never commits wants to begin at the end each time.
+    const hasCommits = unsaved.length > 0 && (await membership.listCommitted(deadline)).length > 0;
+    const unchanged = partitions.flatMap(({ name, topicId, isGone }) => {
+      const offset = byName.get(name);
+      return offset === undefined || isGone ? [] : (this.#withTopicId(offset, topicId) ?? []);
+    });
+    return hasCommits ? [...unchanged, ...this.#startsOf(unsaved)] : unchanged;
+  }
+
+  /** Whether the program has no uncommitted record, or got its last one longer ago than a transaction can last. */
+  #isAtRest(partition: AssignedPartition): boolean {
+    const { position, uncommittedFrom } = partition;
+    const nowMs = this.#core.cluster.platform.clock.monotonicMs();
+    const last = this.#positions.get(partition);
+    const sinceMs = last?.position === position ? last.sinceMs : nowMs;
+    this.#positions.set(partition, { position, sinceMs });
+    return uncommittedFrom < 0 || nowMs - sinceMs >= RENEWAL_AGE_MS;
+  }
+
+  #isOlder({ committedAtMs }: AssignedPartition, ageMs: number): boolean {
+    return Math.abs(this.#nowMs() - committedAtMs) >= ageMs;
+  }
+
+  /** Offsets expire by the wall clock, which also runs while a machine is suspended. */
+  #nowMs(): number {
+    return this.#core.cluster.platform.clock.nowMs();
+  }
+}
+
+/** Whether a later commit may succeed, or the partitions are being revoked, as those of a deleted topic are. */
+export function isTransient(thrown: unknown): boolean {
+  if (thrown instanceof OffsetCommitError)
+    return thrown.failures.every(({ error }) => error.retriable);
+  return isRetriableError(thrown) || (thrown instanceof KafkaError && thrown.needsRejoin);
+}
+
+function lacksStart({ start, committedOffset }: AssignedPartition): boolean {
+  return start !== undefined && committedOffset < 0;
+}
+
+function nameOf({ topic, partition }: TopicPartition): string {
+  return topicPartitionName(topic, partition);
+}

@@ -1,0 +1,63 @@
+/**
+ * A group that begins at the end must read a partition that was added later from its beginning, or it would skip the records that are
+ * written before the assignment. A member that has started since cannot tell such a partition from an old one. So commits carry the
+ * number of partitions at the group's start as their metadata.
+ */
+import type { Membership, OffsetToCommit } from "../../group/membership.ts";
+import { topicIdOf } from "../../reading/leaders.ts";
+import type { AssignedPartition } from "../state/assigned-partition.ts";
+import type { ReadingContext } from "../state/consumer-context.ts";
+
+/** It is JSON, because programs may parse the metadata that they find. */
+const START_NOTE = /^\{"partitionsAtStart":(\d+)\}$/;
+
+/** Whether Moldau's client has written this metadata, and not a program. */
+export function isStartNote(metadata: string | null): boolean {
+  return START_NOTE.test(metadata ?? "");
+}
+
+/** Whether the consumer begins at the end of this topic's partitions if they have no committed offset. */
+function beginsAtEnd({ rules, options }: ReadingContext, topic: string): boolean {
+  return (rules?.startOf?.(topic) ?? options.from) === "latest";
+}
+
+/** The metadata for a commit that has none of the program. */
+export function startNoteOf(context: ReadingContext, topic: string): string | undefined {
+  const count = firstPartitionsOf(context, topic);
+  return count === Infinity ? undefined : `{"partitionsAtStart":${count}}`;
+}
+
+export function readStartNotes(
+  { history, cluster }: ReadingContext,
+  offsets: readonly OffsetToCommit[],
+): void {
+  for (const { topic, metadata = "" } of offsets) {
+    const count = START_NOTE.exec(metadata)?.[1];
+    if (count !== undefined)
+      history.notePartitions(topic, topicIdOf(cluster, topic), Number(count));
+  }
+}
+
+/** Of partitions without a committed offset, returns those that were created after the start of the group. */
+export async function findAdded(
+  context: ReadingContext,
+  membership: Membership | undefined,
+  partitions: readonly AssignedPartition[],
+): Promise<AssignedPartition[]> {
+  const { cluster, closing, options } = context;
+  const asked = partitions.filter(({ topic }) => firstPartitionsOf(context, topic) < Infinity);
+  if (asked.length === 0 || membership === undefined) return [];
+  const offsets = await membership.listCommitted(cluster.deadline({ signal: closing }));
+  readStartNotes(context, offsets);
+  // A program that never commits wants only new records, so it does not read a partition again after each rebalance.
+  const commits = offsets.length > 0 || options.commit !== "manual";
+  return asked.filter(
+    ({ topic, partition, topicId, reads }) =>
+      partition >= firstPartitionsOf(context, topic) && (commits || !reads.has(topicId)),
+  );
+}
+
+function firstPartitionsOf(context: ReadingContext, topic: string): number {
+  if (!beginsAtEnd(context, topic)) return Infinity;
+  return context.history.firstPartitions(topic, topicIdOf(context.cluster, topic));
+}

@@ -1,0 +1,3 @@
+import { testGroupLives } from "./group-life.fixture.ts";
+
+testGroupLives({ first: 1, count: 1 });

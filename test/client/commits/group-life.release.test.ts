@@ -1,0 +1,3 @@
+import { testGroupLives } from "./group-life.fixture.ts";
+
+testGroupLives({ first: 2, count: 20 });

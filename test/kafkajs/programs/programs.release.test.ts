@@ -1,0 +1,3 @@
+import { testPrograms } from "./compare.fixture.ts";
+
+testPrograms({ first: 1, count: 400 });
