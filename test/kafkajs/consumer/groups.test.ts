@@ -247,3 +247,25 @@ test("records that arrive during a rebalance are not skipped by a group that sta
     [0, 1],
   );
 });
+
+test("a new group that stops at once keeps its start", async () => {
+  await using scene = await startScene();
+  await scene.produce(2);
+  const consumer = scene.consumer();
+  await consumer.subscribe({ topic: TOPIC });
+  await consumer.run({ eachMessage: handler(() => undefined) });
+  await consumer.disconnect();
+  assert.deepEqual(await scene.committed(), [2]);
+});
+
+test("a rebalance waits for a handler for the whole rebalanceTimeout", async () => {
+  await using scene = await startScene();
+  await scene.produce(1);
+  let calls = 0;
+  const eachMessage = handler(() => calls++ === 0 && scene.pass(57_000));
+  await scene.run(scene.consumer(), { eachMessage });
+  await scene.until("the handler runs", () => calls === 1);
+  await scene.run(scene.consumer(), { eachMessage });
+  await scene.until("the record is committed", async () => (await scene.committed())[0] === 1);
+  assert.equal(calls, 1);
+});

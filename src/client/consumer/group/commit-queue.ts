@@ -173,6 +173,7 @@ export class CommitQueue {
       const known = core.find(topic, partition);
       if (known === undefined || known.isOfOtherTopic(topicId)) continue;
       known.committedOffset = offset;
+      known.committedEpoch = stored.leaderEpoch;
       known.committedAtMs = this.#nowMs();
       known.mayCommitBack = known.reads.isTruncated(stored);
       if (offset > known.uncommittedFrom)

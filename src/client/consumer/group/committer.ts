@@ -112,7 +112,10 @@ export class Committer {
       const offset = this.#core.doneOffset(partition);
       // Only a seek or a reset moves a committed offset back. Otherwise the group would lose its progress, and repeat records.
       if (offset <= partition.committedOffset && !partition.mayCommitBack) continue;
-      news.push(partition.offsetToCommit(offset));
+      const done = partition.offsetToCommit(offset);
+      // After a truncation, the same offset may follow a record of a later epoch.
+      if (offset !== partition.committedOffset || done.leaderEpoch > partition.committedEpoch)
+        news.push(done);
     }
     return news;
   }

@@ -194,6 +194,7 @@ export class Positioner {
       // The end is requested again in the next round.
       if (logEnd === undefined) continue;
       partition.committedOffset = offset;
+      partition.committedEpoch = leaderEpoch;
       if (offset <= logEnd) this.#begin(partition, offset, leaderEpoch);
       else {
         partition.fetchOffset = offset;

@@ -114,6 +114,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
 
   /** The committed offset, as far as this consumer knows; -1 without one. */
   committedOffset = -1;
+  committedEpoch = NO_EPOCH;
   /** When this consumer last committed or renewed that offset, by the wall clock. */
   committedAtMs = -Infinity;
   /** Offset of the first record that the program got and has not committed; -1 without one. */

@@ -42,16 +42,7 @@ export class OutageWatch {
   async #reachAny(signal: AbortSignal): Promise<void> {
     if (this.#hasContact) return;
     const { cluster } = this.#run.core;
-    const attempts = [...cluster.brokers.keys()].map(async (nodeId) => {
-      const deadline = cluster.deadline({ signal });
-      await requestTopics(
-        await cluster.connectionTo(nodeId, deadline),
-        [],
-        cluster.bounds(deadline),
-      );
-    });
-    // A client that has lost all brokers knows only its bootstrap addresses.
-    if (attempts.length === 0) await cluster.metadataOf([], { signal });
-    else await Promise.any(attempts).catch(() => attempts[0]);
+    const deadline = cluster.deadline({ signal });
+    await requestTopics(await cluster.anyConnection(deadline), [], cluster.bounds(deadline));
   }
 }
