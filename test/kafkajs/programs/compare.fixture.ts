@@ -39,14 +39,13 @@ async function runOn(
   observer: Client,
 ): Promise<Result> {
   const { cluster } = observer;
-  const records = PARTITIONS.flatMap((partition) =>
-    Array.from({ length: RECORDS }, () => ({ partition, value: "v" })),
-  );
-  const produce = async (): Promise<void> =>
-    void (await observer.producer().sendAll(name, records));
+  const produce = async (partition: number): Promise<void> => {
+    const records = Array.from({ length: RECORDS }, () => ({ partition, value: "v" }));
+    await observer.producer().sendAll(name, records);
+  };
   await observer.admin.createTopic({ name, partitions: PARTITIONS.length, replicationFactor: 1 });
   await observer.admin.groupOffsets(name);
-  await produce();
+  await Promise.all(PARTITIONS.map(produce));
   if (program.committed !== undefined) {
     const offset = { topic: name, partition: 0, offset: program.committed, leaderEpoch: -1 };
     await commitOffsets(

@@ -17,15 +17,15 @@ export interface Surroundings {
   /** The name of both the topic and the group. */
   readonly name: string;
   readonly kafka: Kafka;
-  /** Writes more records to each partition. */
-  readonly produce: () => Promise<void>;
+  /** Writes more records to a partition. */
+  readonly produce: (partition: number) => Promise<void>;
 }
 
 /** Runs a program on one library, and notes what happens. */
 export class ProgramRun {
   /** The processed records, each as "partition:offset". */
   readonly processed: string[] = [];
-  /** For each action that was taken: "done", "pending", or its error. */
+  /** For each action that was taken: "done", "done after a crash", "pending", or its error. */
   readonly outcomes = new Map<Action, string>();
   /** The errors of crashes without a restart. */
   readonly endings: string[] = [];
@@ -75,8 +75,11 @@ export class ProgramRun {
       void this.#at("rebalanced");
       await this.#settle();
     }
-    await this.#around.produce();
-    await this.#settle();
+    // The handler of the first partition may stop the program, and must not race the other one.
+    for (const partition of [1, 0]) {
+      await this.#around.produce(partition);
+      await this.#settle();
+    }
     await this.#stop();
     await this.#settle();
     void this.#at("stopped");
@@ -139,7 +142,7 @@ export class ProgramRun {
       this.outcomes.set(action, "pending");
       try {
         await this.#take(action);
-        this.outcomes.set(action, "done");
+        this.outcomes.set(action, this.endings.length === 0 ? "done" : "done after a crash");
       } catch (thrown) {
         this.outcomes.set(action, String(thrown));
       }

@@ -48,7 +48,10 @@ const programs: Record<string, Partial<Program>> = {
     actions: [at("handler", "slow")],
     run: { ...run, partitionsConsumedConcurrently: 2 },
   },
-  "saves its heartbeat": { actions: [at("rebalanced", "heartbeat")] },
+  "saves the functions of its handler": {
+    committed: 2,
+    actions: [at("rebalanced", "heartbeat"), at("rebalanced", "resolveOffset", "0")],
+  },
   "names a partition by a string": {
     actions: [at("joining", "seek", "+4", "0"), at("joining", "pause", "", "0")],
   },

@@ -105,27 +105,17 @@ export class HandlerCall {
   }
 
   async #eachBatch(handler: EachBatchHandler): Promise<void> {
-    const { controls, settings, core } = this.#run;
+    const { controls, settings } = this.#run;
     const partition = this.#partition;
     const batch = this.#batch;
     const ledger = this.#ledger;
     const progress = this.#progress;
-    const { seeks } = progress;
-    const epoch = partition.positionEpoch;
     try {
       await handler({
         batch: batch.forProgram(),
         heartbeat: this.#heartbeat,
         pause: this.#pause,
-        resolveOffset: (offset) => {
-          const next = Math.max(0, batch.offsetAfter(readOffset(offset)));
-          if (partition.isGone || progress.seeks !== seeks) return;
-          // A new leader has written other records at the offsets of this batch.
-          if (next <= batch.end && partition.epochAt(next) > epoch) return;
-          ledger.resolve(progress, next);
-          // The call comes after the end of the handler.
-          if (!partition.isHeld) core.seek(partition, next);
-        },
+        resolveOffset: this.#resolver(),
         commitOffsetsIfNecessary: async (offsets) => {
           const given = offsets?.topics?.flatMap(({ topic, partitions }) =>
             partitions.map((one) => readPosition({ ...one, topic })),
@@ -145,6 +135,28 @@ export class HandlerCall {
     }
     // A handler that was advised to end may have left records out, and resolving them would lose them.
     if (settings.autoResolve && !this.#wasInterrupted) ledger.resolve(progress, batch.end);
+  }
+
+  /** Creates `resolveOffset`, once all records of the batch are taken. */
+  #resolver(): (offset: unknown) => void {
+    const { core } = this.#run;
+    const batch = this.#batch;
+    const { name, topicId, positionEpoch } = this.#partition;
+    const { seeks } = this.#progress;
+    return (offset) => {
+      const next = Math.max(0, batch.offsetAfter(readOffset(offset)));
+      const partition = core.partitions.get(name);
+      if (partition === undefined || partition.isOfOtherTopic(topicId)) return;
+      // After a rebalance, a seek or a truncation, the offsets of this batch are delivered again.
+      const isStale =
+        partition !== this.#partition ||
+        this.#progress.seeks !== seeks ||
+        partition.epochAt(next) > positionEpoch;
+      if (isStale && next > batch.from && next <= batch.end) return;
+      this.#ledger.resolve(this.#ledger.progressOf(partition, partition.position), next);
+      // The call comes after the end of the handler.
+      if (!partition.isHeld) core.seek(partition, next);
+    };
   }
 
   #interruptIf(mustEnd: boolean): boolean {

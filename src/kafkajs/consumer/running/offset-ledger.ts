@@ -61,7 +61,7 @@ export class OffsetLedger {
 
   /** A batch begins at this offset. It differs from the resolved one only if the log no longer has that offset. */
   begin(partition: AssignedPartition, from: number): Progress {
-    const progress = this.#progressOf(partition, from);
+    const progress = this.progressOf(partition, from);
     this.resolve(progress, from);
     progress.hasBegun = true;
     return progress;
@@ -81,7 +81,7 @@ export class OffsetLedger {
 
   /** The program has moved the position. As in kafkajs, the commit of a seek emits no event. */
   moved(partition: AssignedPartition, offset: number): void {
-    const progress = this.#progressOf(partition, partition.committedOffset);
+    const progress = this.progressOf(partition, partition.committedOffset);
     progress.seeks++;
     progress.hasBegun = !this.#run.settings.autoCommit;
     progress.resolvedMax = Infinity;
@@ -112,7 +112,7 @@ export class OffsetLedger {
     const { position, committedOffset } = partition;
     this.moved(partition, position);
     if (this.#run.settings.autoCommit || committedOffset <= position) return;
-    this.#progressOf(partition, position).owed = position;
+    this.progressOf(partition, position).owed = position;
     this.#inBackground(this.#commitOwed(false));
   }
 
@@ -183,7 +183,7 @@ export class OffsetLedger {
     const partitions = [...core.partitions.values()];
     for (const partition of settings.autoCommit ? partitions : []) {
       const seek = this.#waitingSeek(partition);
-      if (seek < partition.position) this.#progressOf(partition, partition.position).owed = seek;
+      if (seek < partition.position) this.progressOf(partition, partition.position).owed = seek;
     }
     await this.#commitOwed(settings.autoCommit);
     if (!settings.autoCommit)
@@ -218,7 +218,8 @@ export class OffsetLedger {
     return [...this.#run.core.partitions.values()].flatMap((one) => this.#progress.get(one) ?? []);
   }
 
-  #progressOf(partition: AssignedPartition, from: number): Progress {
+  /** `from` is where the progress begins, if the partition has none yet. */
+  progressOf(partition: AssignedPartition, from: number): Progress {
     const known = this.#progress.get(partition);
     const progress = known ?? {
       resolved: from,
