@@ -13,7 +13,7 @@ import { startMoldau } from "../../test/interop/moldau.ts";
 import { run } from "../../test/interop/processes.ts";
 import { printConditions } from "../report.ts";
 import { availableClients, candidates, moldauModule, type BenchClient } from "./clients.ts";
-import { createTopic, fillTopic } from "./data.ts";
+import { createTopic, discardTopic, fillTopic } from "./data.ts";
 import { topOf } from "./profile.ts";
 import { MEMORY_RATE, memoryRow, rows, type Outcome, type Row } from "./rows.ts";
 import { ComparisonTable } from "./table.ts";
@@ -105,10 +105,16 @@ class Comparison {
     this.#options = options;
   }
 
-  /** Warms up the broker. */
-  async warmUp(): Promise<void> {
+  /** Warms up the broker, also with the loads in which its own speed matters most. */
+  async warmUp(clients: readonly BenchClient[]): Promise<void> {
     const what = { valueBytes: WARM_UP_VALUE_BYTES, json: false, records: WARM_UP_RECORDS };
     await fillTopic(this.#broker.port, await this.#emptyTopic(), what);
+    for (const row of this.#options.rows.filter(({ isBrokerBound }) => isBrokerBound)) {
+      for (const client of clients.filter(
+        ({ kind, loads }) => kind !== "javascript" && loads.includes(row.load),
+      ))
+        await this.measure(client, row);
+    }
   }
 
   async measure(client: BenchClient, row: Row): Promise<Outcome> {
@@ -136,6 +142,7 @@ class Comparison {
     const profile = client.kind === "own" ? this.#profileOf(row) : undefined;
     const all = [...(profile?.args ?? []), ...args, JSON.stringify(job)];
     const outcome = await run(program, all, { timeoutMs });
+    if (!reads) await discardTopic(this.#broker.bootstrap, topic);
     if (profile !== undefined) for (const text of topOf(profile.path)) console.log(`#   ${text}`);
     const line = outcome.stdout.split("\n").find((text) => text.startsWith("{"));
     if (outcome.code !== 0 || line === undefined) {
@@ -188,7 +195,11 @@ function build(): void {
 
 /** Starts a broker whose groups form without a delay. */
 export async function startBroker(product: Product, folder: string): Promise<Broker> {
-  const settings = { "group.initial.rebalance.delay.ms": "0" };
+  const settings = {
+    "group.initial.rebalance.delay.ms": "0",
+    "log.segment.delete.delay.ms": "500",
+    "log.initial.task.delay.ms": "0",
+  };
   const options = { dataDir: join(folder, "data"), logPath: join(folder, "log"), settings };
   return product === "kafka" ? startKafka(options) : startMoldau(options);
 }
@@ -206,7 +217,7 @@ export async function compareClients(args: readonly string[]): Promise<void> {
   const broker = await startBroker(options.product, folder);
   const comparison = new Comparison(broker, options);
   const table = new ComparisonTable(clients);
-  await comparison.warmUp();
+  await comparison.warmUp(clients);
   for (let round = 1; round <= options.rounds; round += 1) {
     for (const row of options.rows) {
       // Every second round has the reverse order.

@@ -1,3 +1,5 @@
+import { execFileSync } from "node:child_process";
+import { connect } from "../../src/client/connect.ts";
 import {
   createTopicError,
   createTopicRequest,
@@ -30,6 +32,14 @@ export async function createTopic(port: number, topic: string): Promise<void> {
   } finally {
     connection.close();
   }
+}
+
+/** Deletes a topic and syncs the disk, so that writing one client's records to the disk does not slow the next client. */
+export async function discardTopic(bootstrap: string, topic: string): Promise<void> {
+  const kafka = await connect(bootstrap);
+  await kafka.admin.deleteTopic(topic);
+  await kafka.close();
+  execFileSync("sync");
 }
 
 /** A JSON document of about this size. */

@@ -19,6 +19,8 @@ export interface Row {
   readonly load: Load;
   readonly valueBytes: number;
   readonly measures: readonly Measure[];
+  /** Whether the row is in the second table of the page, which can be measured alone. */
+  readonly isBrokerBound?: boolean;
 }
 
 const field = (outcome: Outcome, name: string): number => outcome[name] ?? Number.NaN;
@@ -48,13 +50,26 @@ function sizes(load: Load, name: string, goal: Measure["goal"]): readonly Row[] 
 
 /** The table, from top to bottom. */
 export const rows: readonly Row[] = [
-  ...sizes("batches", "produce in batches", high),
+  { load: "batches", valueBytes: 100, measures: throughput("produce in batches, 100 B", high) },
+  {
+    load: "batches",
+    valueBytes: 1000,
+    isBrokerBound: true,
+    measures: throughput("produce in batches, 1 KB", { ...high, ofNative: 1 }),
+  },
   ...sizes("fire", "produce, fire and flush", { ofJavaScript: 1, ofNative: 0.5 }),
   {
     load: "single",
+    isBrokerBound: true,
     valueBytes: 100,
     measures: [
-      { name: "one awaited send", unit: "sends/s", better: "more", goal: ahead, read: perSecond },
+      {
+        name: "one awaited send",
+        unit: "sends/s",
+        better: "more",
+        goal: { ...ahead, ofNative: 1 },
+        read: perSecond,
+      },
       {
         name: "one awaited send: p50",
         unit: "ms",

@@ -34,8 +34,15 @@ export class ComparisonTable {
     const titles = ["figure", "unit", ...names, "vs. best JS", "vs. librdkafka"];
     const measured = rows.flatMap((row) => row.measures).map((measure) => this.#line(measure));
     printTable([[...titles, "goal", ""], ...measured]);
-    const saved = [titles, ...measured.map((row) => row.slice(0, titles.length))];
-    if (save) saveTable("client", saved, { page: "reference/client-performance.md" });
+    if (!save) return;
+    for (const [name, some] of Map.groupBy(rows, (row) =>
+      row.isBrokerBound === true ? "client-sending" : "client",
+    )) {
+      const lines = some
+        .flatMap((row) => row.measures)
+        .map((measure) => this.#line(measure).slice(0, titles.length));
+      saveTable(name, [titles, ...lines], { page: "reference/client-performance.md" });
+    }
   }
 
   #line(measure: Measure): string[] {
