@@ -29,7 +29,7 @@ export function createProducer(context: ClientContext, given: ProducerConfig = {
   const read = (batch: Batch, isIdempotent: boolean): SendCall => {
     const call = readCall(batch, isIdempotent, context.platform.clock.nowMs());
     lifecycle.checkConnected();
-    if (batch.timeout !== undefined) warnOfNumbers(context.logger, batch);
+    if (typeof batch.timeout === "string") warnOfNumbers(context.logger, batch);
     checkRegisteredCodec(call.settings.compression, context.logger);
     return call;
   };

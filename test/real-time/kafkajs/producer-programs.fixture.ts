@@ -82,6 +82,16 @@ export function everyCall(): Program[] {
   }));
 }
 
+/** A program of each kind whose first call is pending during a freeze. */
+export function frozenCalls(): Program[] {
+  return (["producer", "commit", "admin"] as const).map((kind) => ({
+    kind,
+    moment: "connected",
+    fault: "laterFreeze",
+    rounds: [(kind === "admin" ? adminRequests : plainSends).slice(0, 1)],
+  }));
+}
+
 /** Each run of 72 seeds has every pair of a moment and a fault. */
 export function generate(seed: number): Program {
   const random = new SimRandom(seed);
