@@ -278,3 +278,15 @@ test("connect fails after the pauses of retry if a broker closes each connection
     assert.ok(broker.clock.nowMs() - startMs < 10_000, "no attempt must wait for a timeout");
   }
 });
+
+test("every client asks the first address of brokers first", async () => {
+  await using broker = await testBroker({ clock: "virtual", brokers: 2 });
+  const brokers = broker.bootstrap.split(",");
+  for (let count = 0; count < 8; count++) {
+    await using admin = adminOf(broker, { brokers: brokers.reverse() });
+    const asked: string[] = [];
+    admin.on(admin.events.REQUEST, ({ payload }) => void asked.push(payload.broker));
+    await admin.connect();
+    assert.equal(asked[0], brokers[0]);
+  }
+});

@@ -495,7 +495,7 @@ export class Cluster {
       if (addresses !== undefined) this.#pool.setBootstrap(addresses.map(parseAddress));
     }
     const first = this.#pool
-      .bootstrapCandidates()
+      .bootstrapCandidates(this.#hooks.keepsBootstrapOrder)
       .filter(({ address }) => !attempt.tried.has(addressText(address)));
     const bootstrapped = await this.#firstOf(first, deadline, attempt);
     if (bootstrapped !== undefined) return bootstrapped;

@@ -7,6 +7,8 @@ import { PATIENT_TIMEOUT_MS, type RetryLimits } from "./patience.ts";
 export interface ConnectionHooks {
   /** Whether `connect` leaves retries to its caller, also if a broker closes the connection after it has accepted it. */
   readonly connectsOnce?: boolean;
+  /** Whether the bootstrap addresses are tried in their order, so that clients ask the same broker and see the same state. */
+  readonly keepsBootstrapOrder?: boolean;
   /** The limits of calls whose timeout is `PATIENT_TIMEOUT_MS`. */
   readonly retryLimits?: RetryLimits;
   readonly login?: LoginRules | undefined;

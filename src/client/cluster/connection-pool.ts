@@ -117,14 +117,14 @@ export class ConnectionPool {
   }
 
   /** The bootstrap addresses, in the same order. */
-  bootstrapCandidates(): Endpoint[] {
-    return this.#inOrder([...this.#bootstrap.values()]);
+  bootstrapCandidates(keepsOrder = false): Endpoint[] {
+    return this.#inOrder([...this.#bootstrap.values()], keepsOrder);
   }
 
-  #inOrder(endpoints: Endpoint[]): Endpoint[] {
+  #inOrder(endpoints: Endpoint[], keepsOrder = false): Endpoint[] {
     const { clock, random } = this.#options.platform;
     const nowMs = clock.monotonicMs();
-    for (let i = endpoints.length - 1; i > 0; i--) {
+    for (let i = keepsOrder ? 0 : endpoints.length - 1; i > 0; i--) {
       const j = random.below(i + 1);
       [endpoints[i], endpoints[j]] = [endpoints[j]!, endpoints[i]!];
     }

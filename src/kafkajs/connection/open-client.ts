@@ -41,6 +41,7 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
   const { sasl, dialogue } = loginOf(config.sasl, logger);
   const hooks: ConnectionHooks = {
     connectsOnce: true,
+    keepsBootstrapOrder: true,
     retryLimits: retryLimits(options.retry, mergeRetry(config.retry), timeoutsOf(config)),
     login: { dialogue, timeoutMs: loginMs, renewalMarginMs },
     observer: requestEvents({ instrumentation, events, clientId, clock: platform.clock, logger }),
@@ -66,7 +67,11 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
   };
   const attempt = async (retryCount: number, retryTime: number): Promise<Client> => {
     try {
-      return await Client.connect({ ...settings, bootstrap: await bootstrapOf(config) }, call);
+      // As in kafkajs, each retry begins with the next address.
+      const bootstrap = (await bootstrapOf(config)).map(
+        (_, at, all) => all[(at + retryCount) % all.length]!,
+      );
+      return await Client.connect({ ...settings, bootstrap }, call);
     } catch (thrown) {
       logger.error(`Connecting failed: ${messageOf(thrown)}`, { retryCount, retryTime });
       throw providerErrorIn(thrown) ?? withLoginSentence(translateError(thrown), config.sasl);
