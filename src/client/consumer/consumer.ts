@@ -14,6 +14,7 @@ import type { AssignedPartition } from "./state/assigned-partition.ts";
 import type { BatchesOptions } from "../reading/batch-loop.ts";
 import { BatchIterator } from "./loops/batch-iterator.ts";
 import { Committer } from "./group/committer.ts";
+import { TransactionOffsets } from "./group/transaction-offsets.ts";
 import { offsetsToCommit, type Done } from "./group/offsets-to-commit.ts";
 import {
   checkPartitions,
@@ -105,6 +106,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 {
   readonly #core: ConsumerCore;
   readonly #committer: Committer;
+  readonly #transactionOffsets: TransactionOffsets;
   readonly #events = new RebalanceEvents();
   readonly #owner: ConsumerLoopOwner;
   readonly #poller: Poller;
@@ -129,6 +131,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     const metrics = cluster.metrics.addConsumer(resolved.group, resolved.instanceId);
     this.#core = new ConsumerCore(cluster, selection, resolved, metrics);
     this.#committer = new Committer(this.#core);
+    this.#transactionOffsets = new TransactionOffsets(this.#core, this.#committer.queue);
     this.#createMembership = parts.createMembership ?? createMembership;
     this.#deadLetters = DeadLetterTopic.forDecodeErrors(cluster, resolved.onDecodeError);
     this.#registration = new ClientRegistration(this.#core, this, parts.kept, () => this.#stop());
@@ -314,7 +317,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   /**
    * Commits offsets for the group. Without an argument: the position of the program. In the body of a loop that
-   * includes its record or batch; in {@link forEach} with several at a time only records whose work has ended.
+   * includes its record or batch; in {@link forEach} only with `commit: "manual"` and one record at a time.
    *
    * With a record or several: these and all earlier ones of their partitions. With positions: these offsets, each that
    * of the next record to read.
@@ -329,15 +332,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
       done === undefined
         ? undefined
         : offsetsToCommit(done, (all) => this.#committer.queue.identify(all));
-    if (offsets === undefined && this.#isToCommit && core.loop?.isConcurrent === true) {
-      throw clientError(
-        "INVALID_ARGUMENT",
-        "a stream is being read: the consumer does not know which records are processed",
-        {
-          remedy: "Pass the last processed record: consumer.commit(record).",
-        },
-      );
-    }
+    if (offsets === undefined) this.#checkNoStream();
     const wasAway = core.membership === undefined || this.#leaving !== undefined;
     try {
       await this.#start();
@@ -352,7 +347,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   /** Called by a producer after a transaction with these offsets was committed. */
   committed(offsets: readonly OffsetToCommit[]): void {
-    this.#committer.queue.storedByTransaction(offsets);
+    this.#transactionOffsets.committed(offsets);
   }
 
   /** Identifies this consumer in the commits of a transaction (KIP-447). */
@@ -377,14 +372,18 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
       );
     }
     this.#checkLost();
-    return this.#committer.queue.bind(this.#positions());
+    this.#checkNoStream();
+    const only = this.#core.loop?.callerPartition;
+    const positions = only === undefined ? this.#positions() : [only.offsetToCommit(only.position)];
+    return this.#transactionOffsets.offer(positions);
   }
 
   /** The next owner reads uncommitted records again, so their results must not be committed here. */
   #checkLost(): void {
-    const lost = [...this.#core.lost.values()];
+    const only = this.#core.loop?.callerPartition;
+    const lost = only === undefined ? [...this.#core.lost.values()] : only.isGone ? [only] : [];
     if (lost.length === 0) return;
-    this.#core.lost.clear();
+    for (const { name } of lost) this.#core.lost.delete(name);
     const names = lost.map(({ name }) => name).join(", ");
     const reads = TransactionReads.current;
     throw clientError(
@@ -437,6 +436,18 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     throw clientError("CLOSED", "the consumer was closed", {
       remedy: "Close it after the last commit, or give close() more time with drainMs.",
     });
+  }
+
+  #checkNoStream(): void {
+    if (!this.#isToCommit || this.#core.loop?.isConcurrent !== true) return;
+    throw clientError(
+      "INVALID_ARGUMENT",
+      "a stream is being read: the consumer does not know which records are processed",
+      {
+        remedy:
+          "Pass the last processed record: consumer.commit(record). For a transaction, use poll or batches.",
+      },
+    );
   }
 
   #checkOpen(): void {

@@ -194,6 +194,8 @@ export interface OffsetQuery {
   readonly member?: Committer | undefined;
   /** Wait for open transactions that commit offsets, instead of returning the offsets before them (KIP-447). */
   readonly requireStable?: boolean;
+  /** In a list of all offsets, keep the -1 with which kafkajs resets a partition. */
+  readonly withResets?: boolean;
 }
 
 /**
@@ -217,7 +219,9 @@ export async function fetchOffsets(
           );
     const connection = await cluster.coordinatorOf(group, deadline);
     const response = await requestOffsets(cluster, connection, query, ids, deadline);
-    return committedOf(group, response, ids);
+    return committedOf(group, response, ids).filter(
+      ({ offset }) => offset !== NO_OFFSET || query.withResets === true,
+    );
   };
   return deadline.retry(attempt, (thrown) => forgetAfter(cluster, group, thrown));
 }
@@ -277,7 +281,6 @@ function committedOf(
     for (const answer of found.partitions) {
       const { partitionIndex: partition, committedOffset, metadata } = answer;
       throwOnError(answer.errorCode, { group, topic, partition });
-      if (committedOffset === NO_OFFSET) continue;
       offsets.push({
         topic,
         partition,

@@ -77,6 +77,10 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
     return this;
   }
 
+  firstExcluded(partition: P): number | undefined {
+    return this.isGathering ? this.firstUndone(partition) : undefined;
+  }
+
   abandon(): void {
     this.taker.abandon();
     if (this.isGathering) this.giveBack();

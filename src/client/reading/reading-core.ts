@@ -9,9 +9,13 @@ export interface RecordLoop<P> {
   /** The first offset of the partition that was taken and is not processed; `undefined` if there is none. */
   firstUndone(partition: P): number | undefined;
   /**
-   * Whether a commit of the program stops at {@link firstUndone} as well. The body of a loop over single records or
-   * batches commits its own record.
+   * Where a commit of the program without an argument stops, if not at {@link firstUndone}. The body of a loop commits its own record or
+   * batch, but never records that have not reached the program.
    */
+  firstExcluded?(partition: P): number | undefined;
+  /** The partition of the caller's record, if other partitions are processed at the same time. A transaction commits only this one. */
+  readonly callerPartition?: P | undefined;
+  /** Whether records may still be in process when the program starts another loop. */
   readonly isConcurrent: boolean;
   /**
    * For loops that leave commits to the program: the first offset that it has not committed. Automatic commits stop

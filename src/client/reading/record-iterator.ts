@@ -56,6 +56,10 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
     this.#taker.abandon();
   }
 
+  firstExcluded(partition: P): number | undefined {
+    return this.#taker.firstUndone(partition);
+  }
+
   next(): Promise<IteratorResult<R, undefined>> {
     const isOurs = this.#owner.core.loop === this;
     // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called

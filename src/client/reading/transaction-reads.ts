@@ -42,6 +42,11 @@ export class TransactionReads {
     return this.#undo.has(partition);
   }
 
+  /** The lowest offset that the function got of this partition. */
+  firstOf(partition: unknown): number | undefined {
+    return this.#undo.get(partition)?.offset;
+  }
+
   /** The transaction has failed. */
   undo(isOutcomeKnown: boolean): void {
     for (const { undo } of this.#undo.values()) undo(isOutcomeKnown);

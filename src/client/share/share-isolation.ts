@@ -10,6 +10,8 @@ const SETTING = "share.isolation.level";
 const SPREAD_MS = 250;
 /** How long one broker may take to show the setting. */
 const BROKER_MS_MAX = 2_000;
+/** How often a worker checks that the setting has not been deleted. */
+const CHECK_EVERY_MS = 30_000;
 
 /**
  * **A job of an aborted transaction is not run.** A response to ShareFetch does not say which transactions were
@@ -24,6 +26,7 @@ export class ShareIsolation {
   readonly #informed = new Set<number>();
   #isRefused = false;
   #hasWarned = false;
+  #checkedMs: number | undefined;
 
   constructor(cluster: Cluster, group: string, signal: AbortSignal) {
     this.#cluster = cluster;
@@ -61,7 +64,18 @@ export class ShareIsolation {
 
   /** Whether records may be requested from this broker without {@link confirmAt}. */
   isSettledAt(nodeId: number): boolean {
+    if (this.#informed.has(nodeId)) this.#checkAgainIfDue(nodeId);
     return this.#isRefused || this.#informed.has(nodeId);
+  }
+
+  #checkAgainIfDue(nodeId: number): void {
+    const nowMs = this.#cluster.platform.clock.monotonicMs();
+    if (nowMs - (this.#checkedMs ??= nowMs) < CHECK_EVERY_MS) return;
+    this.#checkedMs = nowMs;
+    this.#isChosenAt(nodeId).then(
+      (isChosen) => isChosen || this.#informed.clear(),
+      () => undefined,
+    );
   }
 
   /** Waits until a broker knows the level. Rejects with a retriable error if that takes long. */

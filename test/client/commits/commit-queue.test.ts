@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsumeOptions } from "../../../src/client/consumer/consumer-options.ts";
-import { fetchOffsets } from "../../../src/client/group/group-offsets.ts";
+import { commitOffsets, fetchOffsets } from "../../../src/client/group/group-offsets.ts";
 import { testBroker } from "../../../src/testing/index.ts";
 
 const RETENTION_MS = 60_000;
@@ -103,6 +103,10 @@ test("a new member of a group that began at the end reads an added partition fro
   await scene.produce(1, 1);
   assert.deepEqual(await scene.rest({ from: "latest" }), ["1:0"]);
   assert.deepEqual(await scene.rest({ from: "latest", group: "later" }), []);
+  const { cluster } = scene.kafka;
+  const reset = [{ ...at(-1), partition: 1, leaderEpoch: -1 }];
+  await commitOffsets(cluster, "g", reset, { memberId: "", generationId: -1 }, cluster.deadline());
+  assert.deepEqual(await scene.rest({ from: "latest" }), []);
 });
 
 test("a running member that began at the end reads a later topic from its beginning", async () => {
@@ -123,4 +127,83 @@ test("a program that never commits begins at the end each time", async () => {
     await scene.produce(1);
     assert.deepEqual(await scene.rest({ from: "latest", commit: "manual" }), []);
   }
+});
+
+for (const from of ["latest", { durationMs: 1_000 }] as const) {
+  test(`a manual commit saves the start from ${JSON.stringify(from)} only of partitions that have no commit`, async () => {
+    await using scene = await startScene();
+    await scene.kafka.admin.createPartitions("t", 3);
+    await using consumer = scene.consume({ from, commit: "manual" });
+    await consumer.ready();
+    await scene.produce(2);
+    await consumer.poll(6_000);
+    const offsets = {
+      metadata: consumer.groupMetadata(),
+      offsets: [{ ...at(2), leaderEpoch: -1 }],
+    };
+    await scene.kafka.transaction("x", (transaction) => transaction.commitOffsets(offsets));
+    await consumer.commit([{ ...at(0), partition: 1 }]);
+    await consumer.poll(1_000);
+    assert.deepEqual(
+      (await scene.committed()).map(({ partition, offset }) => `${partition}:${offset}`).toSorted(),
+      ["0:2", "1:0", "2:0"],
+    );
+  });
+}
+
+test("a commit leaves out a batch that is still being collected", async () => {
+  await using scene = await startScene();
+  await scene.produce(2);
+  const consumer = scene.consume({ commit: "manual" });
+  await consumer.ready();
+  const batch = consumer.batches({ max: 100, withinMs: 4_000 }).next();
+  await scene.broker.clock.advance(2_000);
+  await consumer.commit();
+  assert.equal((await scene.committed())[0]?.offset, 0);
+  await batch;
+  await consumer.close({ drainMs: 0 });
+});
+
+for (const concurrency of [1, "partition"] as const) {
+  test(`with the concurrency ${concurrency}, only a commit from the function of forEach includes its record`, async () => {
+    await using scene = await startScene();
+    await scene.produce(1);
+    await using consumer = scene.consume({ commit: "manual", until: "end" });
+    const begun = Promise.withResolvers<void>();
+    const fromOutside = begun.promise.then(() => consumer.positionsToCommit());
+    const work = async (): Promise<void> => {
+      begun.resolve();
+      assert.equal((await fromOutside)[0]?.offset, 0);
+      await scene.kafka.transaction("x", (transaction) => transaction.commitOffsets(consumer));
+    };
+    await consumer.forEach(work, { concurrency });
+    assert.equal((await scene.committed())[0]?.offset, 1);
+  });
+}
+
+test("records that a transaction has committed are not delivered again after a break", async () => {
+  await using scene = await startScene();
+  await scene.produce(3);
+  await using consumer = scene.consume({ commit: "manual" });
+  const seen: number[] = [];
+  for (let count = 0; count < 3; count++) {
+    await scene.kafka.transaction("x", async (transaction) => {
+      for await (const { offset } of consumer) {
+        seen.push(offset);
+        await transaction.commitOffsets(consumer);
+        break;
+      }
+    });
+  }
+  assert.deepEqual(seen, [0, 1, 2]);
+});
+
+test("a transaction refuses the positions of a stream", async () => {
+  await using scene = await startScene();
+  await scene.produce(1);
+  await using consumer = scene.consume({ commit: "manual" });
+  const stream = consumer.readableStream().getReader();
+  await stream.read();
+  assert.throws(() => consumer.positionsToCommit(), /a stream is being read/);
+  await stream.cancel();
 });

@@ -4,6 +4,7 @@ import type { Consumer } from "../../../src/client/consumer/consumer.ts";
 import { KafkaError } from "../../../src/client/errors.ts";
 import { Kafka } from "../../../src/client/kafka.ts";
 import * as dropIn from "../../../src/kafkajs/index.ts";
+import type { Timer } from "../../../src/platform/clock.ts";
 import { GROUP, TOPIC } from "./coordinated-model.fixture.ts";
 
 export const SESSION_MS = 6_000;
@@ -116,6 +117,15 @@ export const ways: Readonly<Record<string, Way>> = {
       await consumer.commit(record);
     }
   }),
+  "commits of a timer": native("manual", async ({ consumer, work, platform }) => {
+    let timer: Timer | undefined;
+    for await (const batch of consumer.batches({ max: 20, withinMs: 2_000 })) {
+      timer?.cancel();
+      await work(batch);
+      // It fires while the next batch is being collected.
+      timer = platform.clock.setTimer(500, () => void consumer.commit().catch(ignoreExpected));
+    }
+  }),
   "late commits of positions": native("manual", ({ consumer, work, later }) =>
     consumer.forEach((record) =>
       later(async () => {
@@ -132,6 +142,17 @@ export const ways: Readonly<Record<string, Way>> = {
       await work(records);
       await transaction.commitOffsets(consumer);
     }),
+  ),
+  "transactions in forEach": native("manual", ({ kafka, consumer, work, name }) =>
+    consumer.forEach(
+      async (record) => {
+        await work([record]);
+        await kafka.transaction(`${name}-${record.partition}`, (one) =>
+          one.commitOffsets(consumer),
+        );
+      },
+      { concurrency: "partition" },
+    ),
   ),
   "eachMessage of the drop-in": throughDropIn(({ work }) => ({
     partitionsConsumedConcurrently: 2,

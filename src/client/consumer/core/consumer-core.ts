@@ -47,7 +47,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
    */
   readonly lost = new Map<string, AssignedPartition>();
   readonly history: ReadHistory;
-  onStartAtEnd: (() => void) | undefined;
+  onStartToSave: (() => void) | undefined;
   /** Whether `close` of the consumer no longer waits for the program. */
   isDrained = false;
   readonly buffer: RecordBuffer;
@@ -199,7 +199,10 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
 
   /** The offset for a commit that the program asks for. */
   handedOutOffset(partition: AssignedPartition): number {
-    return this.loop?.isConcurrent === true ? this.doneOffset(partition) : partition.position;
+    const { loop } = this;
+    if (loop?.firstExcluded !== undefined)
+      return Math.min(partition.position, loop.firstExcluded(partition) ?? Infinity);
+    return loop?.isConcurrent === true ? this.doneOffset(partition) : partition.position;
   }
 
   isReplaced(partition: AssignedPartition): boolean {

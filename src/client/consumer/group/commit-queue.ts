@@ -47,7 +47,7 @@ export class CommitQueue {
 
   /**
    * Commits the offsets that `offsetsOf` returns when its turn has come, and resolves with them.
-   * The starts of partitions that were begun at their end go with them: the next owner would otherwise begin at a later end.
+   * The starts of partitions without a commit are saved too: the next owner would otherwise begin at a later end.
    */
   commit(
     offsetsOf: () => readonly OffsetToCommit[],
@@ -55,11 +55,16 @@ export class CommitQueue {
   ): Promise<readonly OffsetToCommit[]> {
     return this.#inTurn(async () => {
       const offsets = this.bind(offsetsOf());
-      if (offsets.length === 0 && this.#core.options.commit === "manual") return offsets;
+      const isManual = this.#core.options.commit === "manual";
+      if (offsets.length === 0 && isManual) return offsets;
       const names = new Set(offsets.map(nameOf));
-      const others = [...this.#core.partitions.values()].filter(({ name }) => !names.has(name));
+      const unsaved = [...this.#core.partitions.values()].filter(
+        (one) => lacksStart(one) && !names.has(one.name),
+      );
       this.#mayUseTransactions = false;
-      await this.#send([...offsets, ...this.#startsOf(others.filter(lacksStart))], deadlineOf());
+      await this.#send(isManual ? offsets : [...offsets, ...this.#startsOf(unsaved)], deadlineOf());
+      // The program may have committed these partitions in another way, which a renewal finds out first.
+      if (isManual) void this.#renew(unsaved, deadlineOf);
       return offsets;
     });
   }
@@ -218,7 +223,10 @@ export class CommitQueue {
         const offsets = await this.#offsetsToRenew(membership, due);
         if (offsets.length > 0) await membership.commit(offsets, deadlineOf());
         const renewed = new Set(offsets.map(nameOf));
-        for (const one of due) if (renewed.has(one.name)) one.committedAtMs = this.#nowMs();
+        for (const partition of due.filter(({ name }) => renewed.has(name))) {
+          partition.committedAtMs = this.#nowMs();
+          partition.start = undefined;
+        }
       } catch (thrown) {
         core.cluster.logger.info("committed offsets could not be renewed", {
           reason: messageOf(thrown),

@@ -25,7 +25,7 @@ export class Committer {
   constructor(core: ConsumerCore) {
     this.#core = core;
     this.queue = new CommitQueue(core);
-    core.onStartAtEnd = () => this.#flushSoon();
+    core.onStartToSave = () => this.#flushSoon();
     this.#everyMs = core.options.commitEveryMs;
   }
 

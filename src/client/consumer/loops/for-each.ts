@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { CompletionSignal } from "../../reading/completion-signal.ts";
 import type { Named, TypeOf } from "../../options/kind.ts";
 import { anyOf, count, oneOf } from "../../options/kinds.ts";
@@ -36,6 +37,13 @@ interface LeftPlace {
   /** `seeks` of the partition when the record was taken. */
   readonly seeks: number;
 }
+
+/** The record whose function has made the present call, so that a commit from that function can be told from one of a timer. */
+const caller = new AsyncLocalStorage<{
+  readonly loop: ForEach;
+  readonly partition: AssignedPartition;
+  readonly offset: number;
+}>();
 
 /**
  * Calls a function for each record, several at a time if the options say so. An offset counts as processed only if all
@@ -81,6 +89,33 @@ export class ForEach implements ConsumerLoop {
     if (this.#hasEnded) return undefined;
     if (partition === this.#single) return this.#singleOffset;
     return this.#offsets.first(partition) ?? this.#taker.firstUndone(partition);
+  }
+
+  firstExcluded(partition: AssignedPartition): number | undefined {
+    return this.#concurrency === 1 && partition === this.#ownPartition()
+      ? undefined
+      : this.firstUndone(partition);
+  }
+
+  get callerPartition(): AssignedPartition | undefined {
+    return this.#concurrency === "partition" ? this.#ownPartition() : undefined;
+  }
+
+  /** The partition of the record whose function is calling, while that record is in process. */
+  #ownPartition(): AssignedPartition | undefined {
+    const own = caller.getStore();
+    return own?.loop === this && this.firstUndone(own.partition) === own.offset
+      ? own.partition
+      : undefined;
+  }
+
+  #call(partition: AssignedPartition, record: ConsumerRecord): unknown {
+    const { core } = this.#owner;
+    const isAlone = this.#concurrency === 1 || this.#concurrency === "partition";
+    if (!isAlone || core.options.commit !== "manual") return callInSpan(core, this.#work, record);
+    return caller.run({ loop: this, partition, offset: record.offset }, () =>
+      callInSpan(core, this.#work, record),
+    );
   }
 
   abandon(): void {
@@ -132,7 +167,7 @@ export class ForEach implements ConsumerLoop {
       this.#singleOffset = record.offset;
       this.#singleSeeks = partition.seeks;
       try {
-        const working = callInSpan(core, this.#work, record);
+        const working = this.#call(partition, record);
         if (isThenable(working)) await working;
       } finally {
         this.#atWork = 0;
@@ -195,7 +230,7 @@ export class ForEach implements ConsumerLoop {
       if (this.#failure !== undefined) this.#leave(partition, record.offset, seeks);
       else {
         const isWanted = !partition.isGone && partition.seeks === seeks;
-        if (isWanted) await callInSpan(core, this.#work, record);
+        if (isWanted) await this.#call(partition, record);
         this.#offsets.end(partition, record.offset);
       }
     } catch (thrown) {

@@ -48,6 +48,10 @@ export class Poller implements ConsumerLoop {
     return this.#undone.get(partition) ?? this.#taker.firstUndone(partition);
   }
 
+  firstExcluded(partition: AssignedPartition): number | undefined {
+    return this.#taker.firstUndone(partition);
+  }
+
   abandon(): void {
     this.#taker.abandon();
   }

@@ -3,6 +3,7 @@
  * written before the assignment. A member that has started since cannot tell such a partition from an old one. So commits carry the
  * number of partitions at the group's start as their metadata.
  */
+import { topicPartitionName } from "../../../core/topic-partition.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { topicIdOf } from "../../reading/leaders.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
@@ -51,9 +52,16 @@ export async function findAdded(
   readStartNotes(context, offsets);
   // A program that never commits wants only new records, so it does not read a partition again after each rebalance.
   const commits = offsets.length > 0 || options.commit !== "manual";
+  const reset = new Set(
+    offsets
+      .filter(({ offset }) => offset < 0)
+      .map(({ topic, partition }) => topicPartitionName(topic, partition)),
+  );
   return asked.filter(
-    ({ topic, partition, topicId, reads }) =>
-      partition >= firstPartitionsOf(context, topic) && (commits || !reads.has(topicId)),
+    ({ topic, partition, name, topicId, reads }) =>
+      partition >= firstPartitionsOf(context, topic) &&
+      !reset.has(name) &&
+      (commits || !reads.has(topicId)),
   );
 }
 

@@ -147,17 +147,17 @@ export class Positioner {
     for (const [place, group] of Map.groupBy(partitions, (one) =>
       added.has(one) ? "earliest" : placeOf(one),
     )) {
-      const isAtEnd = place === "latest" && context.options.group !== undefined;
+      const isToSave = movesWithTime(place) && context.options.group !== undefined;
       for (const [partition, { offset, leaderEpoch = NO_EPOCH }] of await this.#find(
         group,
         place,
       )) {
         if (!isStill(partition, "start")) continue;
-        this.#begin(partition, offset, isAtEnd ? leaderEpoch : NO_EPOCH);
-        if (isAtEnd) partition.start = partition.offsetToCommit(offset);
+        this.#begin(partition, offset, isToSave && place === "latest" ? leaderEpoch : NO_EPOCH);
+        if (isToSave) partition.start = partition.offsetToCommit(offset);
         if (partition.isRecreated) context.rules?.onReset?.(partition);
       }
-      if (isAtEnd) context.onStartAtEnd?.();
+      if (isToSave) context.onStartToSave?.();
     }
   }
 
@@ -467,6 +467,13 @@ export class Positioner {
     }
     return Map.groupBy(led, (partition) => leaderOf(cluster, partition)?.leaderId ?? -1);
   }
+}
+
+/** A time counts too, because programs compute it at their start. */
+function movesWithTime(place: StartPlace): boolean {
+  return typeof place === "string"
+    ? place === "latest"
+    : !("offset" in place || "offsets" in place);
 }
 
 function at(partitions: readonly AssignedPartition[], timestamp: number): Lookup[] {

@@ -53,7 +53,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   topicId: Uuid = ZERO_UUID;
   /** Includes the reads of earlier assignments. */
   reads = new PartitionReads();
-  /** Where reading began, if that was the end of the log because the group had no offset. */
+  /** Where reading began, if the group had no offset and the next owner would begin at a later place. */
   start: OffsetToCommit | undefined;
 
   /** Offset of the next record; undefined while {@link wanted} is `start`. */

@@ -35,8 +35,8 @@ export interface ReadingContext {
   readonly partitions: ReadonlyMap<string, AssignedPartition>;
   readonly buffer: RecordBuffer;
   readonly history: ReadHistory;
-  /** Called when partitions without a committed offset were begun at their end. */
-  readonly onStartAtEnd?: (() => void) | undefined;
+  /** Called when partitions without a committed offset have got a `start`. */
+  readonly onStartToSave?: (() => void) | undefined;
   /** Aborted when the consumer is closed. */
   readonly closing: AbortSignal;
   /** Whether an error waits for the program. Nothing is retried until the program asks for records again. */

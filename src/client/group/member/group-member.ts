@@ -118,7 +118,11 @@ export abstract class GroupMember<
   }
 
   listCommitted(deadline: Deadline): Promise<readonly OffsetToCommit[]> {
-    return fetchOffsets(this.cluster, { group: this.options.group, partitions: null }, deadline);
+    return fetchOffsets(
+      this.cluster,
+      { group: this.options.group, partitions: null, withResets: true },
+      deadline,
+    );
   }
 
   async leave(deadline: Deadline): Promise<void> {

@@ -55,7 +55,7 @@ export class OffsetLedger {
     this.#run = run;
     this.queue = new CommitQueue(run.core, (partition) => this.#onStored(partition));
     this.queue.startRenewals();
-    run.core.onStartAtEnd = () => this.#inBackground(this.#commitOwed(false));
+    run.core.onStartToSave = () => this.#inBackground(this.#commitOwed(false));
     this.#lastCommitMs = this.#nowMs();
   }
 
