@@ -31,6 +31,7 @@ interface PackageManager {
   readonly fromLockFile: readonly string[];
   /** Whether programs must start through it, because it makes no `node_modules`. */
   readonly hasOwnLoader?: true;
+  readonly env?: NodeJS.ProcessEnv;
 }
 
 const managers: readonly PackageManager[] = [
@@ -62,6 +63,14 @@ const managers: readonly PackageManager[] = [
     lockFile: "yarn.lock",
     fromLockFile: ["install", "--immutable"],
     hasOwnLoader: true,
+  },
+  {
+    name: "yarn 4 and node_modules",
+    program: tool("@yarnpkg/cli-dist/bin/yarn.js"),
+    override: "yarn",
+    lockFile: "yarn.lock",
+    fromLockFile: ["install", "--immutable"],
+    env: { YARN_NODE_LINKER: "node-modules" },
   },
 ];
 
@@ -191,7 +200,10 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
   const project = join(scratch, "shop");
   const requests: string[] = [];
   const registry = await startRegistry(requests);
-  const options = { cwd: project, env: environmentFor(registry.url, scratch) };
+  const options = {
+    cwd: project,
+    env: { ...environmentFor(registry.url, scratch), ...manager.env },
+  };
   const install = async (args: readonly string[], expected: string): Promise<void> => {
     succeeded(await run(manager.program, args, options));
     const probe = manager.hasOwnLoader

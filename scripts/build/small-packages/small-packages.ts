@@ -49,7 +49,8 @@ export const dropInPackage: SmallPackage = {
   // Peer ranges and tracers need a version 2. It must rise with each release of Moldau.
   version: "2.4.0",
   description: "Takes the place of kafkajs, and runs its programs on Moldau's client",
-  usage: 'In `package.json`, write `"kafkajs": "npm:moldau-kafkajs@2"`, and keep your imports.',
+  usage:
+    'In `package.json`, write `"kafkajs": "npm:moldau-kafkajs@^2.4.0"`, and keep your imports.',
   entry: "kafkajs/index.ts",
   optionalPeers: COMMON_PEERS,
   // The drop-in leaves spans to the instrumentations of kafkajs.
