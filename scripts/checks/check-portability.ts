@@ -9,7 +9,7 @@ const PROC_READERS = [
   "src/platform/node/disk.ts",
   "src/platform/node/open-files.ts",
   "src/platform/node/process-meter.ts",
-  "src/platform/node/processor-wait.ts",
+  "src/platform/node/timing/processor-wait.ts",
   "src/platform/node/usable-cores.ts",
   "src/platform/node/usable-cores.test.ts",
 ];

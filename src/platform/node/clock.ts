@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../clock.ts";
-import { Deadlines } from "./deadlines.ts";
-import { ProcessorWait } from "./processor-wait.ts";
+import { Deadlines } from "./timing/deadlines.ts";
+import { ProcessorWait } from "./timing/processor-wait.ts";
 
 /** Longest delay of Node's timers; with a longer one they fire at once. */
 const TIMER_DELAY_MAX_MS = 2 ** 31 - 1;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import type { Timer } from "../clock.ts";
-import { SimClock } from "../simulated/clock.ts";
+import type { Timer } from "../../clock.ts";
+import { SimClock } from "../../simulated/clock.ts";
 import { Deadlines } from "./deadlines.ts";
 
 const steps = fc.array(
