@@ -518,6 +518,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     await membership.leave(core.cluster.deadline());
     // Leaving may have timed out. The next member must not send the commits of this one.
     await this.#committer.queue.settled();
+    core.history.forgetCommits();
     if (core.membership === membership) core.membership = undefined;
   }
 

@@ -162,6 +162,7 @@ class ConsumerLife {
     warnOfNumbers(this.#context.logger, config);
     const settings = readRunConfig(config);
     this.#cancelRestart();
+    this.#history.forgetCommits();
     await this.#start(settings);
   }
 

@@ -34,6 +34,10 @@ async function startScene() {
         { group: "g", partitions: null, requireStable: true },
         kafka.cluster.deadline(),
       ),
+    async recreate(): Promise<void> {
+      await kafka.admin.deleteTopic("t");
+      await kafka.admin.createTopic({ name: "t", partitions: 1 });
+    },
     /** The records that the next member gets. */
     async rest(options: ConsumeOptions = {}): Promise<string[]> {
       await using consumer = consume(options);
@@ -206,4 +210,84 @@ test("a transaction refuses the positions of a stream", async () => {
   await stream.read();
   assert.throws(() => consumer.positionsToCommit(), /a stream is being read/);
   await stream.cancel();
+});
+
+for (const repeats of [false, true]) {
+  test(`the last offset of a deleted topic ${repeats ? "is left out if the program repeats commits" : "is committed when its new record is read"}`, async () => {
+    await using scene = await startScene();
+    await scene.produce(2);
+    await using consumer = scene.consume({ commit: "manual" });
+    await consumer.poll(6_000);
+    await consumer.commit([at(2)]);
+    if (repeats) await consumer.commit([at(2)]);
+    await scene.recreate();
+    await scene.produce(2);
+    await consumer.poll(30_000);
+    await consumer.commit([at(2)]);
+    assert.deepEqual(
+      (await scene.committed()).map(({ offset }) => offset),
+      repeats ? [] : [2],
+    );
+  });
+}
+
+const manualFromEnd = { from: "latest", commit: "manual", groupProtocol: "classic" } as const;
+
+for (const event of ["is re-created", "loses the committed offset", "grows before a transaction"]) {
+  test(`manual commits from the end save a new start at once after the topic ${event}`, async () => {
+    await using scene = await startScene();
+    const grows = event.startsWith("grows");
+    if (grows) await scene.kafka.admin.createPartitions("t", 2);
+    const consumer = scene.consume(manualFromEnd);
+    await consumer.ready();
+    if (grows) consumer.committed([{ ...at(0), leaderEpoch: -1 }]);
+    else await consumer.commit();
+    if (event === "is re-created") await scene.recreate();
+    else if (!grows) {
+      consumer.pause();
+      await scene.broker.clock.advance(6_000);
+      await scene.produce(2);
+      await scene.kafka.admin.deleteRecords([{ topic: "t", partition: 0, before: 1 }]);
+      consumer.resume();
+    }
+    await consumer.poll(15_000);
+    const { partition, offset } = (await scene.produce(1, grows ? 1 : 0))[0]!;
+    assert.equal(
+      (await scene.committed()).find((one) => one.partition === partition)?.offset,
+      offset,
+    );
+    await consumer.close();
+  });
+}
+
+for (const from of ["earliest", "latest"] as const) {
+  test(`a running consumer from the ${from} offset continues at its commit after that has expired`, async () => {
+    await using scene = await startScene();
+    await using consumer = scene.consume({ from, commit: "manual", maxPollIntervalMs: 5_000 });
+    await consumer.ready();
+    await scene.produce(1);
+    await consumer.commit(await consumer.poll(6_000));
+    await scene.broker.clock.advance(RETENTION_MS + 15_000);
+    assert.deepEqual(await scene.committed(), []);
+    await scene.produce(1);
+    assert.deepEqual(
+      (await consumer.poll(15_000)).map(({ offset }) => offset),
+      [1],
+    );
+  });
+}
+
+test("a batch keeps the records of a partition that is replaced while the batch is collected", async () => {
+  await using scene = await startScene();
+  await scene.produce(1);
+  const consumer = scene.consume({ groupProtocol: "classic" });
+  await consumer.ready();
+  const batch = consumer.batches({ max: 3, withinMs: 20_000 }).next();
+  await scene.broker.clock.advance(1_000);
+  await scene.recreate();
+  await scene.produce(2);
+  await scene.broker.clock.advance(25_000);
+  await consumer.close({ drainMs: 0 });
+  const result = await batch;
+  assert.equal(result.done !== true && result.value.length, 2);
 });

@@ -104,10 +104,25 @@ class GroupLife {
       random.pick(members).host.process!.life.block(clock, random.below(2 * SESSION_MS));
   }
 
-  /** The offsets are deleted with the topic. So a new member that begins at the end has nothing to continue from. */
+  /** The offsets are deleted with the topic. So a group that begins at the end needs a member that notices the new topic. */
   async #recreate(): Promise<void> {
-    if (this.#options.from === "earliest")
-      await this.#brokers.createTopic(this.#brokers.logs.length);
+    const isNoticed = this.#options.from === "latest";
+    if (isNoticed) {
+      this.#append(this.#brokers.logs);
+      await this.#calmly(() => this.#finish());
+    }
+    await this.#brokers.createTopic(this.#brokers.logs.length);
+    this.#append(this.#brokers.logs.slice(0, 1));
+    if (isNoticed) await this.#calmly(() => this.#pass(5 * SESSION_MS));
+  }
+
+  async #calmly(wait: () => Promise<void>): Promise<void> {
+    const { faults } = this.#brokers.model;
+    this.#isCalm = true;
+    this.#events.calmDown();
+    await wait();
+    this.#isCalm = false;
+    this.#brokers.model.faults = faults;
   }
 
   /** Wherever a new member would begin, no unprocessed record is before that place. */

@@ -63,8 +63,7 @@ export class CommitQueue {
       );
       this.#mayUseTransactions = false;
       await this.#send(isManual ? offsets : [...offsets, ...this.#startsOf(unsaved)], deadlineOf());
-      // The program may have committed these partitions in another way, which a renewal finds out first.
-      if (isManual) void this.#renew(unsaved, deadlineOf);
+      if (isManual) this.saveStarts();
       return offsets;
     });
   }
@@ -73,7 +72,12 @@ export class CommitQueue {
   identify(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
     const { history } = this.#core;
     return this.bind(
-      offsets.map((given) => ({ ...given, ...history.find(nameOf(given))?.identify(given) })),
+      offsets.map((given) => ({
+        ...given,
+        ...history
+          .find(nameOf(given))
+          ?.identify(given, this.#core.find(given.topic, given.partition)?.position),
+      })),
     );
   }
 
@@ -94,6 +98,15 @@ export class CommitQueue {
   storedByTransaction(offsets: readonly OffsetToCommit[]): void {
     this.#mayUseTransactions = true;
     this.#stored(offsets);
+    this.saveStarts();
+  }
+
+  /** Saves the starts for a program that commits by itself. It may have committed them in another way, which a renewal finds out. */
+  saveStarts(): void {
+    const { partitions, history, cluster } = this.#core;
+    const unsaved = [...partitions.values()].filter(lacksStart);
+    if (unsaved.length > 0 && history.hasCommits)
+      void this.#renew(unsaved, () => cluster.deadline());
   }
 
   /** Renews offsets from now on. */
@@ -178,6 +191,7 @@ export class CommitQueue {
       const known = core.find(topic, partition);
       if (known === undefined || known.isOfOtherTopic(topicId)) continue;
       known.committedOffset = offset;
+      known.reads.onCommitted(stored);
       known.committedEpoch = stored.leaderEpoch;
       known.committedAtMs = this.#nowMs();
       known.mayCommitBack = known.reads.isTruncated(stored);
@@ -222,8 +236,9 @@ export class CommitQueue {
       try {
         const offsets = await this.#offsetsToRenew(membership, due);
         if (offsets.length > 0) await membership.commit(offsets, deadlineOf());
-        const renewed = new Set(offsets.map(nameOf));
+        const renewed = new Map(offsets.map((offset) => [nameOf(offset), offset]));
         for (const partition of due.filter(({ name }) => renewed.has(name))) {
+          partition.reads.lastCommit = renewed.get(partition.name);
           partition.committedAtMs = this.#nowMs();
           partition.start = undefined;
         }
@@ -246,11 +261,16 @@ export class CommitQueue {
     const deadline = cluster.deadline({ timeoutMs: RENEWAL_FETCH_MS });
     const fetched = await membership.fetchCommitted(partitions, deadline);
     const byName = new Map(fetched.map((offset) => [nameOf(offset), offset]));
+    for (const { name, start, replacedOffset } of partitions) {
+      if (start !== undefined && byName.get(name)?.offset === replacedOffset) byName.delete(name);
+    }
     const unsaved = partitions.filter(
       ({ name, start }) => start !== undefined && !byName.has(name),
     );
     // A program that never commits wants to begin at the end each time.
-    const hasCommits = unsaved.length > 0 && (await membership.listCommitted(deadline)).length > 0;
+    const hasCommits =
+      unsaved.length > 0 &&
+      (this.#core.history.hasCommits || (await membership.listCommitted(deadline)).length > 0);
     const unchanged = partitions.flatMap(({ name, topicId, isGone }) => {
       const offset = byName.get(name);
       return offset === undefined || isGone ? [] : (this.#withTopicId(offset, topicId) ?? []);
@@ -285,8 +305,8 @@ export function isTransient(thrown: unknown): boolean {
   return isRetriableError(thrown) || (thrown instanceof KafkaError && thrown.needsRejoin);
 }
 
-function lacksStart({ start, committedOffset }: AssignedPartition): boolean {
-  return start !== undefined && committedOffset < 0;
+function lacksStart({ start, committedOffset, replacedOffset }: AssignedPartition): boolean {
+  return start !== undefined && committedOffset === replacedOffset;
 }
 
 function nameOf({ topic, partition }: TopicPartition): string {

@@ -25,7 +25,8 @@ export class Committer {
   constructor(core: ConsumerCore) {
     this.#core = core;
     this.queue = new CommitQueue(core);
-    core.onStartToSave = () => this.#flushSoon();
+    core.onStartToSave = () =>
+      this.#everyMs === undefined ? this.queue.saveStarts() : this.#flushSoon();
     this.#everyMs = core.options.commitEveryMs;
   }
 

@@ -9,6 +9,7 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
   readonly #undone = new Map<AssignedPartition, number>();
   /** `seeks` of these partitions when their first record was taken. */
   readonly #seeks = new Map<AssignedPartition, number>();
+  readonly #byName = new Map<string, AssignedPartition>();
   /** Where the last record came from: consecutive records mostly come from the same partition. */
   #last: AssignedPartition | undefined;
   #lastSeeks = -1;
@@ -42,6 +43,7 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
       this.#undone.set(partition, Math.min(offset, this.#undone.get(partition) ?? offset));
       return;
     }
+    this.#forgetFormer(partition);
     if (this.#undone.has(partition)) this.#leaveOut(partition);
     this.#undone.set(partition, offset);
     this.#seeks.set(partition, seeks);
@@ -58,6 +60,15 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
     this.#last = undefined;
     if (batch.length === 0) this.#seeks.clear();
     return batch;
+  }
+
+  /** The partition may have been revoked and assigned again. Later, its former records could not be told from the new ones. */
+  #forgetFormer(partition: AssignedPartition): void {
+    const former = this.#byName.get(partition.name);
+    this.#byName.set(partition.name, partition);
+    if (former === undefined || former === partition || !this.#seeks.delete(former)) return;
+    this.#undone.delete(former);
+    this.#leaveOut(former);
   }
 
   #leaveOut({ topic, partition }: AssignedPartition): void {

@@ -1,5 +1,6 @@
 import { messageOf } from "../../../core/errors.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { ZERO_UUID } from "../../../core/uuid.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { isRetriableError, kafkaError, KafkaError } from "../../errors.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
@@ -129,8 +130,32 @@ export class Positioner {
       partition.untilOffset = until === Infinity ? offset : until;
     }
     const left = await this.#startAtCommitted(ready, committed);
-    await this.#startWithoutCommit(left);
+    await this.#startWithoutCommit(left.filter((one) => !this.#startAtLostCommit(one)));
+    if (left.some(({ start }) => start !== undefined)) this.#context.onStartToSave?.();
     return ready.some(({ wanted }) => wanted === undefined);
+  }
+
+  /** Whether the next owner would begin at a later place, as long as the partition has no commit. */
+  #needsSavedStart({ resetsTo }: AssignedPartition): boolean {
+    const { group, from } = this.#context.options;
+    return group !== undefined && movesWithTime(resetsTo ?? from);
+  }
+
+  /** The coordinator can lose an offset in a power failure, or let it expire during an outage. Returns whether that has happened. */
+  #startAtLostCommit(partition: AssignedPartition): boolean {
+    const { topic, partition: index, reads, topicId, startsAt, resetsTo } = partition;
+    const lost = reads.lastCommit;
+    if (lost?.topicId !== topicId || topicId === ZERO_UUID || startsAt !== undefined) return false;
+    // kafkajs reads such a topic from its beginning again.
+    if (resetsTo === "earliest" || this.#context.options.from === "none") return false;
+    const details = { topic, partition: index, offset: lost.offset };
+    this.#context.cluster.logger.warn(
+      "the group has lost a committed offset, so the consumer continues at the last one that it knows",
+      details,
+    );
+    this.#begin(partition, lost.offset, lost.leaderEpoch);
+    partition.start = partition.offsetToCommit(lost.offset);
+    return true;
   }
 
   async #startWithoutCommit(partitions: readonly AssignedPartition[]): Promise<void> {
@@ -147,17 +172,16 @@ export class Positioner {
     for (const [place, group] of Map.groupBy(partitions, (one) =>
       added.has(one) ? "earliest" : placeOf(one),
     )) {
-      const isToSave = movesWithTime(place) && context.options.group !== undefined;
       for (const [partition, { offset, leaderEpoch = NO_EPOCH }] of await this.#find(
         group,
         place,
       )) {
         if (!isStill(partition, "start")) continue;
+        const isToSave = this.#needsSavedStart(partition);
         this.#begin(partition, offset, isToSave && place === "latest" ? leaderEpoch : NO_EPOCH);
         if (isToSave) partition.start = partition.offsetToCommit(offset);
         if (partition.isRecreated) context.rules?.onReset?.(partition);
       }
-      if (isToSave) context.onStartToSave?.();
     }
   }
 
@@ -195,6 +219,7 @@ export class Positioner {
       if (logEnd === undefined) continue;
       partition.committedOffset = offset;
       partition.committedEpoch = leaderEpoch;
+      partition.reads.lastCommit = { offset, leaderEpoch, topicId: partition.topicId };
       if (offset <= logEnd) this.#begin(partition, offset, leaderEpoch);
       else {
         partition.fetchOffset = offset;
@@ -324,6 +349,10 @@ export class Positioner {
       logger.warn("offset is not in the log", details);
       this.#begin(partition, offset, NO_EPOCH);
       this.#context.rules?.onReset?.(partition);
+      if (!movesWithTime(place) || partition.committedOffset !== fetchOffset) continue;
+      partition.start = partition.offsetToCommit(offset);
+      partition.replacedOffset = fetchOffset;
+      this.#context.onStartToSave?.();
     }
     return found.size > 0;
   }

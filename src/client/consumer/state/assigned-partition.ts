@@ -55,6 +55,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   reads = new PartitionReads();
   /** Where reading began, if the group had no offset and the next owner would begin at a later place. */
   start: OffsetToCommit | undefined;
+  /** The committed offset that `start` replaces, because the log does not have it; -1 without one. */
+  replacedOffset = -1;
 
   /** Offset of the next record; undefined while {@link wanted} is `start`. */
   position = 0;

@@ -16,6 +16,8 @@ interface ReadRange {
   truncatedAt: number;
   /** The program has asked to commit this offset, so it has no lower one of this range left. */
   passed: number;
+  /** The last offset of this range that was committed. */
+  committed?: number;
 }
 
 /** An offset, and what is known of the log in which it was read. */
@@ -28,6 +30,10 @@ export type ReadOffset = Pick<OffsetToCommit, "offset" | "leaderEpoch" | "topicI
 export class PartitionReads {
   /** In the order of reading. */
   readonly #ranges: ReadRange[] = [];
+  /** The last offset that the group was known to have. */
+  lastCommit: ReadOffset | undefined;
+  /** Whether the program has committed an offset again, as a timer does. */
+  #repeatsCommits = false;
 
   /** The program gets the records from `from` up to `to`, which is exclusive. */
   add(topicId: Uuid, epoch: number, from: number, to: number): void {
@@ -69,10 +75,15 @@ export class PartitionReads {
    * Completes an offset that the program commits, and moves it back to the end of a truncated log. If the offset was read in several
    * logs, it counts for the oldest one in which the program may still have it to commit. At worst, records are then repeated.
    */
-  identify(given: ReadOffset): ReadOffset {
+  identify(given: ReadOffset, position: number | undefined): ReadOffset {
     const { offset, topicId } = given;
     const candidates = this.#rangesOf(given).filter(({ from }) => from < offset);
-    const range = candidates.find(({ passed }) => passed <= offset) ?? candidates.at(-1);
+    const isCommitted = (one: ReadRange): boolean => one.committed === offset;
+    // The program has just got the record before this offset, and has never committed an offset twice.
+    const isNew = offset === position && !this.#repeatsCommits;
+    const range =
+      candidates.find((one) => one.passed <= offset && !(isNew && isCommitted(one))) ??
+      candidates.at(-1);
     if (range === undefined) {
       const reached = this.#ranges.findLast(({ to }) => offset <= to);
       const leaderEpoch = this.#rangesOf(given).at(-1)?.epoch ?? given.leaderEpoch;
@@ -80,12 +91,19 @@ export class PartitionReads {
     }
     for (const earlier of this.#ranges.slice(0, this.#ranges.indexOf(range)))
       earlier.passed = Infinity;
+    this.#repeatsCommits ||= isCommitted(range);
     range.passed = Math.max(range.passed, offset);
     return {
       offset: Math.min(offset, range.truncatedAt),
       leaderEpoch: range.epoch,
       topicId: range.topicId,
     };
+  }
+
+  onCommitted(stored: ReadOffset): void {
+    this.lastCommit = stored;
+    for (const range of this.#rangesOf(stored))
+      if (range.passed === stored.offset) range.committed = stored.offset;
   }
 
   /** Whether the log is known to have lost the record before this offset. */

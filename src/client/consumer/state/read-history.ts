@@ -30,6 +30,16 @@ export class ReadHistory {
     return reads;
   }
 
+  /** Whether the group has had a commit for one of the consumer's partitions. */
+  get hasCommits(): boolean {
+    return [...this.#partitions.values()].some(({ lastCommit }) => lastCommit !== undefined);
+  }
+
+  /** The consumer was stopped on purpose, so its offsets may be deleted on purpose too. */
+  forgetCommits(): void {
+    for (const reads of this.#partitions.values()) reads.lastCommit = undefined;
+  }
+
   /** Notes the topics before the consumer joins its group. Only the first note of a topic counts. */
   noteTopics(topics: readonly TopicMetadata[], areAll: boolean): void {
     if (this.#hasAllTopics) return;

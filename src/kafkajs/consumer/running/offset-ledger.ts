@@ -55,7 +55,10 @@ export class OffsetLedger {
     this.#run = run;
     this.queue = new CommitQueue(run.core, (partition) => this.#onStored(partition));
     this.queue.startRenewals();
-    run.core.onStartToSave = () => this.#inBackground(this.#commitOwed(false));
+    run.core.onStartToSave = () =>
+      run.settings.autoCommit
+        ? this.#inBackground(this.#commitOwed(false))
+        : this.queue.saveStarts();
     this.#lastCommitMs = this.#nowMs();
   }
 
