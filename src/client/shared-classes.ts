@@ -3,9 +3,8 @@
  * or the test kit's network. If a consumer did not recognize the outage of a registry in the error of another copy's
  * codec, it could skip a valid record. Each entry point that takes topics imports this file.
  */
-import { MoldauError } from "../core/errors.ts";
+import "./shared-network-errors.ts";
 import { shareClasses } from "../core/package-copies.ts";
-import { NetworkError, TlsError } from "../platform/network.ts";
 import { RegistryRefusal } from "../schemas/registry-client.ts";
 import { SchemaProblem, UnusableSchema } from "../schemas/schema-problem.ts";
 import { SaslError } from "../security/sasl/sasl-error.ts";
@@ -48,8 +47,6 @@ shareClasses({
   GroupError,
   Headers,
   KafkaError,
-  MoldauError,
-  NetworkError,
   OffsetCommitError,
   OffsetError,
   PartitionError,
@@ -63,7 +60,6 @@ shareClasses({
   SchemaProblem,
   SessionError,
   TimeoutError,
-  TlsError,
   TopicMismatch,
   TransactionError,
   UnsupportedError,

@@ -5,7 +5,6 @@ import { environmentVariable } from "../environment.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
 import { translateError } from "../errors/translate.ts";
 import { numberOr } from "../number-option.ts";
-import type { Timeouts } from "./timeouts.ts";
 
 /** How often a failed call is repeated, and after which pauses. Times are in milliseconds. */
 export interface RetryOptions {
@@ -79,7 +78,11 @@ export function totalPauseMs(retry: Retry): number {
  * How long a call of kafkajs can last. It repeats the call as `retry` says, and within each attempt its connections and
  * metadata as the `retry` of the `Kafka` says.
  */
-export function retryLimits(retry: Retry, ofKafka: Retry, timeouts: Timeouts): RetryLimits {
+export function retryLimits(
+  retry: Retry,
+  ofKafka: Retry,
+  timeouts: { readonly connectionMs: number; readonly loginMs: number; readonly requestMs: number },
+): RetryLimits {
   const { requestMs, connectionMs } = timeouts;
   const retries = Math.max(0, retry.retries);
   const usualMs = Math.max(totalPauseMs(retry), totalPauseMs(ofKafka));

@@ -5,7 +5,7 @@ import type { Logger } from "../logger.ts";
 import { CallResult, type FailedPartition } from "./call-result.ts";
 import { PendingCalls } from "./pending-calls.ts";
 import type { QueueSizes } from "./queue-sizes.ts";
-import type { SendCall, TopicRecords } from "./send-call.ts";
+import type { Partitioned, SendCall, TopicRecords } from "./send-call.ts";
 import type { TopicPartitions } from "./topic-partitions.ts";
 import type { PartitionerArgs, RecordMetadata } from "./types.ts";
 
@@ -22,14 +22,6 @@ interface TopicCalls {
   readonly writing: PendingCalls;
   /** Resolves when the calls that `writing` has now are settled. */
   settled: Promise<void>;
-}
-
-/** The records of a call for one topic, by partition. */
-export interface Partitioned {
-  readonly topic: string;
-  readonly partitions: ReadonlyMap<number, SetRecord[]>;
-  /** The partitioner's result for each message whose partition the cached metadata does not have. */
-  readonly missing: readonly string[] | undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { addressText } from "../../wire/address.ts";
 import { connectionEvents, type Instrumentation } from "../instrumentation.ts";
-import type { Partitioned } from "./message-writer.ts";
+import type { Partitioned } from "./send-call.ts";
 
 const { REQUEST_QUEUE_SIZE } = connectionEvents("producer");
 

@@ -29,6 +29,14 @@ export interface TopicRecords {
   readonly records: SetRecord[];
 }
 
+/** The records of a call for one topic, by partition. */
+export interface Partitioned {
+  readonly topic: string;
+  readonly partitions: ReadonlyMap<number, SetRecord[]>;
+  /** The partitioner's result for each message whose partition the cached metadata does not have. */
+  readonly missing: readonly string[] | undefined;
+}
+
 /** By the numbers of `CompressionTypes`. */
 const codecs: readonly CompressionCodec[] = ["none", "gzip", "snappy", "lz4", "zstd"];
 const TIMEOUT_MS = 30_000;
