@@ -81,7 +81,7 @@ export function totalPauseMs(retry: Retry): number {
 export function retryLimits(
   retry: Retry,
   ofKafka: Retry,
-  timeouts: { readonly connectionMs: number; readonly loginMs: number; readonly requestMs: number },
+  timeouts: { readonly connectionMs: number; readonly requestMs: number },
 ): RetryLimits {
   const { requestMs, connectionMs } = timeouts;
   const retries = Math.max(0, retry.retries);
