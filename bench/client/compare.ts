@@ -109,11 +109,12 @@ class Comparison {
   async warmUp(clients: readonly BenchClient[]): Promise<void> {
     const what = { valueBytes: WARM_UP_VALUE_BYTES, json: false, records: WARM_UP_RECORDS };
     await fillTopic(this.#broker.port, await this.#emptyTopic(), what);
+    const warming = clients.filter(({ kind }) => kind !== "javascript");
     for (const row of this.#options.rows.filter(({ isBrokerBound }) => isBrokerBound)) {
-      for (const client of clients.filter(
-        ({ kind, loads }) => kind !== "javascript" && loads.includes(row.load),
-      ))
-        await this.measure(client, row);
+      // Apache Kafka gets faster for more than 100,000 small requests.
+      const turns = row.load === "single" ? [...warming, ...warming] : warming;
+      for (const client of turns)
+        if (client.loads.includes(row.load)) await this.measure(client, row);
     }
   }
 
