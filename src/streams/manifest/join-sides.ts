@@ -1,5 +1,5 @@
 /** A join stores values as "left" and "right", so its rows stay valid only while the sides stay the same. */
-import { allInputsOf, type Step } from "../topology/graph.ts";
+import { recordInputsOf, type Step } from "../topology/graph.ts";
 import type { Plan } from "../topology/plan.ts";
 import type { InternalTopic } from "./manifest.ts";
 
@@ -45,8 +45,7 @@ function topicsFeeding(last: Step, all: readonly InternalTopic[]): string[] {
     const store = all.find(({ role, name }) => role === "changelog" && name === step.id);
     const topic = store?.topic ?? step.declared?.name;
     if (topic !== undefined) topics.add(topic);
-    else if (step.kind === "lookup") steps.add(step.inputs[0]!);
-    else for (const input of allInputsOf(step)) steps.add(input);
+    else for (const input of recordInputsOf(step)) steps.add(input);
   }
   return [...topics].sort();
 }

@@ -1,5 +1,5 @@
 /** Where the rows of an internal topic come from, and where its records go. */
-import { allInputsOf, type Step } from "../topology/graph.ts";
+import { allInputsOf, recordInputsOf, type Step } from "../topology/graph.ts";
 import type { Plan } from "../topology/plan.ts";
 import { tableViewsOf } from "./derived-tables.ts";
 import type { InternalTopic } from "./manifest.ts";
@@ -17,8 +17,8 @@ export function withLineage(
     return { ...topic, feeds: [...feeds].sort() };
   }
   // A table that is only looked up does not determine the partition of a row.
-  const inputs = topicsBefore(step, all, ({ kind, inputs }) =>
-    kind === "lookup" ? inputs.slice(0, 1) : inputs,
+  const inputs = topicsBefore(step, all, (next) =>
+    recordInputsOf(next).filter((input) => input !== next.remote),
   );
   return { ...topic, inputs, tables: tableViewsOf(step, all) };
 }
@@ -29,9 +29,7 @@ export function upstreamTopics(
   changelog: InternalTopic,
   all: readonly InternalTopic[],
 ): string[] {
-  return topicsBefore(findStep(plan, changelog), all, (step) =>
-    step.kind === "lookup" ? step.inputs.slice(0, 1) : allInputsOf(step),
-  );
+  return topicsBefore(findStep(plan, changelog), all, recordInputsOf);
 }
 
 function findStep(plan: Plan, { role, name }: InternalTopic): Step {

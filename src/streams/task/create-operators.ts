@@ -31,7 +31,7 @@ function connected<T extends Operator>(operator: T): T {
 }
 
 /** Whether the bounds or due rows of a step must be checked before each job. */
-export function needsTime({ kind, inputs, usesTime, feedsTime, order }: Step): boolean {
-  if (usesTime === true || kind === "subscriptions") return true;
+export function needsTime({ traits, inputs, feedsTime, order }: Step): boolean {
+  if (traits.usesTime || traits.committed === "both") return true;
   return inputs.length > 0 && (feedsTime || order.feedsSorter);
 }

@@ -5,8 +5,9 @@ import { upstreamOf, type Step } from "../topology/graph.ts";
 /** The topics of the tables that are looked up after `mapAsync`. */
 export function deferredTopics(steps: readonly Step[]): string[] {
   const lookups = steps.filter(
-    ({ kind, inputs }) =>
-      kind === "lookup" && upstreamOf(inputs.slice(0, 1)).some((step) => step.kind === "mapAsync"),
+    ({ traits, inputs }) =>
+      traits.passes === "first" &&
+      upstreamOf(inputs.slice(0, 1)).some((step) => step.traits.emits === "lagging"),
   );
   return lookups.flatMap(({ inputs }) => topicsBefore(inputs.slice(1)));
 }
@@ -25,7 +26,7 @@ export function canOvertakeDeferred(steps: readonly Step[]): boolean {
       step.inputs.length === 0
         ? !getsDeferred(step)
         : step.inputs.some((input) => immediate.has(input));
-    if (isImmediate && step.kind !== "mapAsync") immediate.add(step);
+    if (isImmediate && step.traits.emits !== "lagging") immediate.add(step);
   }
   return [...immediate].some(getsDeferred);
 }

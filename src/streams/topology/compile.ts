@@ -155,8 +155,8 @@ function planStage(graph: Graph, steps: readonly Step[]): StagePlan {
     if (step.inputs.length > 0 || topic === undefined) return [];
     // A versioned table uses time only for its own history.
     const movesTime = steps.some(
-      ({ inputs, kind, feedsTime, usesTime }) =>
-        inputs.includes(step) && (feedsTime || (usesTime === true && kind !== "table")),
+      ({ inputs, kind, feedsTime, traits }) =>
+        inputs.includes(step) && (feedsTime || (traits.usesTime && kind !== "table")),
     );
     const kind = declared ? "source" : "repartition";
     return [{ topic, kind, isTable: tables.includes(topic), movesTime, declared }];

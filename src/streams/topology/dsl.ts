@@ -78,7 +78,7 @@ const graceOptions = declareOptions({
   graceMs: requiredMs,
   keepRows: flag().or(false),
 });
-const lookupOptions = declareOptions({ inOrder: flag().or(false) });
+const lookupOptions = declareOptions({ inOrder: flag() });
 const holdOptions = declareOptions({ name: text().required(), holdMs: requiredMs });
 const byOptions = declareOptions({ by: callback<GivenRowCallback>().required() });
 const joinOptions = declareOptions({
@@ -190,7 +190,7 @@ export class StreamHandle extends Handle {
       kind: "table",
       name,
       ...tableStore(codec),
-      needsOrder: { affects: "results", codecs: [codec] },
+      inputCodecs: [codec],
       create: (place) =>
         place.order.goesByTime ? new NewestTable(place, codec) : new StoredTable(place, codec),
     });
@@ -247,14 +247,14 @@ export class StreamHandle extends Handle {
     checkTable(table);
     const hasGrace = options !== undefined && !("inOrder" in Object(options));
     const grace = hasGrace ? graceOptions.read(options) : undefined;
-    const isStrict = !hasGrace && lookupOptions.read(options).inOrder;
+    const inOrder = hasGrace ? undefined : lookupOptions.read(options).inOrder;
     const stream = grace === undefined ? this : this.#delayed(table, grace);
-    const usesTime = table.rows.historyMs !== undefined;
     const step = stream.add(
       {
         kind: "lookup",
-        usesTime,
-        needsOrder: { affects: "results", codecs: [this.codec, table.codec], isStrict },
+        variant: { isVersioned: table.rows.historyMs !== undefined },
+        inputCodecs: [this.codec, table.codec],
+        inOrder,
         create: (place) => new Lookup(place, grace?.keepRows === true),
       },
       table.step,
@@ -289,7 +289,8 @@ export class StreamHandle extends Handle {
       kind: "aggregate",
       name,
       ...tableStore(fold.codec),
-      needsOrder: { affects: fold === counting ? "updates" : "results", codecs: [this.codec] },
+      variant: { isCount: fold === counting },
+      inputCodecs: [this.codec],
       create: (place) => new Aggregate(place, fold),
     });
     return new TableHandle(this.graph, step, fold.codec);
@@ -301,8 +302,7 @@ export class StreamHandle extends Handle {
     return this.add({
       kind,
       name,
-      usesTime: true,
-      hasOnTimer: kind === "process" && steps.onTimer !== undefined,
+      variant: { hasOnTimer: steps.onTimer !== undefined },
       stores: [{ slotBytes: "any" }, ...(hasWallTimers ? [WALL_TIMER_STORE] : [])],
       format: { value: state.name, input: this.codec.name },
       create: (place) => new Process(place, { steps, state, input: this.codec, hasWallTimers }),
@@ -314,11 +314,11 @@ export class StreamHandle extends Handle {
     return this.add({
       kind: "window",
       name,
-      usesTime: true,
       stores: [{ slotBytes: windowSlotBytes(windows) }],
       format: { window: kind, ...sizes, value: fold.codec.name },
       settings: { graceMs, keepMs },
-      needsOrder: { affects: fold === counting ? "updates" : "results", codecs: [this.codec] },
+      variant: { isCount: fold === counting },
+      inputCodecs: [this.codec],
       create(place) {
         if (windows.kind === "session") return new SessionWindow(place, { windows, fold, keepMs });
         if (windows.kind === "sliding" && fold === counting)
@@ -348,7 +348,7 @@ export class StreamHandle extends Handle {
         kind: "streamJoin",
         name,
         sides: { left: this.step, right: other.step },
-        usesTime: true,
+        variant: { isOuter: type !== "inner" },
         stores: [{ slotBytes: JOIN_SLOT_BYTES }],
         format: { type, ...reach, left: left.name, right: right.name },
         settings: { graceMs },
@@ -429,7 +429,7 @@ export class TableHandle extends QueryHandle {
       inputs: [changes],
       key: stringKeys,
       ...tableStore(fold.codec),
-      needsOrder: { affects: "updates", codecs: [pairCodec(this.codec, this.codec)] },
+      inputCodecs: [pairCodec(this.codec, this.codec)],
       create: (place) => new Regroup(place, fold),
     });
     return new TableHandle(this.graph, step, fold.codec);
@@ -470,7 +470,7 @@ export class TableHandle extends QueryHandle {
         {
           ...join,
           kind: "tableJoin",
-          needsOrder: { affects: "updates", codecs: [this.codec, other.codec] },
+          inputCodecs: [this.codec, other.codec],
           create: (place) => new TableJoin(place, codec, type),
         },
         other.step,
@@ -485,7 +485,7 @@ export class TableHandle extends QueryHandle {
       {
         ...join,
         kind: "foreignKeyJoin",
-        needsOrder: { affects: "updates", codecs: [this.codec, pairCodec(rawCodec, other.codec)] },
+        inputCodecs: [this.codec, pairCodec(rawCodec, other.codec)],
         create: (place) => new ForeignKeyJoin(place, codec, type, foreignKey),
       },
       this.#responses(name, other, foreignKey),
@@ -507,7 +507,7 @@ export class TableHandle extends QueryHandle {
         name,
         suffix: "-subscriptions",
         inputs: [right.step, requests],
-        needsOrder: { affects: "updates", codecs: [right.codec, rawCodec] },
+        inputCodecs: [right.codec, rawCodec],
         key: right.step.key,
         stores: [{ slotBytes: "any" }],
       },
@@ -527,7 +527,6 @@ function holdStep(
   return {
     kind: "hold",
     name,
-    usesTime: true,
     stores: [{ slotBytes: TIMED_SLOT_BYTES }],
     format: { holds: Holder === Delay ? "records" : "updates", value: codec.name },
     settings: { holdMs },

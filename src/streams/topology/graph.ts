@@ -5,7 +5,8 @@ import type { AnyCodec, RowCodec } from "../operators/row-codec.ts";
 import { Receiver } from "../operators/source.ts";
 import type { StoreSpec } from "../state/state.ts";
 import type { StepKind, StepSettings } from "./description.ts";
-import type { OrderNeed, StepOrder } from "./step-order.ts";
+import type { StepOrder } from "./step-order.ts";
+import { traitsOf, type StepTraits, type StepVariant } from "./step-traits.ts";
 import { invalidTopology } from "./topology-error.ts";
 
 const UNPLANNED: StepOrder = {
@@ -45,15 +46,17 @@ export interface NewStep {
   readonly format?: StepSettings;
   /** Settings that may change between runs. */
   readonly settings?: StepSettings;
-  readonly usesTime?: boolean;
-  /** Whether it is a `process` whose timers can emit results. */
-  readonly hasOnTimer?: boolean;
-  readonly needsOrder?: OrderNeed;
+  readonly variant?: StepVariant;
+  /** How the values of each input are stored while they wait in a sorter. */
+  readonly inputCodecs?: readonly RowCodec[];
+  /** The option of a lookup. */
+  readonly inOrder?: boolean | undefined;
   readonly create: (place: Place) => Operator;
 }
 
 export interface Step extends NewStep {
   readonly id: string;
+  readonly traits: StepTraits;
   feedsTime: boolean;
   /** The step's role in ordering. It is set when the program is compiled. */
   order: StepOrder;
@@ -92,8 +95,10 @@ export class Graph {
       );
     }
     const id = "name" in given ? this.#claim(given) : `${given.kind}:${this.steps.length}`;
-    const step = { ...given, id, feedsTime: false, order: UNPLANNED };
-    if (step.usesTime === true) markTimeInputs(step);
+    const traits = traitsOf(given.kind, given.variant);
+    const step = { ...given, id, traits, feedsTime: false, order: UNPLANNED };
+    if (traits.usesTime)
+      for (const input of reachable(recordInputsOf(step), recordInputsOf)) input.feedsTime = true;
     this.steps.push(step);
     return step;
   }
@@ -157,18 +162,21 @@ export function allInputsOf({ inputs, remote }: NewStep): readonly Step[] {
 
 /** The steps and all steps upstream of them in their stage. */
 export function upstreamOf(steps: readonly Step[]): Step[] {
-  const found = new Set(steps);
-  for (const step of found) for (const input of step.inputs) found.add(input);
-  return [...found];
+  return [...reachable(steps, ({ inputs }) => inputs)];
 }
 
-function markTimeInputs(step: Step): void {
-  // A lookup takes its time only from its stream.
-  for (const input of step.kind === "lookup" ? step.inputs.slice(0, 1) : allInputsOf(step)) {
-    if (input.feedsTime) continue;
-    input.feedsTime = true;
-    markTimeInputs(input);
-  }
+/** The inputs whose records pass through a step, also across a repartition. */
+export function recordInputsOf(step: Step): readonly Step[] {
+  return step.traits.passes === "first" ? step.inputs.slice(0, 1) : allInputsOf(step);
+}
+
+export function reachable(
+  first: readonly Step[],
+  next: (step: Step) => readonly Step[],
+): Set<Step> {
+  const found = new Set(first);
+  for (const step of found) for (const input of next(step)) found.add(input);
+  return found;
 }
 
 function checkName(name: unknown, what: string): asserts name is string {

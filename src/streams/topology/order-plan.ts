@@ -1,18 +1,7 @@
 /** Decides which steps get a sorter, so that their results do not depend on the speed of tasks. */
 import { murmur2OfText } from "../../core/murmur2.ts";
-import type { StepKind } from "./description.ts";
-import { allInputsOf, upstreamOf, type Step } from "./graph.ts";
+import { allInputsOf, reachable, recordInputsOf, upstreamOf, type Step } from "./graph.ts";
 import type { SortedSide, SorterPlan, StepOrder } from "./step-order.ts";
-
-const TABLES: readonly StepKind[] = [
-  "table",
-  "aggregate",
-  "regroup",
-  "tableJoin",
-  "foreignKeyJoin",
-];
-/** These steps emit their results as stream time passes. */
-const SELF_SORTING: readonly StepKind[] = ["process", "distinct", "final"];
 
 /** The steps must be in topological order. */
 export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
@@ -28,7 +17,7 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
   const sorted: Step[] = [];
   for (const step of steps) {
     if (
-      step.needsOrder &&
+      step.inputCodecs &&
       needsOrder.has(step) &&
       (waitsForResults(step) || lacksOrder(step, unordered))
     )
@@ -58,7 +47,7 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
           (earlier) => isTableChange(earlier) || earlier.kind === "process",
         ),
         hasDelayedTable:
-          step.kind === "lookup" &&
+          step.traits.passes === "first" &&
           !waitsForResults(step) &&
           step.inputs.slice(1).some(hasDelayedResults),
         goesByTime: goesByTime(step, sorted.includes(step)),
@@ -67,87 +56,66 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
   );
 }
 
-function dependsOnOrder({ kind, needsOrder, inputs }: Step): boolean {
-  if (kind === "updates") {
-    // A versioned table emits no change for a version that a newer one has overtaken.
-    const table = findBackingTable(inputs[0]!);
-    return table?.kind === "table" && table.usesTime === true;
-  }
-  return needsOrder?.affects === "results" || kind === "process" || kind === "distinct";
+function dependsOnOrder({ kind, traits, inputs }: Step): boolean {
+  if (kind === "updates") return findBackingTable(inputs[0]!)?.traits.usesTime === true;
+  return traits.needs === "results" || (traits.needs === "history" && kind !== "hold");
 }
 
-function isStrict({ needsOrder }: Step): boolean {
-  return needsOrder?.isStrict === true;
+function isStrict({ inOrder }: Step): boolean {
+  return inOrder === true;
 }
 
 /** Whether a step, or one upstream of it, keeps results until later input releases them. */
 function hasDelayedResults(step: Step): boolean {
-  return [...reachable([step], allInputsOf)].some(
-    ({ kind, format, hasOnTimer }) =>
-      hasOnTimer === true ||
-      kind === "final" ||
-      kind === "hold" ||
-      (kind === "streamJoin" && format?.["type"] !== "inner"),
-  );
-}
-
-function reachable(first: readonly Step[], next: (step: Step) => readonly Step[]): Set<Step> {
-  const found = new Set(first);
-  for (const step of found) for (const input of next(step)) found.add(input);
-  return found;
+  return [...reachable([step], allInputsOf)].some(({ traits }) => traits.defers !== "never");
 }
 
 /** Whether records reach these steps with a delay, through a repartition or `mapAsync`. */
 function areDelayed(steps: readonly Step[]): boolean {
-  return upstreamOf(steps).some(({ kind }) => kind === "receive" || kind === "mapAsync");
+  return upstreamOf(steps).some(
+    ({ traits }) => traits.emits === "mixed" || traits.emits === "lagging",
+  );
 }
 
-function lacksOrder({ kind, inputs, usesTime }: Step, unordered: ReadonlySet<Step>): boolean {
+function lacksOrder({ inputs, traits }: Step, unordered: ReadonlySet<Step>): boolean {
   if (inputs.length === 1) return unordered.has(inputs[0]!);
-  if (kind !== "lookup") return areDelayed(inputs);
+  if (traits.passes === "all") return areDelayed(inputs);
   if (areDelayed(inputs.slice(1))) return true;
   // A versioned table serves records in any order, and the task lets any table wait for `mapAsync`.
-  return usesTime !== true && upstreamOf(inputs).some((step) => step.kind === "receive");
+  return !traits.usesTime && upstreamOf(inputs).some((step) => step.traits.emits === "mixed");
 }
 
 function emitsUnordered(step: Step, unordered: ReadonlySet<Step>): boolean {
-  if (step.kind === "receive") return true;
-  if (SELF_SORTING.includes(step.kind)) return false;
+  if (step.traits.emits === "mixed") return true;
+  if (step.traits.emits === "sorted") return false;
   const inputs = recordInputsOf(step);
   return inputs.length > 1 ? areDelayed(inputs) : inputs.some((input) => unordered.has(input));
 }
 
-/** The inputs whose records pass through a step. */
-function recordInputsOf(step: Step): readonly Step[] {
-  return step.kind === "lookup" ? step.inputs.slice(0, 1) : allInputsOf(step);
-}
-
 /** The steps that the records of the first input have passed, since time last released them. */
 function stepsBefore({ inputs }: Step): Step[] {
-  const earlier = (step: Step) => (SELF_SORTING.includes(step.kind) ? [] : recordInputsOf(step));
+  const earlier = (step: Step) => (step.traits.emits === "sorted" ? [] : recordInputsOf(step));
   return [...reachable(inputs.slice(0, 1), earlier)];
 }
 
 /** A stream with tombstones also starts with a step of the kind `updates`. */
-function isTableChange({ kind }: Step): boolean {
-  return kind === "updates" || TABLES.includes(kind);
+function isTableChange({ traits }: Step): boolean {
+  return traits.output === "changes" || traits.output === "table";
 }
 
 function goesByTime(step: Step, hasSorter: boolean): boolean {
-  if (step.needsOrder?.affects !== "results") return false;
+  if (step.traits.needs !== "results") return false;
   // The table moves on while a producer, a window or a timer delays a record.
-  if (step.kind === "lookup") return true;
+  if (step.traits.passes === "first") return true;
   const before = stepsBefore(step);
-  const mayBeOvertaken =
-    hasSorter ||
-    before.some(({ kind, format }) => kind === "streamJoin" && format?.["type"] !== "inner");
+  const mayBeOvertaken = hasSorter || before.some(({ traits }) => traits.defers === "outOfOrder");
   return mayBeOvertaken && !before.some(isTableChange);
 }
 
 /** The step that stores the rows if `step` is a table, or a view of one. */
 function findBackingTable(step: Step): Step | undefined {
-  if (step.kind === "filter" || step.kind === "map") return findBackingTable(step.inputs[0]!);
-  return TABLES.includes(step.kind) ? step : undefined;
+  if (step.traits.output === "view") return findBackingTable(step.inputs[0]!);
+  return step.traits.output === "table" ? step : undefined;
 }
 
 function planSortedSides(
@@ -156,11 +124,11 @@ function planSortedSides(
   waitsForResults: boolean,
 ): SortedSide[] {
   return step.inputs.map((input, side) => {
-    const codec = step.needsOrder!.codecs[side]!;
+    const codec = step.inputCodecs![side]!;
     const isAwaited =
       waitsForResults && hasDelayedResults(input) && !(isStrict(step) && side === 0);
     if (findBackingTable(input) !== undefined)
-      return { kind: step.usesTime === true ? "versioned" : "table", codec, isAwaited };
+      return { kind: step.traits.usesTime ? "versioned" : "table", codec, isAwaited };
     return {
       kind: unordered.has(input) || isStrict(step) || isAwaited ? "unordered" : "ordered",
       codec,
@@ -176,14 +144,14 @@ function planSortedSides(
  */
 function sorterName(step: Step, sorted: readonly Step[]): Pick<SorterPlan, "store" | "owner"> {
   const hash = (text: string): string => (murmur2OfText(text) >>> 0).toString(36);
-  const codecs = step.needsOrder!.codecs.map(({ name }) => name).join();
+  const codecs = step.inputCodecs!.map(({ name }) => name).join();
   if (step.name !== undefined)
     return { store: `${step.id}-order-${hash(codecs)}`, owner: step.name };
   const table = findBackingTable(step.inputs[1]!)!;
   const sources = upstreamSourceNames(step);
   const alike = sorted.filter(
     (other) =>
-      other.kind === "lookup" &&
+      other.traits.passes === "first" &&
       findBackingTable(other.inputs[1]!) === table &&
       upstreamSourceNames(other) === sources,
   );

@@ -58,12 +58,11 @@ export class SourceSteps {
       name: topic.name,
       inputs: [source],
       key: source.key,
-      usesTime: true,
+      variant: { isVersioned: true },
       stores: [{ slotBytes: 0 }, HISTORY_STORE],
       format: { value: codec.name, versioned: true },
       settings: { historyMs },
-      // A version that arrives after a newer one is not passed on to the tables derived from it.
-      needsOrder: { affects: "updates", codecs: [codec] },
+      inputCodecs: [codec],
       create: (place) =>
         new VersionedTable(place, { codec, historyMs, hasTimeInValues: time !== undefined }),
     });

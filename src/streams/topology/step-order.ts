@@ -1,19 +1,5 @@
 import type { RowCodec } from "../operators/row-codec.ts";
 
-/** How the order of its records matters to a step. */
-export interface OrderNeed {
-  /**
-   * Whether order affects the final results or only the updates. With `updates`, the final rows are the same
-   * in any order, as for a count. Such a step needs order only if a downstream step depends on its
-   * intermediate rows.
-   */
-  readonly affects: "results" | "updates";
-  /** Whether a lookup also waits for the open windows and timers upstream of it. */
-  readonly isStrict?: boolean;
-  /** How the values of each input are stored while they wait. */
-  readonly codecs: readonly RowCodec[];
-}
-
 export interface SortedSide {
   /**
    * - `unordered`: records from several tasks, which are sorted by time.
