@@ -42,10 +42,12 @@ export type {
   TopologyDescription,
 } from "./topology/description.ts";
 export {
+  calendar,
   hopping,
   session,
   sliding,
   tumbling,
+  type CalendarWindows,
   type HoppingWindows,
   type SessionWindows,
   type SlidingWindows,

@@ -22,16 +22,19 @@ export interface WindowSettings<W extends Windows> {
 const FIRST = int32(0);
 
 export function windowSlotBytes({ kind }: Windows): number {
-  return kind === "session" ? 16 : TIMED_SLOT_BYTES;
+  return kind === "session" || kind === "calendar" ? 16 : TIMED_SLOT_BYTES;
 }
 
 /** The slot of a window has the same format as in the changelogs of Kafka Streams. */
 export function windowSlot({ kind }: Windows, start: number, end: number): ByteString {
+  // The end is stored, so that a window still closes if the rules of its time zone change.
+  if (kind === "calendar") return int64(start) + int64(end);
   return kind === "session" ? int64(end) + int64(start) : int64(start) + FIRST;
 }
 
 export function windowExtent(windows: Windows, slot: ByteString): Extent {
   const first = int64At(slot, 0);
+  if (windows.kind === "calendar") return { start: first, end: int64At(slot, 8) };
   return windows.kind === "session"
     ? { start: int64At(slot, 8), end: first }
     : { start: first, end: first + windows.sizeMs };

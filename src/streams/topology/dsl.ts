@@ -4,6 +4,7 @@ import { declareOptions } from "../../client/options/options.ts";
 import { codecOf } from "../../client/topics/codec.ts";
 import { shareDigitsIfSpread } from "../../client/topics/json-numbers.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
+import { CalendarWindow } from "../operators/calendar-window.ts";
 import { rowCallback, type GivenRowCallback } from "../operators/callback.ts";
 import {
   ForeignKeyJoin,
@@ -206,10 +207,10 @@ export class StreamHandle extends Handle {
   }
 
   window(windows: Windows, options?: object) {
-    if (!["tumbling", "hopping", "sliding", "session"].includes(windows?.kind)) {
+    if (!["tumbling", "hopping", "sliding", "session", "calendar"].includes(windows?.kind)) {
       throw invalidTopology(
         "window() lacks its windows",
-        "Give it tumbling(…), hopping(…), sliding(…) or session(…).",
+        "Give it tumbling(…), hopping(…), sliding(…), session(…) or calendar(…).",
       );
     }
     const { late, keepMs } = windowOptions.read(options);
@@ -320,6 +321,8 @@ export class StreamHandle extends Handle {
       variant: { isCount: fold === counting },
       inputCodecs: [this.codec],
       create(place) {
+        if (windows.kind === "calendar")
+          return new CalendarWindow(place, { windows, fold, keepMs });
         if (windows.kind === "session") return new SessionWindow(place, { windows, fold, keepMs });
         if (windows.kind === "sliding" && fold === counting)
           return new SlidingCount(place, { windows, fold, keepMs });

@@ -1,5 +1,6 @@
-import { whole } from "../../client/options/kinds.ts";
+import { oneOf, text, whole } from "../../client/options/kinds.ts";
 import { declareOptions } from "../../client/options/options.ts";
+import { Calendar } from "./calendar.ts";
 import { invalidTopology } from "./topology-error.ts";
 
 /** The largest timestamp and duration. Sums of a few of them are still safe integers. */
@@ -29,8 +30,16 @@ export interface SessionWindows {
   readonly graceMs: number;
 }
 
+/** The days, weeks or months of a time zone. */
+export interface CalendarWindows {
+  readonly kind: "calendar";
+  readonly unit: "day" | "week" | "month";
+  readonly timeZone: string;
+  readonly graceMs: number;
+}
+
 /** Any kind of windows. A window accepts records for `graceMs` of stream time after its end. */
-export type Windows = HoppingWindows | SlidingWindows | SessionWindows;
+export type Windows = HoppingWindows | SlidingWindows | SessionWindows | CalendarWindows;
 
 export const spanMs = whole({ max: TIME_MS_MAX });
 export const positiveMs = whole({ min: 1, max: TIME_MS_MAX });
@@ -64,6 +73,25 @@ export function hopping(options: {
 /** A window `[start, start + sizeMs]` for each set of a key's records that are at most `sizeMs` apart (KIP-450). */
 export function sliding(options: { sizeMs: number; graceMs: number }): SlidingWindows {
   return { kind: "sliding", ...declareOptions({ sizeMs, graceMs }).read(options) };
+}
+
+/** Windows `[start, end)` from midnight to midnight in a time zone such as `"Europe/Berlin"`. Weeks start on Monday. */
+export function calendar(options: {
+  unit: "day" | "week" | "month";
+  timeZone: string;
+  graceMs: number;
+}): CalendarWindows {
+  const unit = oneOf("day", "week", "month").required();
+  const read = declareOptions({ unit, timeZone: text().required(), graceMs }).read(options);
+  try {
+    new Calendar(read.unit, read.timeZone).periodOf(0);
+  } catch {
+    throw invalidTopology(
+      `there is no time zone "${read.timeZone}"`,
+      'Give a name of the IANA database, such as "Europe/Berlin" or "UTC".',
+    );
+  }
+  return { kind: "calendar", ...read };
 }
 
 /** Windows `[first, last]` in which each record of a key is at most `gapMs` from the next. */
