@@ -154,8 +154,10 @@ export type {
   InstanceStatus,
   StreamFailure,
   StreamFigures,
+  StreamHealth,
   StreamInstance,
   StreamProgram,
+  StreamStall,
   StreamStep,
   StreamTask,
 } from "./admin/stream-programs/program-types.ts";

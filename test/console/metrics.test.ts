@@ -6,6 +6,7 @@ import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metri
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster, WITH_AUTHORIZER } from "./console.fixture.ts";
+import { startWindows } from "../streams/programs/trouble.fixture.ts";
 
 const documented = new Map(
   Array.from(
@@ -29,6 +30,7 @@ before(async () => {
     { entity: { user: null }, quotas: { producer_byte_rate: 1_000_000 } },
   ]);
   await cluster.kafka.admin.createTopic({ name: "orders", partitions: 2 });
+  await (await startWindows(cluster, "revenue")).running.close();
 });
 
 after(() => cluster?.close());
@@ -79,7 +81,7 @@ test("a scrape returns the documented metrics", async () => {
   for await (const _record of consumer);
   await consumer.close();
   const { kinds, labels, text } = await eventually(cluster.clock, "figures of the group", scrape, {
-    holds: (found) => found.labels.has("moldau_group_lag_records"),
+    holds: (found) => found.text.includes('moldau_group_lag_records{group="billing"'),
   });
   for (const [name, { kind, labels: wanted }] of documented) {
     assert.equal(kinds.get(name), kind, name);

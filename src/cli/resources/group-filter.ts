@@ -4,6 +4,7 @@ import type { kafkaConsumerGroups } from "../specs/kafka.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../../core/nearest-word.ts";
 import type { Paint } from "../terminal/terminal.ts";
+import { HEALTH_LEVELS } from "../../client/admin/stream-programs/health-levels.ts";
 
 type States = NonNullable<ListGroupsOptions["states"]>;
 type Types = NonNullable<ListGroupsOptions["types"]>;
@@ -65,4 +66,12 @@ export function stateColor(state: string): keyof Paint | undefined {
     default:
       return "yellow";
   }
+}
+
+const LEVEL_COLORS = { error: "red", warning: "yellow", info: "dim", ok: "green" } as const;
+
+/** The colour of the state of a stream program. */
+export function healthColor(state: string | undefined): keyof Paint {
+  const [, level = "info"] = Object.entries(HEALTH_LEVELS).find(([name]) => name === state) ?? [];
+  return LEVEL_COLORS[level];
 }

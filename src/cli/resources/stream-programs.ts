@@ -14,14 +14,37 @@ import {
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { namesMatching } from "../parsing/name-patterns.ts";
+import type { StreamHealth } from "../../client/admin/stream-programs/program-types.ts";
+import { readHealth } from "../../client/admin/stream-programs/describe-program.ts";
 
-export type ListedGroup = Pick<GroupListing, "group" | "type" | "state" | "protocolType">;
+export interface ListedGroup extends Pick<
+  GroupListing,
+  "group" | "type" | "state" | "protocolType"
+> {
+  readonly health?: StreamHealth | undefined;
+}
+
+const HEALTH_CALL = { timeoutMs: 10_000 };
 
 /** How a program is shown whose group has expired. */
 export const WITHOUT_GROUP = { type: "Classic", state: "Empty" } as const;
 
-/** Streams groups and the groups of programs. */
+/** Streams groups, and the groups of programs with their health. */
 export async function listStreams(
+  cluster: Cluster,
+  filter: ListGroupsOptions,
+): Promise<readonly ListedGroup[]> {
+  const listed = await listStreamsGroups(cluster, filter);
+  return Promise.all(
+    listed.map(async (row) =>
+      row.type === "Streams"
+        ? row
+        : { ...row, health: await readHealth(cluster, row.group, HEALTH_CALL) },
+    ),
+  );
+}
+
+async function listStreamsGroups(
   cluster: Cluster,
   filter: ListGroupsOptions = {},
 ): Promise<readonly ListedGroup[]> {
@@ -50,7 +73,7 @@ export async function streamsNames(
   return namesMatching(
     "group",
     args,
-    (await listStreams(cluster)).map(({ group }) => group),
+    (await listStreamsGroups(cluster)).map(({ group }) => group),
   );
 }
 

@@ -9,7 +9,7 @@ import {
   text,
   type ItemOf,
 } from "./shape.ts";
-import { streamProgram } from "./stream-program.ts";
+import { streamHealth, streamProgram } from "./stream-program.ts";
 
 const lagIsUpperBound = optional(boolean("true if the lag counts offsets, not only records"));
 
@@ -21,6 +21,7 @@ export const groupShape = shape("Group", "one group of moldau group list", {
   members: nullable(integer("null in a plain table")),
   lag: nullable(integer("uncommitted records of all partitions")),
   lagIsUpperBound,
+  health: optional(streamHealth),
 });
 
 export type GroupRow = ItemOf<typeof groupShape>;

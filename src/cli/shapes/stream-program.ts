@@ -1,4 +1,5 @@
 import { boolean, integer, list, number, object, optional, text } from "./shape.ts";
+import { HEALTH_LEVELS } from "../../client/admin/stream-programs/health-levels.ts";
 
 const figures = object(
   {
@@ -24,6 +25,17 @@ const task = object(
       object(
         { topic: text(""), partition: integer("") },
         "partition for which the stream time waits",
+      ),
+    ),
+    rebuildLag: optional(integer("offsets left to read again after the reset of a step")),
+    stall: optional(
+      object(
+        {
+          cause: text("restore, input, time or quiet"),
+          forMs: integer(""),
+          subject: optional(text("the topic or step that waits")),
+        },
+        "why the task makes no progress",
       ),
     ),
   },
@@ -71,10 +83,20 @@ const failure = object(
   "error of the last instance of a stopped program",
 );
 
+export const streamHealth = object(
+  {
+    state: text(Object.keys(HEALTH_LEVELS).join(", ")),
+    reason: text(""),
+    remedy: optional(text("")),
+  },
+  "whether a program of moldau/streams works; only in moldau streams",
+);
+
 export const streamProgram = object(
   {
     name: text(""),
     state: text("running, rebalancing, restoring, stopped, resetting or unknown"),
+    health: streamHealth,
     failure: optional(failure),
     instances: list(instance, ""),
     steps: list(step, "the topology"),

@@ -189,7 +189,10 @@ function sharedPartitionOf(
 /** What only the samples over time say. A new group has no row yet. */
 function progressOf(
   row: GroupRow | undefined,
-): Pick<GroupRow, "lagTrend" | "isStuck" | "isStalled" | "isRestarting" | "oldestMs" | "isLate"> {
+): Pick<
+  GroupRow,
+  "lagTrend" | "isStuck" | "isStalled" | "isRestarting" | "oldestMs" | "isLate" | "program"
+> {
   return {
     lagTrend: row?.lagTrend ?? 0,
     isStuck: row?.isStuck ?? false,
@@ -197,6 +200,7 @@ function progressOf(
     isRestarting: row?.isRestarting ?? false,
     ...(row?.oldestMs === undefined ? {} : { oldestMs: row.oldestMs }),
     isLate: row?.isLate ?? false,
+    ...(row?.program && { program: row.program }),
   };
 }
 

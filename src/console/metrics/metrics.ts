@@ -15,6 +15,7 @@ import { RECENT_MS } from "../state/record-times.ts";
 import { clientMetricLines } from "./client-metric-lines.ts";
 import { MetricFamily } from "./metric-family.ts";
 import { isUpperBound } from "../shared/upper-bounds.ts";
+import { HEALTH_LEVELS } from "../../client/admin/stream-programs/health-levels.ts";
 
 const partitionLabels = ["topic", "partition"] as const;
 const groupPartitionLabels = ["group", "topic", "partition"] as const;
@@ -119,6 +120,12 @@ export const clusterFamilies = {
     "gauge",
     "1 if a group with lag commits no offsets.",
     ["group"],
+  ),
+  programState: new MetricFamily(
+    "moldau_stream_program_state",
+    "gauge",
+    "1 for the state that a stream program is in, and 0 for the others.",
+    ["program", "state"],
   ),
   replicas: new MetricFamily("moldau_broker_partitions", "gauge", "Replicas on the broker.", [
     "broker",
@@ -255,6 +262,7 @@ export function* metricLines(
   if (isUp) yield* replicationLines(state, unfenced);
   yield* topicLines(state);
   yield* groupLines(state);
+  yield* programLines(state);
   yield* brokerLines(unfenced);
   const { insight, observed } = state;
   if (insight === undefined || observed === undefined) return;
@@ -392,6 +400,15 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
   }
   yield stuck.head;
   for (const row of known) yield stuck.line([row.name], row.isStuck ? 1 : 0);
+}
+
+function* programLines({ view }: ConsoleState): Generator<string, void, undefined> {
+  const { programState } = clusterFamilies;
+  yield programState.head;
+  for (const [name, health] of view.sample.programs ?? []) {
+    for (const state of Object.keys(HEALTH_LEVELS))
+      yield programState.line([name, state], Number(state === health.state));
+  }
 }
 
 function* brokerLines(brokers: readonly BrokerInfo[]): Generator<string, void, undefined> {

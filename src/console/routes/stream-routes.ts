@@ -22,10 +22,10 @@ export function streamRoutes(app: Hono, { kafka: { cluster }, masks }: ConsoleSt
       ? program
       : { ...program, failure: { ...program.failure, message: HIDDEN_ERROR, remedy: undefined } };
   const rowOf = async (found: FoundProgram): Promise<ProgramRow> => {
-    const { name, state, figures, failure, instances } = hideError(
+    const { name, state, health, figures, failure, instances } = hideError(
       await describeFound(cluster, found, CALL),
     );
-    return { name, state, figures, failure, instances: instances.length };
+    return { name, state, health, figures, failure, instances: instances.length };
   };
 
   app.get("/api/streams", async (context) => {

@@ -1,5 +1,6 @@
 import type { RecordCounts } from "../../client/admin/counting/record-counts.ts";
 import type { GroupRow } from "../shared/group-api.ts";
+import type { StreamHealth } from "../../client/admin/stream-programs/program-types.ts";
 
 /** State of a partition at the time of a sample. */
 export interface PartitionSample {
@@ -53,6 +54,8 @@ export interface ClusterSample {
   readonly atMs: number;
   readonly topics: readonly TopicSample[];
   readonly groups: readonly GroupSample[];
+  /** The stream programs by name, including those whose group has expired. */
+  readonly programs?: ReadonlyMap<string, StreamHealth>;
 }
 
 /** How long a topic keeps its records; -1 means no limit. */

@@ -12,6 +12,7 @@ import type { TopicOwners } from "../../client/admin/stream-programs/topic-owner
 import { OwnerSampler } from "./owner-sampler.ts";
 import type { RecordCounter } from "../../client/admin/counting/record-counter.ts";
 import { CountSampler } from "./count-sampler.ts";
+import { ProgramSampler } from "./program-sampler.ts";
 
 /** Two samples a second while a page is open, otherwise one in five seconds for the history of groups. */
 const WATCHED_EVERY_MS = 500;
@@ -54,6 +55,7 @@ export interface SamplerOptions {
 export class Sampler {
   readonly #options: SamplerOptions;
   readonly #owners: OwnerSampler;
+  readonly #programs: ProgramSampler;
   readonly #topics: TopicSampler;
   readonly #groups: GroupSampler;
   readonly #counts: CountSampler;
@@ -68,6 +70,7 @@ export class Sampler {
   constructor(options: SamplerOptions) {
     this.#options = options;
     this.#owners = new OwnerSampler(options.kafka.cluster);
+    this.#programs = new ProgramSampler(options.kafka.cluster);
     this.#topics = new TopicSampler(options.kafka);
     this.#counts = new CountSampler(options.counter);
     this.#groups = new GroupSampler(options.kafka);
@@ -141,10 +144,12 @@ export class Sampler {
     ]);
     const atMs = clock.nowMs();
     const topics = await this.#counts.sample(offsets, groups);
-    onOwners(await this.#owners.sample(this.#topics.names));
+    const owners = await this.#owners.sample(this.#topics.names);
+    onOwners(owners);
+    const programs = await this.#programs.sample(new Set(owners.values()), this.#watchers > 0);
     // Set after success only: the next sample then covers the time of a failed one too.
     this.#sampledMs = beganMs;
-    if (!this.#isClosed) onSample({ atMs, topics, groups });
+    if (!this.#isClosed) onSample({ atMs, topics, groups, programs });
   }
 
   /** Leaves out the topics whose settings the user is still denied, since brokers log denials. */

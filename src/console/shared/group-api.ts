@@ -2,6 +2,7 @@
 
 import type { MessageRow } from "./message-api.ts";
 import type { Counted } from "./upper-bounds.ts";
+import type { StreamHealth } from "../../client/admin/stream-programs/program-types.ts";
 
 export interface GroupRow extends Counted {
   readonly name: string;
@@ -29,6 +30,8 @@ export interface GroupRow extends Counted {
   readonly oldestMs?: number;
   /** That record is older than the limit for the group. */
   readonly isLate: boolean;
+  /** Present if this is the group of a program of `moldau/streams`. */
+  readonly program?: StreamHealth;
 }
 export interface GroupRows {
   readonly atMs: number;

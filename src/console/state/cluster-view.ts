@@ -304,8 +304,10 @@ export class ClusterView {
       const isStalled = waiting.some((record) => isStalledAt(group, record, atMs));
       const oldestMs = oldestOf(waiting, atMs);
       const isLate = this.#limits.isLate(group, oldestMs, atMs);
+      const program = sample.programs?.get(group.name);
       const isSame =
         before?.sample === group &&
+        before.row.program === program &&
         before.row.lag === lag &&
         before.hasRecords === hasRecords &&
         (before.row.isStalled ?? false) === isStalled &&
@@ -328,6 +330,7 @@ export class ClusterView {
         atMs,
         beforeMs,
       });
+      if (program !== undefined) next.row = { ...next.row, program };
       states.set(group.name, next);
       if (row === undefined || !sameRow(row, next.row)) changed.push(next.row);
     }

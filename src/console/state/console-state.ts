@@ -24,7 +24,7 @@ import type { Masks } from "../messages/masks.ts";
 import { TopicNotes } from "../notes/topic-notes.ts";
 import { MessageReader } from "../messages/message-reader.ts";
 import { Sampler } from "../sampling/sampler.ts";
-import { groupWarnings, healthInfoOf } from "./warnings.ts";
+import { groupWarnings, programWarnings, healthInfoOf } from "./warnings.ts";
 import { recentChanges } from "../sampling/recent-changes.ts";
 import { TailPositions } from "../messages/tail-position.ts";
 import type { ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
@@ -399,7 +399,11 @@ export class ConsoleState {
       offline: offline.length,
       fenced: this.#knownBrokers.filter(({ isFenced }) => isFenced).length,
       ...(this.#health === undefined ? {} : { health: this.#health }),
-      warnings: [...(this.#health?.warnings ?? []), ...groupWarnings(this.view)],
+      warnings: [
+        ...(this.#health?.warnings ?? []),
+        ...programWarnings(this.view),
+        ...groupWarnings(this.view),
+      ],
       ...(process === undefined ? {} : { process, clients: process.connections }),
     };
   }

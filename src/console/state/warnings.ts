@@ -6,6 +6,7 @@ import type { GroupRow } from "../shared/group-api.ts";
 import type { HealthInfo, Warning } from "../shared/health-api.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { isUpperBound } from "../shared/upper-bounds.ts";
+import { HEALTH_LEVELS } from "../../client/admin/stream-programs/health-levels.ts";
 
 /** What is known of the cluster. */
 type Cluster = Pick<ClusterView, "sample" | "groupRows">;
@@ -41,9 +42,40 @@ function counted(count: number, noun: string): string {
   return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
+/** The stream programs that may need an operator, the worst first. A stopped one is named if records wait for it. */
+export function programWarnings({ groupRows, sample }: Cluster): Warning[] {
+  return [...(sample.programs ?? [])]
+    .flatMap(([name, { state, reason, remedy }]): Warning[] => {
+      const level = HEALTH_LEVELS[state];
+      if (level === "ok" || remedy === undefined) return [];
+      const group = groupRows.find((row) => row.name === name);
+      const lag = group && isKnown(group) && group.lag > 0 ? ` Its lag is ${lagText(group)}.` : "";
+      if (state === "stopped" && lag === "") return [];
+      return [
+        {
+          severity: level === "info" && group?.isLate === true ? "warning" : level,
+          title: `Stream program ${name}: ${state}`,
+          why: reason + lag,
+          remedy,
+          link: `#/streams/${encodeURIComponent(name)}`,
+        },
+      ];
+    })
+    .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+}
+
+/** The advice for consumers could destroy the state of a stream program. Only that for a slow group fits both. */
+function takesGroupAdvice({ program, members, isStuck }: KnownGroup): boolean {
+  if (program === undefined) return true;
+  if (members === 0) return false;
+  return (
+    program.state === "unknown" || (!isStuck && ["running", "waiting"].includes(program.state))
+  );
+}
+
 /** Groups that make no progress, then late ones, then those that fall behind, then those without members. */
 export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
-  const groupRows = all.filter(isKnown);
+  const groupRows = all.filter(isKnown).filter(takesGroupAdvice);
   const byLag = (a: KnownGroup, b: KnownGroup): number => b.lag - a.lag;
   const isUsed = ({ members, isRestarting }: KnownGroup): boolean => members > 0 || isRestarting;
   const active = groupRows.filter(isUsed);

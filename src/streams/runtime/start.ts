@@ -63,7 +63,7 @@ async function run(
     onStopped: (cause) => Promise.allSettled([queries.close(cause), publisher.close(cause)]),
   });
   const queries = new Queries(instance, endpoint);
-  const publisher = new StatusPublisher(instance);
+  const publisher = new StatusPublisher(instance, parts.settings.commitMs);
   await instance.start();
   let isReported = parts.kafka.cluster.logger !== silentLogger;
   // Otherwise a program that has no logger and does not await `ended` would stop silently.

@@ -9,6 +9,9 @@ export type Phase = "starting" | "rebalancing" | "restoring" | "running" | "clos
 export interface InputLag extends TopicPartition {
   /** The unread offsets up to the high watermark, or `undefined` until a broker has responded. */
   readonly lag: number | undefined;
+  /** A global table commits no offsets, and lacks this field and the next. */
+  readonly committedOffset?: number;
+  readonly hasUncommitted?: boolean;
 }
 
 /** A task or a global table of this instance. It is valid until the next `await`. */
@@ -26,6 +29,8 @@ export interface TaskView {
   readonly streamTime?: number | undefined;
   /** The partition for which the stream time waits. */
   readonly heldBackBy?: TopicPartition | undefined;
+  /** Whether a store of an active task has rows that wait for their time. */
+  readonly hasDueRows?: (store: string) => boolean;
 }
 
 /** The view that queries and the status have of a running instance. */

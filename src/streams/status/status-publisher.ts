@@ -10,6 +10,7 @@ import type { Clock, Timer } from "../../platform/clock.ts";
 import type { InstanceView } from "../runtime/view.ts";
 import { waitBestEffort } from "../runtime/conditions.ts";
 import { describeFailure, buildInstanceStatus } from "./instance-status.ts";
+import { StallWatch } from "./stall-watch.ts";
 
 /** The first status comes early, so that a new program soon appears with its topology. */
 const FIRST_STATUS_MS = 1_000;
@@ -20,6 +21,7 @@ const LAST_STATUS_MS_MAX = 2_000;
 export class StatusPublisher {
   readonly #view: InstanceView;
   readonly #clock: Clock;
+  readonly #stalls: StallWatch;
   #producer: Producer | undefined;
   #timer: Timer | undefined;
   #counts = new Map<string, number>();
@@ -29,7 +31,8 @@ export class StatusPublisher {
   #isSending = false;
   #hasWarned = false;
 
-  constructor(view: InstanceView) {
+  constructor(view: InstanceView, commitMs: number) {
+    this.#stalls = new StallWatch(view.plan, commitMs);
     this.#view = view;
     this.#clock = view.kafka.cluster.platform.clock;
     this.#countedMs = this.#clock.monotonicMs();
@@ -38,10 +41,12 @@ export class StatusPublisher {
 
   status(): InstanceStatus {
     const failure = this.#failure;
-    return {
-      ...buildInstanceStatus(this.#view, this.#rates, this.#clock.nowMs()),
-      ...(failure && { failure }),
-    };
+    const status = buildInstanceStatus(this.#view, this.#rates, this.#clock.nowMs());
+    const tasks = status.tasks.map((task) => {
+      const stall = this.#stalls.stallOf(task);
+      return stall === undefined ? task : { ...task, stall };
+    });
+    return { ...status, tasks, ...(failure && { failure }) };
   }
 
   /** Writes a last status, which distinguishes a failed instance from a closed one. */
@@ -75,6 +80,7 @@ export class StatusPublisher {
     const topic = statusTopicOf(plan.name);
     this.#isSending = true;
     try {
+      this.#stalls.observe(this.#view.tasks(), this.#clock.monotonicMs());
       this.#producer ??= new Producer(kafka.cluster, { ...WRITE_LARGE_RECORDS, idempotent: false });
       await this.#producer.send(topic, {
         key: instanceId,

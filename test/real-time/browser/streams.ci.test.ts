@@ -5,6 +5,7 @@ import { Shop } from "../../streams/programs/shop.fixture.ts";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, hurry, open, useConsole } from "./cluster.fixture.ts";
 import { page, PHONE, useBrowser } from "./windows.fixture.ts";
+import { block, startWindows } from "../../streams/programs/trouble.fixture.ts";
 
 useBrowser();
 useConsole();
@@ -42,4 +43,29 @@ test("a program appears with its topology and figures, also on a phone, and stay
   await open("#/streams/shop");
   await hurry(page.getByRole("alert").getByText("STATE_LOST").waitFor());
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), PHONE.width);
+});
+
+test("a stalled and a failed program are red in the overview and the lists, and nothing advises deleting them", async () => {
+  const stalled = await hurry(startWindows(cluster, "revenue"));
+  const failed = await hurry(startWindows(cluster, "billing"));
+  await hurry(block(cluster, stalled.input.name));
+  await hurry(failed.send("poison"));
+  await cluster.broker.clock.advance(70_000);
+  await open("#/");
+  const warnings = page.getByRole("list", { name: "Warnings" });
+  await hurry(warnings.getByText("Records wait in revenue.in-0").waitFor());
+  await hurry(warnings.getByText("stopped with STEP_FAILED").waitFor());
+  assert.doesNotMatch(await warnings.innerText(), /delete|no members|poison/);
+  for (const address of ["#/", "#/groups", "#/streams"]) {
+    await open(address);
+    for (const [name, state] of Object.entries({ revenue: "stalled", billing: "failed" })) {
+      const row = page
+        .getByRole("row")
+        .filter({ has: page.getByRole("link", { name, exact: true }) });
+      await hurry(row.locator(".badge.bad:visible").getByText(state).waitFor());
+    }
+  }
+  await page.getByRole("link", { name: "revenue" }).click();
+  await page.getByRole("status").getByText("open transaction").waitFor();
+  assert.equal(await page.locator("main .badge.good").count(), 0);
 });

@@ -35,7 +35,13 @@ test("the program, the console and the command line show the figures of all inst
 
   const console_ = await features.console();
   assert.deepEqual(await console_.get("/api/streams"), [
-    { name: "shop", state: "running", instances: 2, figures: program.figures },
+    {
+      name: "shop",
+      state: "running",
+      health: program.health,
+      instances: 2,
+      figures: program.figures,
+    },
   ]);
   const { ok, field } = commandsOf(features);
   assert.deepEqual(await field("streams describe shop", "program"), [

@@ -3,7 +3,7 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { groupList } from "../../specs/group.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { groupFilter, stateColor } from "../../resources/group-filter.ts";
+import { groupFilter, healthColor, stateColor } from "../../resources/group-filter.ts";
 import { outputFormat, printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { matching, noMatch } from "../../parsing/name-patterns.ts";
 import type { GroupRow } from "../../shapes/group.ts";
@@ -12,6 +12,7 @@ import { totalLag } from "../../resources/groups.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { ListedGroup } from "../../resources/stream-programs.ts";
 import { lagBound, lagNote, lagsOf, type CountedLag } from "../../resources/group-lag.ts";
+import type { Column } from "../../output/table.ts";
 
 /** `moldau group list`, and `moldau streams list` with its own `list`. */
 export function run(
@@ -25,7 +26,7 @@ export function run(
   const format = outputFormat(terminal, options);
   const withDetails = options.template !== undefined || (format !== "table" && format !== "id");
   return withCluster(terminal, options, async (cluster) => {
-    const listed = matching(
+    const listed = matching<ListedGroup>(
       await (list ?? listGroups)(cluster, filter),
       patterns,
       ({ group }) => group,
@@ -37,7 +38,7 @@ export function run(
         if (value !== undefined) details.set(name, value);
       }
     }
-    const rows = listed.map(({ group, type, state, protocolType }): GroupRow => {
+    const rows = listed.map(({ group, type, state, protocolType, health }): GroupRow => {
       const found = details.get(group);
       const members = found?.description?.members.length ?? null;
       return {
@@ -48,6 +49,7 @@ export function run(
         members,
         lag: found === undefined ? null : totalLag(found.partitions),
         ...lagBound(found?.partitions ?? []),
+        ...(health && { health }),
       };
     });
     await printItems(
@@ -63,6 +65,16 @@ export function run(
 function isNarrowed(options: Options<typeof groupList>): boolean {
   return options.state !== undefined || options.type !== undefined;
 }
+
+const healthColumns: readonly Column<GroupRow>[] = [
+  {
+    title: "health",
+    of: ({ health }) => health?.state,
+    color: ({ health }) => healthColor(health?.state),
+    peopleOnly: true,
+  },
+  { title: "reason", of: ({ health }) => health?.reason, shrinks: true, peopleOnly: true },
+];
 
 function groupListing(
   items: readonly GroupRow[],
@@ -81,7 +93,11 @@ function groupListing(
     columns: [
       { title: "group", of: ({ group }) => group, shrinks: true },
       { title: "type", of: ({ type }) => type },
-      { title: "state", of: ({ state }) => state, color: ({ state }) => stateColor(state) },
+      {
+        title: "state",
+        of: ({ state }) => state,
+        color: ({ state, health }) => (health === undefined ? stateColor(state) : undefined),
+      },
       {
         title: "protocol",
         field: "protocolType",
@@ -96,6 +112,7 @@ function groupListing(
         right: true,
         wide: true,
       },
+      ...(items.some(({ health }) => health !== undefined) ? healthColumns : []),
     ],
   };
 }

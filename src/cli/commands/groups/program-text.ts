@@ -11,6 +11,7 @@ import {
   formatStreamTime,
   slowestTasks,
 } from "../../../client/admin/stream-programs/stream-times.ts";
+import { healthColor } from "../../resources/group-filter.ts";
 
 type Program = NonNullable<GroupDescriptionItem["program"]>;
 type Instance = Program["instances"][number];
@@ -68,12 +69,15 @@ const timeColumns: readonly Column<StreamTask>[] = [
 ];
 
 function formatFailure({ atMs, code, message, remedy }: StreamFailure): string {
-  const lines = [
+  return formatLines([
     `The last instance failed at ${formatStreamTime(atMs)}${code === undefined ? "" : ` with ${code}`}:`,
     `  ${message}`,
     ...(remedy === undefined ? [] : [`  ${remedy}`]),
-  ];
-  // A message may quote a record, whose control characters must not reach the terminal.
+  ]);
+}
+
+/** A message may quote a record, whose control characters must not reach the terminal. */
+function formatLines(lines: readonly string[]): string {
   return lines.map((line) => `${line.replaceAll(/\p{Cc}/gu, " ")}\n`).join("");
 }
 
@@ -84,16 +88,14 @@ export function programText(
   wide: boolean,
 ): string {
   if (program === undefined) return "";
-  const { name, state, steps, instances, failure } = program;
+  const { health, steps, instances, failure } = program;
   const times = slowestTasks(instances);
-  const { bold } = paintFor(terminal, terminal.stdout);
-  const advice =
-    state === "resetting"
-      ? `; it starts again after moldau streams reset ${name} has completed`
-      : "";
+  const paint = paintFor(terminal, terminal.stdout);
   return [
-    `\n${bold("Program of moldau/streams")}  ${state}${advice}\n`,
-    ...(failure === undefined ? [] : [formatFailure(failure)]),
+    `\n${paint.bold("Program of moldau/streams")}  ${paint[healthColor(health.state)](health.state)}\n`,
+    failure === undefined
+      ? formatLines([health.reason, health.remedy ?? []].flat())
+      : formatFailure(failure),
     ...(steps.length === 0
       ? []
       : [renderTable(terminal, { items: steps, columns: stepColumns }, wide)]),

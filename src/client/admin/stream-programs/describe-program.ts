@@ -1,12 +1,18 @@
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { kafkaError } from "../../errors.ts";
+import { KafkaError, kafkaError } from "../../errors.ts";
 import { describeGroups, type AnyGroupDescription } from "../describe-groups.ts";
 import { only } from "../outcome.ts";
 import { latestValues } from "./latest-values.ts";
 import { findProgram, type FoundProgram } from "./find-programs.ts";
 import { statusTopicOf } from "./program-names.ts";
 import { figuresOfAll, STATUS_EVERY_MS, statusIn } from "./program-status.ts";
-import type { InstanceStatus, StreamFigures, StreamProgram } from "./program-types.ts";
+import type {
+  InstanceStatus,
+  StreamFigures,
+  StreamHealth,
+  StreamProgram,
+} from "./program-types.ts";
+import { decideHealth, unknownHealth } from "./program-health.ts";
 
 /** A member whose last status is older counts as not reporting. This leaves room for clocks that differ. */
 const STATUS_AGE_MS_MAX = 7 * STATUS_EVERY_MS;
@@ -55,7 +61,7 @@ export async function describeFound(
     return { memberId, clientId, host, phase, endpoint, tasks, figures };
   });
   const failure = state === "stopped" ? newest?.failure : undefined;
-  return {
+  const program: Omit<StreamProgram, "health"> = {
     name,
     state,
     ...(failure && { failure }),
@@ -63,6 +69,22 @@ export async function describeFound(
     steps,
     figures: figuresOfAll(counted.map((status) => status?.figures ?? {})),
   };
+  return { ...program, health: decideHealth(program, newest) };
+}
+
+/** For lists, which one unreadable program must not break. Returns `undefined` if there is no such program. */
+export async function readHealth(
+  cluster: Cluster,
+  name: string,
+  call: CallOptions = {},
+): Promise<StreamHealth | undefined> {
+  try {
+    const found = await findProgram(cluster, name, call);
+    return found && (await describeFound(cluster, found, call)).health;
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    return unknownHealth(error.code);
+  }
 }
 
 /** `undefined` if the group has expired or was deleted. */

@@ -16,6 +16,8 @@ const task = declareData({
   restoreLag: count(0),
   streamTime: count(0),
   heldBackBy: declareData({ topic: text().required(), partition: count(0).required() }),
+  rebuildLag: count(0),
+  stall: declareData({ cause: text().required(), forMs: count(0).required(), subject: text() }),
 });
 const failure = declareData({
   atMs: count(0).required(),

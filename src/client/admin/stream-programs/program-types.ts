@@ -53,6 +53,41 @@ export interface StreamTask {
   readonly streamTime?: number | undefined;
   /** The partition for which the stream time waits. */
   readonly heldBackBy?: { readonly topic: string; readonly partition: number } | undefined;
+  /** The number of offsets that the task has yet to read again after the reset of a step. */
+  readonly rebuildLag?: number | undefined;
+  /** Present if the task has made no progress for a minute. */
+  readonly stall?: StreamStall | undefined;
+}
+
+/** Why a task makes no progress. */
+export interface StreamStall {
+  /**
+   * `restore`: its changelogs are not read. `input`: it has input, but commits none. `time`: records arrive, but
+   * results wait for a stream time that does not advance. `quiet`: results wait, and no records arrive.
+   */
+  readonly cause: string;
+  readonly forMs: number;
+  /** The input topic or the step that waits, if it is known. */
+  readonly subject?: string | undefined;
+}
+
+/** The one state that the console, the command line and the metrics show for a program. */
+export interface StreamHealth {
+  readonly state:
+    | "failed"
+    | "stalled"
+    | "resetting"
+    | "unknown"
+    | "stopped"
+    | "rebalancing"
+    | "restoring"
+    | "rebuilding"
+    | "waiting"
+    | "running";
+  /** One or two sentences. They never quote a record. */
+  readonly reason: string;
+  /** Present if the state may need an operator. */
+  readonly remedy?: string | undefined;
 }
 
 /** The error that has stopped an instance. */
@@ -97,7 +132,9 @@ export interface StreamInstance extends Pick<
 /** A program with the metrics of all its instances together. */
 export interface StreamProgram {
   readonly name: string;
-  /** The state of the program. `resetting`: a reset has begun and not ended. `unknown`: an instance does not report. */
+  /** Whether the program works, and why not. Unlike `state`, it tells of failures and stalls. */
+  readonly health: StreamHealth;
+  /** The state of the instances. `resetting`: a reset has begun and not ended. `unknown`: an instance does not report. */
   readonly state: "running" | "rebalancing" | "restoring" | "stopped" | "resetting" | "unknown";
   /** The error, if the program is stopped because its last instance has failed. */
   readonly failure?: StreamFailure | undefined;

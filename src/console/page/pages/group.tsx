@@ -23,6 +23,7 @@ import * as format from "../state/format.ts";
 import { groups, overview } from "../state/live.ts";
 import { go, linkTo } from "../state/router.ts";
 import { Figure, RecordFigure } from "../parts/common/figure.tsx";
+import { HealthNotice } from "../parts/streams/health.tsx";
 
 /** How often members and verdicts are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -50,6 +51,11 @@ export function Group({ name }: { name: string }): JSX.Element {
       actions={
         isGone ? undefined : (
           <>
+            {live?.program === undefined ? null : (
+              <a class="button" href={linkTo(["streams", name])}>
+                Open the program
+              </a>
+            )}
             <button type="button" data-changes class="button" onClick={() => setDialog("reset")}>
               Reset offsets
             </button>
@@ -95,7 +101,11 @@ export function Group({ name }: { name: string }): JSX.Element {
               { name: "Coordinator", value: `broker ${value.coordinator}` },
             ]}
           />
-          <Stuck detail={value} history={history.state.value.value} />
+          {live.program === undefined ? (
+            <Stuck detail={value} history={history.state.value.value} />
+          ) : (
+            <HealthNotice of={live.program} />
+          )}
           <Card title="Lag over time">
             <LagChart history={history.state.value.value} />
           </Card>
@@ -431,6 +441,12 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
         group id later starts where its auto.offset.reset says. A group with members cannot be
         deleted.
       </p>
+      {groups.value.get(name)?.program === undefined ? null : (
+        <p class="notice warning">
+          This group belongs to a stream program, whose state depends on these offsets. To remove
+          the program, use moldau streams delete.
+        </p>
+      )}
     </Dialog>
   );
 }

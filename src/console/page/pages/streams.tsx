@@ -18,33 +18,18 @@ import * as format from "../state/format.ts";
 import { groups } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
 import { FailureNotice, StreamTimes } from "../parts/streams/standstill.tsx";
+import { HealthBadge, HealthNotice } from "../parts/streams/health.tsx";
 
 const REFRESH_MS = 2000;
 
-const notices: Partial<Record<StreamProgram["state"], string>> = {
-  stopped: "No instance is running. The page of the group shows how many records wait.",
-  rebalancing:
-    "Tasks are moving between instances. The metrics return when each task has an owner.",
-  resetting:
-    "A reset has begun but has not finished. If it was interrupted, repeat moldau streams reset.",
-  unknown:
-    "An instance does not report. It may have just started or been killed, or it may not write to the status topic.",
-};
-
-function shownState({ state, failure }: Pick<StreamProgram, "state" | "failure">): string {
-  return failure === undefined ? state : "failed";
-}
-
 function PhaseBadge({ of }: { of: string }): JSX.Element {
-  return (
-    <span class={`badge ${of === "running" ? "good" : of === "stopped" ? "" : "warn"}`}>{of}</span>
-  );
+  return <span class={`badge ${of === "running" ? "good" : "warn"}`}>{of}</span>;
 }
 
 /** The programs of `moldau/streams`. */
 export function Programs(): JSX.Element {
   const { value, problem } = useFresh<readonly ProgramRow[]>(apiPath(["streams"]), REFRESH_MS);
-  const rows = value?.map(({ name, state, instances, figures, failure, isNotAllowed }) => ({
+  const rows = value?.map(({ name, health, instances, figures, isNotAllowed }) => ({
     key: name,
     figures,
     isNotAllowed,
@@ -54,10 +39,15 @@ export function Programs(): JSX.Element {
           <NameLink href={linkTo(["streams", name])} name={name} />
         </td>
         <td>
-          {isNotAllowed === true ? (
+          {health === undefined ? (
             <Unknown isNotAllowed />
           ) : (
-            <PhaseBadge of={shownState({ state, failure })} />
+            <>
+              <HealthBadge of={health} />
+              {health.state === "running" ? null : (
+                <div class="muted small reason">{health.reason}</div>
+              )}
+            </>
           )}
         </td>
         <td>
@@ -95,7 +85,10 @@ export function Program({ name }: { name: string }): JSX.Element {
     <Page
       title={name}
       crumbs={<a href="#/streams">Streams</a>}
-      badge={value && <PhaseBadge of={problem === undefined ? shownState(value) : "unknown"} />}
+      badge={
+        value &&
+        (problem === undefined ? <HealthBadge of={value.health} /> : <PhaseBadge of="unknown" />)
+      }
       actions={
         value && (
           <>
@@ -117,22 +110,15 @@ export function Program({ name }: { name: string }): JSX.Element {
 }
 
 function Details({
-  of: { name, state, figures, steps, instances, failure },
+  of: { name, state, health, figures, steps, instances, failure },
 }: {
   of: StreamProgram;
 }): JSX.Element {
   const chosen = steps.find(({ id }) => id === route.value.query.get("step"));
-  const notice = notices[state];
   return (
     <>
-      {failure === undefined ? null : <FailureNotice failure={failure} />}
-      {notice === undefined ? (
-        <FigureFacts of={figures} />
-      ) : (
-        <div class={state === "stopped" ? "notice" : "notice warning"} role="status">
-          {notice}
-        </div>
-      )}
+      {failure === undefined ? <HealthNotice of={health} /> : <FailureNotice failure={failure} />}
+      {state === "running" || state === "restoring" ? <FigureFacts of={figures} /> : null}
       <Card
         title="Topology"
         actions={
@@ -165,7 +151,13 @@ function Instances({ of }: { of: readonly StreamInstance[] }): JSX.Element {
           {clientId} <span class="muted small">{endpoint ?? host}</span>
         </td>
         <td>
-          <PhaseBadge of={phase} />
+          <PhaseBadge
+            of={
+              tasks?.some(({ stall }) => stall && stall.cause !== "quiet") === true
+                ? "stalled"
+                : phase
+            }
+          />
         </td>
         <td>{tasks === undefined ? <Unknown /> : tasksText(tasks)}</td>
       </>

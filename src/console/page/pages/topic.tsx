@@ -483,7 +483,7 @@ function GroupsTab({ detail }: { detail: TopicDetail }): JSX.Element {
                     <a href={linkTo(["groups", group.name])}>{group.name}</a>
                   </td>
                   <td>
-                    <StateBadge state={group.state} />
+                    <StateBadge name={group.name} state={group.state} />
                   </td>
                   <td class="num">
                     <RecordFigure row={group} name="lag" as={format.count} />

@@ -80,11 +80,14 @@ export class LocalTask {
       partition: spec.partition,
       role: active === undefined ? waiting : "active",
       state,
-      inputs: (active?.inputs ?? []).map(({ topic, partition, fetched }) => ({
+      inputs: (active?.inputs ?? []).map(({ topic, partition, fetched, committedOffset }) => ({
         topic,
         partition,
         lag: fetchLag([fetched]),
+        committedOffset,
+        hasUncommitted: fetched.position > committedOffset,
       })),
+      hasDueRows: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER) !== undefined,
       restoreLag: active === undefined ? this.#follower?.lag : 0,
       streamTime: active?.processor.streamTime,
       heldBackBy: active?.time.heldBackBy,

@@ -3,6 +3,7 @@ import { groups } from "../../state/live.ts";
 import { setQuery } from "../../state/router.ts";
 import type { Point, Size } from "../common/curve.ts";
 import type { Box } from "./flow-graph.ts";
+import { HealthBadge } from "../streams/health.tsx";
 
 /** These sizes match the style sheet. */
 const BOX_PX = { textMin: 52, textMax: 200, paddingX: 20, paddingY: 16, line: 16 } as const;
@@ -54,6 +55,7 @@ export function FlowBox({
 }): JSX.Element {
   const group = box.kind === "group" ? groups.value.get(box.name) : undefined;
   const isStuck = group?.isStuck === true && (group.members !== 0 || group.isRestarting);
+  const program = group?.program;
   const warning = isStuck ? "stuck" : box.warning;
   const isSelected = highlight?.id === box.id;
   const isDimmed = highlight?.connected.has(box.id) === false;
@@ -77,7 +79,8 @@ export function FlowBox({
       <span class="visually-hidden">{box.kind} </span>
       {namespace === "" ? null : <span class="about">{namespace}</span>}
       <strong>{rest}</strong>
-      {warning === undefined ? null : (
+      {program === undefined || program.state === "running" ? null : <HealthBadge of={program} />}
+      {warning === undefined || program !== undefined ? null : (
         <span class={isStuck ? "badge bad" : "badge warn"}>{warning}</span>
       )}
       <span>{box.figure}</span>

@@ -1,5 +1,7 @@
 import type { JSX } from "preact";
 import type { GroupRow } from "../../../shared/group-api.ts";
+import { HealthBadge } from "../streams/health.tsx";
+import { groups } from "../../state/live.ts";
 
 const kinds: Readonly<Record<string, string>> = {
   Stable: "good",
@@ -12,8 +14,10 @@ const kinds: Readonly<Record<string, string>> = {
   NotReady: "warn",
 };
 
-/** The state of a group. The colour shows whether it needs attention. */
-export function StateBadge({ state }: { state: string }): JSX.Element {
+/** The state of a group, or that of its stream program. The colour shows whether it needs attention. */
+export function StateBadge({ name, state }: Pick<GroupRow, "name" | "state">): JSX.Element {
+  const program = groups.value.get(name)?.program;
+  if (program !== undefined) return <HealthBadge of={program} />;
   return <span class={`badge ${kinds[state] ?? ""}`}>{state === "" ? "unknown" : state}</span>;
 }
 
@@ -21,8 +25,12 @@ export function StateBadge({ state }: { state: string }): JSX.Element {
 export function GroupBadge({
   group,
 }: {
-  group: Pick<GroupRow, "state" | "members" | "isStuck" | "isStalled" | "isRestarting" | "isLate">;
+  group: Pick<
+    GroupRow,
+    "name" | "state" | "members" | "isStuck" | "isStalled" | "isRestarting" | "isLate" | "program"
+  >;
 }): JSX.Element {
+  if (group.program !== undefined) return <HealthBadge of={group.program} />;
   if (!group.isStuck && group.isLate) return <span class="badge warn">late</span>;
   if (!group.isStuck && group.isStalled) {
     return (
@@ -31,7 +39,7 @@ export function GroupBadge({
       </span>
     );
   }
-  if (!group.isStuck) return <StateBadge state={group.state} />;
+  if (!group.isStuck) return <StateBadge name={group.name} state={group.state} />;
   return group.members === 0 && !group.isRestarting ? (
     <span class="badge warn">no consumer</span>
   ) : (
@@ -41,6 +49,8 @@ export function GroupBadge({
 
 /** Follows the name of a group in a list that has no room for a column of states. */
 export function UnusualStateBadge({ group }: { group: GroupRow }): JSX.Element | null {
+  if (group.program !== undefined)
+    return group.program.state === "running" ? null : <HealthBadge of={group.program} />;
   const isHealthy = group.state === "Stable" && !group.isStuck && !group.isStalled && !group.isLate;
   return isHealthy ? null : <GroupBadge group={group} />;
 }

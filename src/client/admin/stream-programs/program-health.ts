@@ -1,0 +1,140 @@
+import { countText } from "../../../core/quantity-text.ts";
+import { sumOf } from "./program-status.ts";
+import type {
+  InstanceStatus,
+  StreamHealth,
+  StreamProgram,
+  StreamStall,
+  StreamTask,
+} from "./program-types.ts";
+import { formatStreamTime } from "./stream-times.ts";
+
+type Program = Omit<StreamProgram, "health" | "steps">;
+type LastStatus = Pick<InstanceStatus, "phase" | "atMs">;
+
+/** Decides the state of a program. A cause comes before its effects: a task without commits also stalls time. */
+export function decideHealth(program: Program, last: LastStatus | undefined): StreamHealth {
+  const { name, state, instances } = program;
+  if (state === "stopped") return healthOfStopped(program, last);
+  if (state === "resetting") {
+    return {
+      state,
+      reason: "A reset has begun but has not finished, so no instance can start.",
+      remedy: `If it was interrupted, repeat moldau streams reset ${name} with the same options.`,
+    };
+  }
+  const tasks = instances.flatMap((instance) => instance.tasks ?? []);
+  return (
+    findStall(tasks, "restore") ??
+    findStall(tasks, "input") ??
+    findTransition(program, tasks) ??
+    findStall(tasks, "time") ??
+    findStall(tasks, "quiet") ??
+    healthOfRunning(program)
+  );
+}
+
+/** The health of a program whose topics or group cannot be read. */
+export function unknownHealth(code: string): StreamHealth {
+  return { state: "unknown", reason: `Its status cannot be read (${code}).` };
+}
+
+function healthOfStopped({ name, failure }: Program, last: LastStatus | undefined): StreamHealth {
+  if (failure !== undefined) {
+    const { code = "an error", step, recordId } = failure;
+    const inStep = step === undefined ? "" : ` in the step ${step}`;
+    const atRecord = recordId?.includes("@") === true ? ` at ${recordId.split("/")[0]}` : "";
+    return {
+      state: "failed",
+      reason: `Its last instance stopped with ${code}${inStep}${atRecord}.`,
+      remedy: `Correct the error that moldau streams describe ${name} shows, and start the program again.`,
+    };
+  }
+  if (last !== undefined && last.phase !== "closing" && last.phase !== "closed") {
+    return {
+      state: "failed",
+      reason: `Its last instance crashed, was killed or lost its connection after ${formatStreamTime(last.atMs)}.`,
+      remedy: "Read the log of that instance, and start the program again.",
+    };
+  }
+  return {
+    state: "stopped",
+    reason: "No instance is running.",
+    remedy: "Start the program. It continues where it stopped.",
+  };
+}
+
+function findTransition(
+  { name, state, instances }: Program,
+  tasks: readonly StreamTask[],
+): StreamHealth | undefined {
+  if (state === "rebalancing") return { state, reason: "Tasks are moving between instances." };
+  if (state === "unknown") {
+    return {
+      state,
+      reason: "An instance does not report.",
+      remedy: `Unless it has just started, check that it runs and may write the topic ${name}-status.`,
+    };
+  }
+  if (state === "restoring" || instances.some(({ phase }) => phase === "restoring"))
+    return { state: "restoring", reason: "An instance is loading its state." };
+  const left = sumOf(tasks.map(({ rebuildLag = 0 }) => rebuildLag)) ?? 0;
+  if (left === 0) return undefined;
+  return {
+    state: "rebuilding",
+    reason: `A step was reset, and new records wait until ${countText(left, "offset")} have been read again.`,
+  };
+}
+
+function findStall(tasks: readonly StreamTask[], cause: string): StreamHealth | undefined {
+  const [longest] = tasks
+    .flatMap((task) => (task.stall?.cause === cause ? { task, stall: task.stall } : []))
+    .sort((a, b) => b.stall.forMs - a.stall.forMs);
+  return longest && describeStall(longest.task, longest.stall);
+}
+
+function describeStall(
+  { stage, partition, streamTime, heldBackBy }: StreamTask,
+  { cause, forMs, subject = stage }: StreamStall,
+): StreamHealth {
+  const duration = `${Math.floor(forMs / 60_000)} min`;
+  if (cause === "restore") {
+    return {
+      state: "stalled",
+      reason: `The restore of task ${stage}:${partition} has made no progress for ${duration}.`,
+      remedy: "Check that its changelogs have leaders, and read the log of its instance.",
+    };
+  }
+  if (cause === "input") {
+    return {
+      state: "stalled",
+      reason: `Records wait in ${subject}-${partition}, but their task has committed none for ${duration}.`,
+      remedy:
+        "Read the log of its instance. Usual causes are an open transaction in an input, a call of mapAsync that hangs, and an unavailable partition or schema registry.",
+    };
+  }
+  const at = streamTime === undefined ? "" : ` from ${formatStreamTime(streamTime)}`;
+  const waits = `Results of ${subject} wait in partition ${partition}, whose stream time has not advanced${at} for ${duration}`;
+  const holder =
+    heldBackBy && `, because ${heldBackBy.topic}-${heldBackBy.partition} holds it back`;
+  return cause === "quiet"
+    ? {
+        state: "waiting",
+        reason: `${waits}${holder ?? ", because no records arrive"}.`,
+        remedy: "Set idleMs if results must not wait for the next record.",
+      }
+    : {
+        state: "stalled",
+        reason: `${waits}${holder ?? ", although records arrive"}.`,
+        remedy: "Check the times of the input records. If an input is quiet, set idleMs.",
+      };
+}
+
+function healthOfRunning({ figures }: Program): StreamHealth {
+  const dropped = (["late", "failed"] as const).flatMap((kind) => {
+    const count = figures[kind] ?? 0;
+    return count === 0 ? [] : countText(count, `${kind} record`);
+  });
+  const note = dropped.length === 0 ? "" : ` They have counted ${dropped.join(" and ")}.`;
+  return { state: "running", reason: `All tasks are active.${note}` };
+}

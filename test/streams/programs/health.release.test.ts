@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { GroupDetail } from "../../../src/console/shared/group-api.ts";
+import type { ProgramRow } from "../../../src/console/shared/streams-api.ts";
+import { commandsOf } from "../../cli/pairs/commands.fixture.ts";
+import { Features } from "../../console/pairs/features.fixture.ts";
+import { block, startWindows } from "./trouble.fixture.ts";
+
+const EXPECTED = {
+  blocked: ["stalled", /^Records wait in blocked\.in-0, .* for 1 min/],
+  busy: ["running", /^All tasks are active\.$/],
+  closed: ["stopped", /^No instance/],
+  frozen: ["stalled", /^Results of seconds wait .* although records arrive/],
+  idle: ["running", /^All tasks/],
+  killed: ["failed", /was killed/],
+  poisoned: ["failed", /^Its last instance stopped with STEP_FAILED .* at poisoned\.in-0@0\.$/],
+  quiet: ["waiting", /because no records arrive/],
+  refused: ["stalled", /^Records wait in refused\.in-0/],
+} as const;
+
+test("each kind of trouble has one state and reason in the client, the commands, the console and the metrics", async () => {
+  await using features = await Features.start();
+  const { cluster, kafka } = features;
+  const start = (name: keyof typeof EXPECTED) =>
+    startWindows(cluster, name, name === "idle" ? { idleMs: 5_000 } : {});
+  const [busy, frozen, killed] = [
+    await start("busy"),
+    await start("frozen"),
+    await start("killed"),
+  ];
+  await (await start("closed")).running.close();
+  await (await start("poisoned")).send("poison");
+  for (const name of ["idle", "quiet"] as const) await (await start(name)).send(1);
+  const transaction = await block(cluster, (await start("blocked")).input.name);
+  const refused = await start("refused");
+  cluster.broker.faults.answer("TxnOffsetCommit", "COORDINATOR_LOAD_IN_PROGRESS", {
+    client: "refused",
+    times: Infinity,
+  });
+  await refused.send(1);
+  const frozenMs = cluster.clock.nowMs();
+  for (let round = 0; round < 8; round++) {
+    await busy.send(1);
+    await frozen.send(1, frozenMs);
+    await cluster.broker.clock.advance(10_000);
+    if (round === 0) killed.kill();
+  }
+
+  const console_ = await features.console();
+  const { ok, field } = commandsOf(features);
+  const metrics = await console_.text("/metrics");
+  const rows = await console_.get<ProgramRow[]>("/api/streams");
+  const listed = await field("streams list", "health");
+  const table = await ok("streams list -o table");
+  for (const [index, [name, [state, reason]]] of Object.entries(EXPECTED).entries()) {
+    const { health } = await kafka.admin.describeStreamProgram(name);
+    assert.equal(health.state, state, name);
+    assert.match(health.reason, reason);
+    const { program } = await console_.get<GroupDetail>(`/api/groups/${name}`);
+    assert.deepEqual([listed[index], rows[index]?.health, program], [health, health, health]);
+    assert.match(table, new RegExp(`^${name} .* ${state} +${health.reason.slice(0, 10)}`, "m"));
+    assert.deepEqual(metrics.match(new RegExp(`(?<=program="${name}",state=")\\w+(?="} 1)`, "g")), [
+      state,
+    ]);
+  }
+  assert.match(await ok("streams describe blocked -o table"), /stalled\n\nRecords wait/);
+
+  await transaction.commit();
+  await frozen.send(1, frozenMs + 30_000);
+  await cluster.broker.clock.advance(7_000);
+  for (const name of ["blocked", "frozen"])
+    assert.equal((await kafka.admin.describeStreamProgram(name)).health.state, "running", name);
+});
