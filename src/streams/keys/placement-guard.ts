@@ -2,6 +2,7 @@ import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { resetRemedy } from "../manifest/refusal.ts";
+import { PlanOutdated } from "../placement/plan-outdated.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { ProcessorHost } from "../task/contract.ts";
 import type { KeyGroup, Plan, StagePlan } from "../topology/plan.ts";
@@ -37,17 +38,22 @@ export class PlacementGuard {
    * too.
    */
   readonly #needsMurmur2: boolean;
+  /** Whether a misplaced key leads to a repartition of the input. */
+  readonly #isWatched: boolean;
   #records = 0;
 
   constructor(input: GuardedInput, task: KeyedTask, placements: KeyPlacements) {
     const { topic, group, partitions } = input;
-    const usesMurmur2 = group.sources.length < group.topics.length;
+    const usesMurmur2 = task.plan.repartitions.some((planned) =>
+      group.topics.includes(planned.topic),
+    );
     const isTable = task.stage.inputs.some((planned) => planned.topic === topic && planned.isTable);
     const isSingleStream = group.topics.length === 1 && !isTable;
     const name = group.topics[0]!;
     this.#input = input;
     this.#task = task;
     this.#needsMurmur2 = usesMurmur2 && group.sources.some((source) => source.name === topic);
+    this.#isWatched = task.plan.watched?.some((source) => source.topic === topic) === true;
     this.#placement =
       placements.get(name) ?? new KeyPlacement({ partitions, usesMurmur2, isSingleStream });
     placements.set(name, this.#placement);
@@ -59,17 +65,20 @@ export class PlacementGuard {
     if (this.#needsMurmur2) this.#checkMurmur2(record);
     const isSampled = ++this.#records <= FIRST_RECORDS || this.#records % SAMPLE_EVERY === 0;
     if (!isSampled && !form.hasSeveralEncodings) return;
+    // `SourceWatch` covers the other records.
+    if (isSampled && this.#isWatched && !this.#needsMurmur2) this.#checkMurmur2(record);
     const identity = form.identity(key);
     if (identity instanceof Promise) identity.catch(() => undefined);
-    else this.observe(key, identity);
+    else this.observe(key, identity, record);
   }
 
-  observe(key: ByteString, identity: ByteString): void {
+  observe(key: ByteString, identity: ByteString, record?: ConsumerRecord): void {
     const { topic, form } = this.#input;
     const { partition, host } = this.#task;
     const { shape, style } = form.styleOf(key, identity);
     const found = this.#placement.observe({ topic, partition, key, identity, shape, style });
     if (found === undefined) return;
+    if (record !== undefined && this.#isWatched) this.#checkMurmur2(record);
     if (found.isCertain) throw this.#error(found.message);
     host.warn?.("equal keys may not meet", {
       topic,
@@ -81,6 +90,7 @@ export class PlacementGuard {
   #checkMurmur2({ topic, partition, offset, keyBytes }: ConsumerRecord): void {
     const expected = partitionOfKey(keyBytes!, this.#input.partitions);
     if (expected === partition) return;
+    if (this.#isWatched) throw new PlanOutdated(topic);
     throw this.#error(
       `the key of the record ${topic}-${partition}@${offset} belongs in partition ${expected}, so a join would miss it`,
     );

@@ -109,7 +109,10 @@ export class TaskKeys implements KeyContext {
 
   #sourcePartitions(group: KeyGroup | undefined): number {
     const source = group?.sources[0];
-    return (source && this.#task.host.partitionsOf?.(source.name)) ?? 1;
+    if (source === undefined) return 1;
+    const { plan, host } = this.#task;
+    const move = plan.moved?.moves.find(({ topic }) => topic === source.name);
+    return move?.partitions ?? host.partitionsOf?.(source.name) ?? 1;
   }
 
   #routing({ topic, key }: KeyRoute): Routing {

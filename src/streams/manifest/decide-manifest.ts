@@ -78,7 +78,7 @@ export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
   const layouts = previous === undefined ? [] : [...previous.formerLayouts, previous.layout];
   const formerLayouts = layouts.filter((former) => former !== layout).slice(-FORMER_LAYOUTS_MAX);
   const tableSources = sourceTopics(plan).filter((topic) =>
-    plan.stages.some((stage) =>
+    (plan.moved?.declared ?? plan).stages.some((stage) =>
       stage.inputs.some((input) => input.topic === topic && input.isTable),
     ),
   );

@@ -11,6 +11,8 @@ export interface MovedStore {
   readonly changelog: InternalTopic;
   /** Why its keys may no longer reach their rows, or `undefined` if the change looks safe. */
   readonly danger: string | undefined;
+  /** Whether it only gets the same sources through repartitions that the program has not declared. */
+  readonly isAutomatic: boolean;
 }
 
 /**
@@ -39,8 +41,12 @@ export function findMovedStores(
       changelog.partitions === 1
         ? undefined
         : findDanger(changelog, { removed, added }, change, offsets);
-    return { changelog, danger };
+    return { changelog, danger, isAutomatic: removed.every((name) => isMoved(name, next)) };
   });
+}
+
+function isMoved(source: string, { topics }: ManifestChange["next"]): boolean {
+  return topics.some(({ format }) => format["moves"] === source && !("canonicalKeys" in format));
 }
 
 /** Older manifests do not list the inputs of a store, but the offsets of its stage name the store. */
@@ -68,11 +74,13 @@ function findDanger(
       if (addedSources.length > 0 && !next.suspended.some(({ topic }) => topic === name))
         return `its rows were placed by "${name}", and "${addedSources[0]}" may have other keys or another partitioner`;
     } else if (addedSources.length < added.length) {
-      if (!keepsKeyBytes(changelog))
+      if (!keepsKeyBytes(changelog) && !isMoved(name, next))
         return `a repartition may encode the keys of "${name}" differently than their producers`;
       const reports = offsets.filter(({ topic }) => topic === name).map(({ metadata }) => metadata);
       if (reports.some((metadata) => metadata?.misplaced === true))
         return `its rows were placed by the producers of "${name}", which use another partitioner than a repartition`;
+      // After a reset, some tasks may not have committed yet.
+      if (isMoved(name, next) && reports.some((metadata) => metadata !== undefined)) continue;
       if (reports.length === 0 || reports.includes(undefined))
         return `the group's offsets no longer say which partitioner has placed the keys of "${name}"`;
     }

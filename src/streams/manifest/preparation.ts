@@ -9,5 +9,7 @@ export interface Preparation {
   readonly deadline: Deadline;
   readonly replicationFactor: number | undefined;
   readonly acceptOffsets?: boolean | undefined;
+  /** A source in which a task has found a key that murmur2 puts into another partition. */
+  readonly misplacedSource?: string | undefined;
   readonly maxMessageBytes?: number | undefined;
 }

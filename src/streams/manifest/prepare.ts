@@ -2,7 +2,11 @@ import { manifestTopicOf } from "../../client/admin/stream-programs/program-name
 import type { Kafka } from "../../client/kafka.ts";
 import { assert } from "../../core/assert.ts";
 import { largest } from "../../core/lists.ts";
+import { decideMoves } from "../placement/decide-moves.ts";
+import { confirmMoves, isSameProgram, placeSources } from "../placement/place-sources.ts";
+import { PlanOutdated } from "../placement/plan-outdated.ts";
 import type { Changelog } from "../state/state.ts";
+import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
 import { decideManifest, sourceTopics } from "./decide-manifest.ts";
 import { overtaken, readManifest, writeManifest } from "./manifest-topic.ts";
@@ -32,7 +36,10 @@ import { readGroup, sumOffsets } from "./program-group.ts";
 /** Long enough for the coordinator to abort the transaction of an instance that crashed. */
 const TIMEOUT_MS = 120_000;
 
-export interface PrepareOptions extends Pick<Preparation, "acceptOffsets" | "maxMessageBytes"> {
+export interface PrepareOptions extends Pick<
+  Preparation,
+  "acceptOffsets" | "maxMessageBytes" | "misplacedSource"
+> {
   readonly signal?: AbortSignal | undefined;
   /** The replication factor of new topics. Default: the brokers' default. */
   readonly replicationFactor?: number | undefined;
@@ -52,24 +59,30 @@ interface Agreement {
  */
 export async function prepareProgram(
   kafka: Kafka,
-  plan: Plan,
+  declared: Plan,
   options: PrepareOptions = {},
 ): Promise<PreparedProgram> {
-  const { signal, replicationFactor, acceptOffsets, maxMessageBytes } = options;
-  const begin = (): Preparation => ({
+  const { signal, replicationFactor, acceptOffsets, maxMessageBytes, misplacedSource } = options;
+  const begin = (plan: Plan): Preparation => ({
     kafka,
     plan,
     replicationFactor,
     acceptOffsets,
     maxMessageBytes,
+    misplacedSource,
     deadline: kafka.cluster.deadline({ signal, timeoutMs: TIMEOUT_MS }),
   });
-  const preparation = begin();
-  return await preparation.deadline.retry(async () => {
-    const topics = await findNamedTopics(preparation);
+  const first = begin(declared);
+  return await first.deadline.retry(async () => {
+    const topics = await findNamedTopics(first);
+    const { moves } = decideMoves(declared, {
+      partitionsOf: (topic) => topics.get(topic)!.partitions,
+    });
     // Validate the plan first, so that a program that can never start creates no topics.
-    decideManifest(plan, { previous: undefined, topics, nowMs: 0 });
-    const stored = await openOwnTopics(preparation);
+    decideManifest(withMoves(declared, moves), { previous: undefined, topics, nowMs: 0 });
+    const stored = await openOwnTopics(first);
+    const plan = await placeSources(first, stored, topics);
+    const preparation = { ...first, plan };
     await createDeadLetterTopics(preparation);
     const manifest = await agree(preparation, stored, topics);
     if (stored !== undefined) await raiseMessageLimits(preparation, manifest);
@@ -82,7 +95,7 @@ export async function prepareProgram(
       ...others,
     ]);
     await deleteRetired(preparation, manifest);
-    return new PreparedProgram(plan, { manifest, topics }, limits, begin);
+    return new PreparedProgram(plan, { manifest, topics }, limits, () => begin(plan));
   });
 }
 
@@ -107,6 +120,11 @@ export class PreparedProgram {
     this.#limits = limits;
     this.#begin = begin;
     this.#clusterId = begin().kafka.cluster.clusterId ?? undefined;
+  }
+
+  /** The declared plan, with the repartitions that its sources need. */
+  get plan(): Plan {
+    return this.#plan;
   }
 
   /** The hash of the program's layout. Instances with different layouts must not share tasks. */
@@ -195,7 +213,8 @@ export class PreparedProgram {
         const message = `the cluster was restored or replaced after this instance of "${name}" had started`;
         throw refusal("PROGRAM_RESET", message, "Start the instance again.");
       }
-      if (stored !== undefined && stored.layout !== this.layout) throw superseded(name);
+      if (stored !== undefined && stored.layout !== this.layout)
+        throw isSameProgram(this.#plan, stored) ? new PlanOutdated() : superseded(name);
       if (stored === undefined || joinTopicIds(stored) !== joinTopicIds(this.#agreement.manifest)) {
         throw refusal(
           "PROGRAM_RESET",
@@ -312,7 +331,10 @@ async function recordPlan(
   // Verify before the write too, so that a refused instance in a restart loop does not fill the topic with
   // aborted manifests.
   const warnings = new Set(await verify?.());
-  await writeManifest(preparation, next, verify);
+  await writeManifest(preparation, next, async () => {
+    if (previous !== undefined) await confirmMoves(preparation, previous, named);
+    await verify?.();
+  });
   for (const warning of warnings)
     preparation.kafka.cluster.logger.warn(warning, { program: plan.name });
   return next;

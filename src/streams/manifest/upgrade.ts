@@ -91,20 +91,22 @@ async function verifyPlacement(
   { isRunning, offsets }: GroupState,
 ): Promise<string[]> {
   const moved = findMovedStores(change, offsets);
-  for (const { changelog, danger } of moved) {
+  for (const { changelog, danger, isAutomatic } of moved) {
     if (danger === undefined || changelog.topicId === undefined) continue;
     const ranges = await kafka.admin.topicOffsets(changelog.topic, callOptions(deadline));
-    if (!isRunning && ranges.every(({ latest }) => latest === 0)) continue;
+    if ((isAutomatic || !isRunning) && ranges.every(({ latest }) => latest === 0)) continue;
     throw refusal(
       "TOPOLOGY_CHANGED",
       `the keys of "${changelog.step}" may no longer reach their state: ${danger}`,
       `Undo the change, or ${startOverRemedy(plan, changelog.step)}`,
     );
   }
-  return moved.map(
-    ({ changelog: { step } }) =>
-      `the step "${step}" keeps its state but reads another topic; if its keys have changed, reset the program`,
-  );
+  return moved
+    .filter(({ isAutomatic }) => !isAutomatic)
+    .map(
+      ({ changelog: { step } }) =>
+        `the step "${step}" keeps its state but reads another topic; if its keys have changed, reset the program`,
+    );
 }
 
 function verifyResumed(

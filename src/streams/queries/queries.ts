@@ -12,7 +12,7 @@ import type { Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
 import type { QueryPlan } from "../topology/plan.ts";
 import type { Endpoint } from "./endpoint.ts";
-import type { StoredRow } from "./page.ts";
+import type { PageRequest, StoredRow } from "./page.ts";
 import { QueryError } from "./query-error.ts";
 import { StoreDirectory } from "./store-directory.ts";
 import { StoreReader } from "./store-reader.ts";
@@ -103,7 +103,7 @@ interface KeyPlace {
 
 /** Implements queries. It encodes the keys of a program for its stores, and decodes the rows. */
 export class Queries implements TableQueries {
-  readonly #view: InstanceView;
+  #view: InstanceView;
   readonly #stores: StoreDirectory;
   readonly #reader: StoreReader;
   readonly #endpoint: Endpoint | undefined;
@@ -117,6 +117,12 @@ export class Queries implements TableQueries {
     this.#endpoint = endpoint;
   }
 
+  /** Lets waiting queries and watches use the instance that has replaced the former one. */
+  continueWith(view: InstanceView): void {
+    this.#view = view;
+    this.#stores.continueWith(view);
+  }
+
   async get<K, V>(
     table: Queryable<K, V>,
     wanted: K,
@@ -125,15 +131,10 @@ export class Queries implements TableQueries {
     const call = queryOptions.read(options);
     const plan = this.#bindQueryPlan(table);
     const window = plan.isWindowed ? parseWindowKey(wanted) : undefined;
-    const { key, partition } = await this.#locateKey(
-      plan,
-      window === undefined ? wanted : window.key,
-      call,
-    );
-    const only = { key, slot: plan.slotOf(window) };
-    const { rows } = await this.#reader.page({ store: plan.store, partition, only }, call);
-    if (plan.isHidden(only)) return undefined;
-    const row = plan.rowOf(window?.key ?? wanted, only.slot, rows[0]?.value ?? null);
+    const places = await this.#locateKey(plan, window === undefined ? wanted : window.key, call);
+    const slot = plan.slotOf(window);
+    const [stored] = await this.#readKey(plan, places, (key) => ({ only: { key, slot } }), call);
+    const row = plan.rowOf(window?.key ?? wanted, slot, stored?.value ?? null);
     return row.end === window?.end ? ((row.value ?? undefined) as V | undefined) : undefined;
   }
 
@@ -159,17 +160,17 @@ export class Queries implements TableQueries {
         message: `the table "${plan.store}" has no windows`,
         remedy: "Use get.",
       });
-    const { key, partition } = await this.#locateKey(plan, wanted, call);
-    const range = windowRange(plan, key, { from, to });
-    const found: WindowRow<V>[] = [];
-    for await (const { rows } of this.#reader.pages(
-      { store: plan.store, partition, ...range },
+    const places = await this.#locateKey(plan, wanted, call);
+    const rows = await this.#readKey(
+      plan,
+      places,
+      (key) => windowRange(plan, key, { from, to }),
       call,
-    )) {
-      for (const row of (await decoded<Windowed<K>, V>(plan, rows)).filter(isPresent)) {
-        const { start, end } = row.key;
-        if (start >= from && start <= to) found.push({ start, end, value: row.value });
-      }
+    );
+    const found: WindowRow<V>[] = [];
+    for (const row of (await decoded<Windowed<K>, V>(plan, rows)).filter(isPresent)) {
+      const { start, end } = row.key;
+      if (start >= from && start <= to) found.push({ start, end, value: row.value });
     }
     return found.sort((a, b) => a.start - b.start);
   }
@@ -242,7 +243,31 @@ export class Queries implements TableQueries {
     return { ...plan, keys: createKeyForm(plan.keyCodec, this.#stores.cluster.platform) };
   }
 
-  async #locateKey(plan: BoundPlan, key: unknown, call: CallOptions): Promise<KeyPlace> {
+  /** Refuses a key with rows in several partitions, because each row may have only a part of its records. */
+  async #readKey(
+    plan: BoundPlan,
+    places: readonly KeyPlace[],
+    select: (key: ByteString) => Omit<PageRequest, "store" | "partition">,
+    call: CallOptions,
+  ): Promise<StoredRow[]> {
+    const { store } = plan;
+    const read = async ({ key, partition }: KeyPlace) => {
+      const rows: StoredRow[] = [];
+      for await (const page of this.#reader.pages({ store, partition, ...select(key) }, call))
+        for (const row of page.rows) if (isPresent(row) && !plan.isHidden(row)) rows.push(row);
+      return { partition, rows };
+    };
+    const found = (await Promise.all(places.map(read))).filter(({ rows }) => rows.length > 0);
+    if (found.length <= 1) return found[0]?.rows ?? [];
+    const partitions = found.map(({ partition }) => partition).join(" and ");
+    throw new QueryError(
+      "KEYS_MISPLACED",
+      `the table "${store}" has the key in the partitions ${partitions}, because the producers of ${plan.inputs.join(" and ")} have written it to each of them`,
+    );
+  }
+
+  /** The partitions that may have a key, each with the bytes under which it stores the key. */
+  async #locateKey(plan: BoundPlan, key: unknown, call: CallOptions): Promise<KeyPlace[]> {
     if (key === null || key === undefined) {
       throw invalidArgument({
         message: `the key for "${plan.store}" is ${key}`,
@@ -250,29 +275,32 @@ export class Queries implements TableQueries {
       });
     }
     if (this.#failure !== undefined) throw this.#failure;
-    const source = await this.#view.misplacedSourceOf(plan);
-    if (source !== undefined) {
-      const message = `the keys of ${source} are not partitioned by murmur2, so the task of a key is unknown`;
-      throw new QueryError("KEYS_MISPLACED", message);
-    }
+    const isAnywhere = (await this.#view.misplacedSourceOf(plan)) !== undefined;
     const { keys, store, indexSlot, hasCanonicalKeys } = plan;
     const bytes = await (hasCanonicalKeys ? keys.encodeCanonical(key) : keys.encode(key));
     const partitions = plan.isGlobal ? 1 : this.#view.partitionsOf(plan.inputs[0]!);
-    const likely = { key: bytes, partition: partitionOfKey(bytesOf(bytes), partitions) };
-    if (indexSlot === undefined) return likely;
+    const likely = partitionOfKey(bytesOf(bytes), partitions);
+    // A producer that encodes the key differently has also chosen another partition for it.
+    const length = isAnywhere || (indexSlot !== undefined && !hasCanonicalKeys) ? partitions : 1;
+    const places = Array.from({ length }, (_, at) => ({
+      key: bytes,
+      partition: (likely + at) % partitions,
+    }));
+    if (indexSlot === undefined) return places;
     const find = { key: bytes, identity: await keys.identity(bytes), indexSlot };
     // An instance of an earlier version ignores `find`, and answers `only` with the same key.
     const request = { store, find, only: { key: bytes, slot: "" } };
-    // A producer that encodes the key differently has also chosen another partition for it.
-    for (let tried = 0; tried < (hasCanonicalKeys ? 1 : partitions); tried++) {
-      const partition = (likely.partition + tried) % partitions;
+    const found: KeyPlace[] = [];
+    for (const { partition } of places) {
       const [row] = (await this.#reader.page({ ...request, partition }, call)).rows;
-      if (row !== undefined) return { key: row.key, partition };
+      if (row !== undefined) found.push({ key: row.key, partition });
+      if (found.length > 0 && !isAnywhere) break;
     }
-    if (!hasCanonicalKeys) return likely;
+    if (found.length > 0) return found;
+    if (!hasCanonicalKeys) return places.slice(0, 1);
     // If the codec has no schema, only the topic's schema knows the defaults of missing fields.
     const complete = await keys.identity(await keys.encode(key));
-    return { key: complete, partition: partitionOfKey(bytesOf(complete), partitions) };
+    return [{ key: complete, partition: partitionOfKey(bytesOf(complete), partitions) }];
   }
 }
 

@@ -24,12 +24,17 @@ export interface StoreTopic {
  */
 export class StoreDirectory {
   readonly cluster: Cluster;
-  readonly #view: InstanceView;
+  #view: InstanceView;
   readonly #entries = new Map<string, Entry>();
 
   constructor(view: InstanceView) {
     this.#view = view;
     this.cluster = view.kafka.cluster;
+    this.continueWith(view);
+  }
+
+  continueWith(view: InstanceView): void {
+    this.#view = view;
     const { stages, globals } = view.plan;
     for (const stage of [...stages, ...globals]) {
       for (const plan of stage.stores)

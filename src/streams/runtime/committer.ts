@@ -29,6 +29,8 @@ const SLICE_RECORDS = 4_096;
 export interface CommitterOwner {
   /** The group member as of its last applied assignment, or `undefined` if it was fenced. */
   member(): Promise<GroupMetadata | undefined>;
+  /** Rejects if the instance must stop without this commit. */
+  beforeCommit(commits: readonly TaskCommit[]): Promise<void>;
   onCommitted(commits: readonly TaskCommit[]): void;
   /** Called if the transaction was aborted, or its outcome is unknown. */
   onFailed(commits: readonly TaskCommit[]): void;
@@ -78,6 +80,8 @@ export class Committer {
   async #run(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
     const { cluster, pace, settings, stopped } = this.#context;
     const { clock } = cluster.platform;
+    await this.#owner.beforeCommit(commits);
+    stopped.throwIfAborted();
     assert(this.#producer !== undefined, "a transaction must have a producer");
     const times = engineOf(this.#producer).sendTimes;
     const startMs = clock.monotonicMs();

@@ -1,8 +1,8 @@
-import { dependentsOf } from "../../client/dependents.ts";
 import { clientError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { assert } from "../../core/assert.ts";
 import type { PreparedProgram } from "../manifest/prepare.ts";
+import { PlanOutdated } from "../placement/plan-outdated.ts";
 import { isDamage } from "../state/state-error.ts";
 import type { InstanceState } from "../state/state.ts";
 import type { Plan, QueryPlan } from "../topology/plan.ts";
@@ -89,7 +89,6 @@ export class Instance implements InstanceView {
       .then(() => this.#release());
     // A failure must not crash the process of a user who does not await the promise.
     this.ended.catch(() => undefined);
-    dependentsOf(kafka.cluster).add(this);
     settings.signal?.addEventListener("abort", this.#closeOnSignal);
   }
 
@@ -283,7 +282,8 @@ export class Instance implements InstanceView {
       inBackground(this.#context, stopped, this.#reopen());
       return;
     }
-    cluster.logger.error("a stream program has stopped", { program: this.plan.name, error });
+    if (!(error instanceof PlanOutdated))
+      cluster.logger.error("a stream program has stopped", { program: this.plan.name, error });
     this.#failure = { error };
     this.#halt();
   }
@@ -309,7 +309,6 @@ export class Instance implements InstanceView {
     await Promise.allSettled([onStopped(this.#failure?.error), this.#manager?.close()]);
     this.#lifecycle = "closed";
     const closed = await Promise.allSettled([this.#closeGlobals(), state.close()]);
-    dependentsOf(this.kafka.cluster).delete(this);
     if (this.#failure !== undefined) throw this.#failure.error;
     for (const outcome of closed) if (outcome.status === "rejected") throw outcome.reason;
   }

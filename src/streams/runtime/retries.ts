@@ -44,7 +44,7 @@ export async function pause(cluster: Cluster, delayMs: number, signal: AbortSign
 
 /** Retries an attempt for as long as its errors are transient. Rejects when the signal is aborted. */
 export async function retry<T>(
-  { cluster, plan }: RuntimeContext,
+  { cluster, plan }: Pick<RuntimeContext, "cluster" | "plan">,
   what: string,
   signal: AbortSignal,
   attempt: () => Promise<T>,

@@ -3,16 +3,16 @@ import { createLogger } from "../../client/logger.ts";
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidArgument } from "../../client/options/options.ts";
 import { silentLogger } from "../../logging/logger.ts";
-import { prepareProgram } from "../manifest/prepare.ts";
+import { prepareProgram, type PrepareOptions } from "../manifest/prepare.ts";
 import { openEndpoint, type Endpoint } from "../queries/endpoint.ts";
-import { Queries, type TableQueries } from "../queries/queries.ts";
+import type { TableQueries } from "../queries/queries.ts";
 import { instanceState } from "../state/instance-state.ts";
 import { openMemoryState, openStateFolder } from "../state/sqlite-folder.ts";
 import type { InstanceState } from "../state/state.ts";
-import { StatusPublisher } from "../status/status-publisher.ts";
+import type { StatusPublisher } from "../status/status-publisher.ts";
 import type { Plan } from "../topology/plan.ts";
-import { Instance, type InstanceParts } from "./instance.ts";
 import { startOptions, type Settings, type StartOptions } from "./options.ts";
+import { Supervisor, type OpenedParts } from "./supervisor.ts";
 import { findGlobalSources } from "./tasks/global-sources.ts";
 
 export type { StartOptions };
@@ -37,37 +37,40 @@ export async function startStreams(
   options?: StartOptions,
 ): Promise<Running> {
   const settings = startOptions.read(options);
-  const { signal } = settings;
   const state = await openState(plan, kafka, settings);
   let endpoint: Endpoint | undefined;
   try {
     if (settings.endpoint !== undefined)
       endpoint = await openEndpoint(kafka.cluster, plan.name, settings.endpoint);
-    const program =
-      plan.stages.length === 0 ? undefined : await prepareProgram(kafka, plan, settings);
-    const globals = await findGlobalSources(kafka, plan, signal);
-    return await run({ kafka, plan, settings, state, program, globals }, endpoint);
+    const open = async (opened: InstanceState, more?: PrepareOptions): Promise<OpenedParts> => {
+      const call = { ...settings, ...more };
+      const program =
+        plan.stages.length === 0 ? undefined : await prepareProgram(kafka, plan, call);
+      const placed = program?.plan ?? plan;
+      const globals = await findGlobalSources(kafka, placed, call.signal);
+      return { kafka, plan: placed, settings, state: opened, program, globals };
+    };
+    const parts = await open(state);
+    const supervisor = new Supervisor(parts, endpoint, async ({ source }, signal) => {
+      const reopened = await openState(plan, kafka, settings);
+      return open(reopened, { signal, misplacedSource: source }).catch(async (thrown: unknown) => {
+        await reopened.close();
+        throw thrown;
+      });
+    });
+    return await run(parts, supervisor);
   } catch (thrown) {
     await Promise.allSettled([endpoint?.close(), state.close()]);
     throw thrown;
   }
 }
 
-async function run(
-  parts: Omit<InstanceParts, "endpoint" | "onStopped">,
-  endpoint: Endpoint | undefined,
-): Promise<Running> {
-  const instance: Instance = new Instance({
-    ...parts,
-    endpoint: endpoint?.address,
-    onStopped: (cause) => Promise.allSettled([queries.close(cause), publisher.close(cause)]),
-  });
-  const queries = new Queries(instance, endpoint);
-  const publisher = new StatusPublisher(instance, parts.settings.commitMs);
-  await instance.start();
+async function run(parts: OpenedParts, supervisor: Supervisor): Promise<Running> {
+  const { queries } = supervisor;
+  await supervisor.started;
   let isReported = parts.kafka.cluster.logger !== silentLogger;
   // Otherwise a program that has no logger and does not await `ended` would stop silently.
-  instance.ended.catch((error: unknown) => {
+  supervisor.ended.catch((error: unknown) => {
     if (isReported) return;
     const fields = { program: parts.plan.name, error };
     createLogger({ level: "error" }).error("a stream program has stopped", fields);
@@ -75,15 +78,15 @@ async function run(
   return {
     get ended() {
       isReported = true;
-      return instance.ended;
+      return supervisor.ended;
     },
     get: queries.get.bind(queries),
     all: queries.all.bind(queries),
     windows: queries.windows.bind(queries),
     watch: queries.watch.bind(queries),
-    status: () => publisher.status(),
-    close: () => instance.close(),
-    [Symbol.asyncDispose]: () => instance.close(),
+    status: () => supervisor.status(),
+    close: () => supervisor.close(),
+    [Symbol.asyncDispose]: () => supervisor.close(),
   };
 }
 

@@ -3,6 +3,7 @@ import { MIB } from "../../client/options/kinds.ts";
 import { WakeTimer } from "../../client/reading/wake-timer.ts";
 import { smallest } from "../../core/lists.ts";
 import type { PreparedProgram } from "../manifest/prepare.ts";
+import { SourceWatch } from "../placement/source-watch.ts";
 import type { InstanceState } from "../state/state.ts";
 import type { QueryPlan } from "../topology/plan.ts";
 import { Committer } from "./committer.ts";
@@ -92,8 +93,10 @@ export class TaskManager {
       restart: (task) => this.tasks.restart([task]),
     };
     this.tasks = new TaskSet(this.#services, state);
+    const sources = new SourceWatch(context, (topic) => program.partitionsOf(topic));
     this.#committer = new Committer(context, `${context.plan.name}-${state.instanceId}`, {
       member: () => this.group.committingMember(),
+      beforeCommit: (commits) => sources.beforeCommit(commits.flatMap(({ task }) => task.inputs)),
       onCommitted: (commits) => this.#onCommitted(commits),
       onRefused: (refusal) => this.#onRefused(refusal),
       onFailed: (commits) =>

@@ -64,7 +64,12 @@ test("partitions that a real program could not have are refused", async () => {
   app.stream(a).lookup(app.table(b));
   assert.throws(() => testStreams(app, { partitions: 0 }), /partitions/);
   assert.throws(() => testStreams(app, { partitions: { c: 2 } }), /does not use the topic "c"/);
-  assert.throws(() => testStreams(app, { partitions: { a: 2 } }), { code: "NOT_COPARTITIONED" });
+  const unequal = streams("app");
+  const [two, three] = [2, 3].map((partitions) =>
+    unequal.stream(a).repartition(`in-${partitions}`, { partitions }),
+  );
+  two!.merge(three!).count("n");
+  assert.throws(() => testStreams(unequal, { partitions: 2 }), { code: "NOT_COPARTITIONED" });
   await assert.rejects(
     testStreams(app, { partitions: 2 }).send(a, { value: "x", partition: 2 }),
     /from 0 to 1/,

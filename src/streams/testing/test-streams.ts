@@ -10,10 +10,12 @@ import { findCommittedKey } from "../keys/key-index.ts";
 import { partitionCounts } from "../manifest/partition-counts.ts";
 import { UsageError } from "../operators/callback.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
+import { decideMoves } from "../placement/decide-moves.ts";
 import { byAddress } from "../state/row-order.ts";
 import type { DroppedRecord } from "../task/contract.ts";
 import type { Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
+import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
 import { spanMs } from "../topology/windows.ts";
 import { LocalTasks } from "./local-tasks.ts";
@@ -92,7 +94,7 @@ const inputFields = declareOptions({
 export function testStreams(app: App, options: StreamsTestOptions = {}): StreamsTest {
   testOptions.check(options);
   // The codecs of the topics and tables give the values their types.
-  return new Driver(planOf(app), options) as StreamsTest;
+  return new Driver(placeSources(planOf(app), options.partitions), options) as StreamsTest;
 }
 
 class Driver {
@@ -263,6 +265,14 @@ class Driver {
     this.#tasks.reach(time);
     if (!this.#isPaused) await this.#tasks.settle();
   }
+}
+
+/** Repartitions the joined sources whose partition counts differ, as `start` does. */
+function placeSources(plan: Plan, given: StreamsTestOptions["partitions"]): Plan {
+  if (given === undefined) return plan;
+  const partitionsOf = (topic: string): number =>
+    typeof given === "number" ? given : (given?.[topic] ?? 1);
+  return withMoves(plan, decideMoves(plan, { partitionsOf }).moves);
 }
 
 /** Repartition topics get the counts that `start` would give them. */

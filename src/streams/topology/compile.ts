@@ -20,13 +20,14 @@ import type {
   Plan,
   QueryPlan,
   RepartitionPlan,
+  SourceMove,
   StagePlan,
   StorePlan,
 } from "./plan.ts";
 import { invalidTopology } from "./topology-error.ts";
 
 /** Splits the steps into stages. No step can be added afterwards. */
-export function compile(graph: Graph, options: StreamsOptions): Plan {
+export function compile(graph: Graph, options: StreamsOptions, moved?: Plan["moved"]): Plan {
   const { name, steps } = graph;
   if (steps.length === 0) {
     throw invalidTopology(
@@ -43,7 +44,7 @@ export function compile(graph: Graph, options: StreamsOptions): Plan {
     ),
   );
   all.sort((a, b) => (a.name < b.name ? -1 : 1));
-  const keyGroups = findKeyGroups(steps);
+  const keyGroups = findKeyGroups(steps, moved?.moves ?? []);
   const sinks = steps.flatMap(({ kind, declared }) =>
     kind === "sink" && declared ? [declared] : [],
   );
@@ -51,6 +52,8 @@ export function compile(graph: Graph, options: StreamsOptions): Plan {
   const plan: Plan = {
     name,
     options,
+    steps,
+    moved,
     stages: all.filter((stage) => !isGlobal(stage)),
     globals: all.filter(isGlobal),
     repartitions: steps
@@ -73,15 +76,16 @@ export function compile(graph: Graph, options: StreamsOptions): Plan {
 /** How queries read a table of the program. */
 export function queryPlanOf(plan: Plan, table: object): QueryPlan {
   const rows = table instanceof QueryHandle ? table.rows : undefined;
-  const stage =
-    rows && [...plan.stages, ...plan.globals].find(({ steps }) => steps.includes(rows.step));
-  if (rows === undefined || stage === undefined) {
+  const isOwn = rows !== undefined && (plan.moved?.declared ?? plan).steps.includes(rows.step);
+  const step = isOwn ? plan.steps.find(({ id }) => id === rows.step.id) : undefined;
+  const stage = step && [...plan.stages, ...plan.globals].find(({ steps }) => steps.includes(step));
+  if (rows === undefined || step === undefined || stage === undefined) {
     throw invalidTopology(
       `this is not a table of the program "${plan.name}"`,
       "Give the result of a step such as table, count or aggregate.",
     );
   }
-  const { step, codec, windows, view = (value) => value } = rows;
+  const { codec, windows, view = (value) => value } = rows;
   const inputs = topicsBefore([step]);
   const isIndexed = createKeyForm(step.key).hasSeveralEncodings;
   return {
@@ -112,14 +116,23 @@ export function topicsBefore(steps: readonly Step[]): string[] {
   );
 }
 
-function findKeyGroups(steps: readonly Step[]): KeyGroup[] {
-  const keyed = steps.filter(({ kind, stores, remote }) =>
-    kind === "lookup" ? remote === undefined : stores !== undefined && kind !== "globalTable",
-  );
-  const sources = upstreamOf(keyed).flatMap(({ declared }) => declared ?? []);
+/** Whether a step needs all records of a key in one task. */
+export function isKeyed({ kind, stores, remote }: Step): boolean {
+  return kind === "lookup" ? remote === undefined : stores !== undefined && kind !== "globalTable";
+}
+
+function findKeyGroups(steps: readonly Step[], moves: readonly SourceMove[]): KeyGroup[] {
+  const keyed = steps.filter(isKeyed);
+  const inputs = upstreamOf(keyed).filter((step) => step.inputs.length === 0);
+  const sourceOf = (input: Step) => {
+    const keepsBytes = moves.some(
+      ({ topic, isCanonical }) => topic === input.format?.["moves"] && !isCanonical,
+    );
+    return (keepsBytes ? upstreamOf([input.remote!]).at(-1)! : input).declared ?? [];
+  };
   return mergeOverlapping(keyed.map((step) => topicsBefore([step]))).map((topics) => ({
     topics,
-    sources: sources.filter(({ name }) => topics.includes(name)),
+    sources: inputs.filter(({ topic }) => topics.includes(topic!)).flatMap(sourceOf),
   }));
 }
 

@@ -75,14 +75,28 @@ export interface RepartitionPlan {
 /** Topics whose equal keys must reach one task, because they meet in a store or a lookup. */
 export interface KeyGroup {
   readonly topics: readonly string[];
-  /** The topics of the group that are not repartition topics. */
+  /** The topics whose producers have encoded keys of the group: its sources, and those moved with their bytes. */
   readonly sources: readonly AnyTopic[];
+}
+
+/** A repartition of a source that the program has not declared. */
+export interface SourceMove {
+  readonly topic: string;
+  readonly partitions: number;
+  /** Whether keys get their canonical encoding instead of keeping their bytes. */
+  readonly isCanonical: boolean;
 }
 
 /** A compiled topology. */
 export interface Plan {
   readonly name: string;
   readonly options: StreamsOptions;
+  /** The steps of all stages in topological order. */
+  readonly steps: readonly Step[];
+  /** Present if sources were moved. `declared` is the plan without the moves. */
+  readonly moved?: { readonly declared: Plan; readonly moves: readonly SourceMove[] } | undefined;
+  /** The joined sources that must move if murmur2 does not place a key, and whether a sample has shown murmur2. */
+  readonly watched?: readonly { readonly topic: string; readonly isConfirmed: boolean }[];
   readonly stages: readonly StagePlan[];
   /** A stage with one input and one store for each global table. One task of each instance reads all its partitions. */
   readonly globals: readonly StagePlan[];

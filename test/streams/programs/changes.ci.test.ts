@@ -14,12 +14,13 @@ import { readMessageLimits } from "../../../src/client/admin/stream-programs/sav
 test("a keyBy before rows of another partitioner is refused, and so is its removal", async () => {
   await using site = await Deployment.open();
   await site.send(clicks, { partition: 0 });
+  await site.send(clicks, { partition: 1 });
   await site.run(counting());
   const [running, counts] = await site.start(counting());
   await assert.rejects(running.get(counts, "a"), { code: "KEYS_MISPLACED" });
   await running.close();
   await site.resetAfter(rekeyed(), "TOPOLOGY_CHANGED");
-  await site.expect(rekeyed(), 2);
+  await site.expect(rekeyed(), 3);
   await site.refused(counting("counts", { dropped: ["by-user"] }), "TOPOLOGY_CHANGED", /Undo/);
 });
 

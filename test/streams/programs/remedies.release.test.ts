@@ -292,8 +292,9 @@ test("a missing topic is created, and a keyBy joins it although it has more part
   const lookup = (isRekeyed: boolean): Version => ({
     build(app) {
       const stream = app.stream(views);
-      return (isRekeyed ? stream.keyBy("by-user", (_, { key }) => key!) : stream)
-        .lookup(app.table(clicks))
+      return stream
+        .keyBy("by-user", (_, { key }) => key!, isRekeyed ? {} : { partitions: 3 })
+        .lookup(app.stream(clicks).repartition("two", { partitions: 2 }).toTable("clicked"))
         .toTable("found");
     },
   });

@@ -72,22 +72,25 @@ test("a task does not run on a changelog that ends before its last commit", asyn
   await scene.untilCounted();
 });
 
-test("a key in the wrong partition of a table that a repartition meets stops the instance", async () => {
+test("a key in the wrong partition of a table reaches a watch that began before the instance restarted", async () => {
   await using scene = await Scene.open(2);
   const rates = numbersIn("rates");
   await scene.kafka.admin.createTopic({ name: "rates", partitions: 2 });
   const app = streams("app");
+  const table = app.table(rates);
   app
     .stream(input)
     .keyBy("by", String)
-    .lookup(app.table(rates))
+    .lookup(table)
     .map(([value]) => value)
     .to(output);
   const running = await scene.start("a", app);
+  const change = running.watch(table).next();
   await scene.kafka
     .producer()
     .send(rates, { key: "k", value: 1, partition: 1 - partitionOfKey("k", 2) });
-  await assert.rejects(running.ended, { remedy: /murmur2/ });
+  assert.deepEqual((await change).value, { key: "k", value: 1 });
+  assert.deepEqual(scene.warnings, ["an instance restarts to follow the partitioner of a source"]);
 });
 
 test("a program is refused beside consumers of its group, and goes on at their offsets after them", async () => {

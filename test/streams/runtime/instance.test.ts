@@ -92,7 +92,7 @@ test("idle time closes a window after a repartition, and a close leaves final of
   await copies.close();
 });
 
-test("instances keep standbys, and each refuses to query keys of another partitioner", async () => {
+test("instances keep standbys, and each looks in all partitions for keys of another partitioner", async () => {
   await using parts = await Parts.open(kit, "two", 2);
   const app = streams("two");
   const counts = app.stream(parts.source).count("n");
@@ -111,9 +111,8 @@ test("instances keep standbys, and each refuses to query keys of another partiti
   for (const running of [first, second])
     await assert.rejects(running.get(counts, "a"), {
       name: "QueryError",
-      code: "KEYS_MISPLACED",
-      message: /keys of two.in/,
-      remedy: /Use all/,
+      // Each instance knows that the key may be in the partition of the other.
+      code: "NO_ENDPOINT",
       retriable: false,
     });
   await first.close();

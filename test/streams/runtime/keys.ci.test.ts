@@ -177,7 +177,7 @@ test("keys that differ by a microsecond stay apart although their Dates are equa
   );
 });
 
-test("a lookup across two partitioners stops, and its remedy finds every row", async () => {
+test("a lookup across two partitioners finds every row", async () => {
   await using scene = await Scene.open(2);
   const rows = rowsIn("rows");
   await scene.kafka.admin.createTopic({ name: rows.name, partitions: 2 });
@@ -188,24 +188,19 @@ test("a lookup across two partitioners stops, and its remedy finds every row", a
     input,
     records.map((record) => ({ ...record, partition: crc32(record.key) % 2 })),
   );
-  const enriching = (repartition: boolean): App => {
-    const app = streams("app");
-    const stream = repartition ? app.stream(input).repartition("moved") : app.stream(input);
-    stream
-      .lookup(app.table(rows, { repartition }))
-      .map(([, row]) => row ?? -1)
-      .to(output);
-    return app;
-  };
-  await stopAndReset(scene, enriching(false), 2);
-  const earlier = (await scene.results()).length;
-  await scene.start("right", enriching(true));
+  const app = streams("app");
+  app
+    .stream(input)
+    .lookup(app.table(rows))
+    .map(([, row]) => row ?? -1)
+    .to(output);
+  await scene.start("first", app);
   await scene.until(
     "each record has a result",
-    async () => (await scene.results()).length >= earlier + IDS.length,
+    async () => (await scene.results()).length >= IDS.length,
   );
   assert.deepEqual(
-    (await scene.results()).slice(earlier).sort((a, b) => a.value - b.value),
+    (await scene.results()).sort((a, b) => a.value - b.value),
     records,
   );
 });

@@ -27,7 +27,8 @@ test("a program that can never start creates no topic", async () => {
   const plan = parts.plan((app, source) =>
     app
       .stream(source)
-      .lookup(app.table(textTopic("x")))
+      .repartition("two", { partitions: 2 })
+      .lookup(app.stream(textTopic("x")).repartition("three", { partitions: 3 }).toTable("rows"))
       .map(String)
       .to(textTopic("y")),
   );

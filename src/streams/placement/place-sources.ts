@@ -1,0 +1,85 @@
+import { TimeoutError } from "../../client/errors.ts";
+import { overtaken } from "../manifest/manifest-topic.ts";
+import { layoutOf, type KnownTopic, type Manifest } from "../manifest/manifest.ts";
+import type { Preparation } from "../manifest/preparation.ts";
+import { readGroup } from "../manifest/program-group.ts";
+import { withMoves } from "../topology/moved-sources.ts";
+import type { Plan } from "../topology/plan.ts";
+import { decideMoves, joinedGroups, storedMoves } from "./decide-moves.ts";
+import { deviates, samplePartitioner, type Partitioner } from "./partitioner-sample.ts";
+
+/** An unavailable partition must not fail the start. `SourceWatch` takes the sample later. */
+const SAMPLE_MS_MAX = 15_000;
+
+/** The plan that a program runs, given the partitions of its sources. */
+export async function placeSources(
+  preparation: Preparation,
+  previous: Manifest | undefined,
+  topics: ReadonlyMap<string, KnownTopic>,
+): Promise<Plan> {
+  const declared = preparation.plan.moved?.declared ?? preparation.plan;
+  const stored = storedMoves(declared, previous);
+  const sampled = joinedGroups(declared)
+    .flatMap(({ sources }) => sources.map(({ name }) => topics.get(name)!))
+    .filter(
+      ({ topic, partitions }) => partitions > 1 && !stored.some((move) => move.topic === topic),
+    );
+  const offsets = sampled.length === 0 ? [] : (await readGroup(preparation)).offsets;
+  const samples = sampled.map(async (source) => {
+    const isRead = offsets.some(
+      ({ topic, offset, metadata }) => topic === source.topic && offset > 0 && metadata,
+    );
+    return [source.topic, await sample(preparation, source, isRead ? "newest" : "both")] as const;
+  });
+  const partitioners = new Map(await Promise.all(samples));
+  const { moves, watched } = decideMoves(declared, {
+    previous,
+    partitioners,
+    partitionsOf: (topic) => topics.get(topic)!.partitions,
+    misplaced: offsets.flatMap(({ topic, metadata }) => (metadata?.misplaced ? topic : [])),
+  });
+  return {
+    ...withMoves(declared, moves),
+    watched: watched.map((topic) => ({
+      topic,
+      isConfirmed: partitioners.get(topic) === "murmur2",
+    })),
+  };
+}
+
+async function sample(
+  { kafka: { cluster }, deadline: { signal }, misplacedSource }: Preparation,
+  source: KnownTopic,
+  ends: "newest" | "both",
+): Promise<Partitioner> {
+  const deadline = cluster.deadline({ timeoutMs: SAMPLE_MS_MAX, signal });
+  const found = await samplePartitioner(cluster, source, ends, deadline).catch(
+    (thrown: unknown) => {
+      if (thrown instanceof TimeoutError) return "unknown" as const;
+      throw thrown;
+    },
+  );
+  return source.topic === misplacedSource && !deviates(found) ? "mixed" : found;
+}
+
+/**
+ * Decides again while a new move is being recorded. An instance with a later sample may have found that the
+ * producers agree, and would store rows where the move does not look for them.
+ */
+export async function confirmMoves(
+  preparation: Preparation,
+  previous: Manifest,
+  topics: ReadonlyMap<string, KnownTopic>,
+): Promise<void> {
+  const { name, moved } = preparation.plan;
+  if (moved === undefined || moved.moves.length === storedMoves(moved.declared, previous).length)
+    return;
+  if (layoutOf(await placeSources(preparation, previous, topics)) !== layoutOf(preparation.plan))
+    throw overtaken(name);
+}
+
+/** Whether a manifest is that of the same program, apart from its moves. */
+export function isSameProgram(plan: Plan, manifest: Manifest): boolean {
+  const declared = plan.moved?.declared ?? plan;
+  return layoutOf(withMoves(declared, storedMoves(declared, manifest))) === manifest.layout;
+}

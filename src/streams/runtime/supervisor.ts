@@ -1,0 +1,108 @@
+import { dependentsOf } from "../../client/dependents.ts";
+import { clientError } from "../../client/errors.ts";
+import { PlanOutdated } from "../placement/plan-outdated.ts";
+import type { Endpoint } from "../queries/endpoint.ts";
+import { Queries } from "../queries/queries.ts";
+import { StatusPublisher } from "../status/status-publisher.ts";
+import { Instance, type InstanceParts } from "./instance.ts";
+import { retry } from "./retries.ts";
+
+export type OpenedParts = Omit<InstanceParts, "endpoint" | "onStopped">;
+type Reopen = (cause: PlanOutdated, signal: AbortSignal) => Promise<OpenedParts>;
+
+/** Runs an instance, and replaces it if its plan lacks a repartition. Queries and watches continue meanwhile. */
+export class Supervisor {
+  readonly queries: Queries;
+  readonly ended: Promise<void>;
+  readonly #first: OpenedParts;
+  readonly #endpoint: Endpoint | undefined;
+  readonly #started = Promise.withResolvers<void>();
+  readonly #closed = new AbortController();
+  #current: { readonly instance: Instance; readonly publisher: StatusPublisher };
+
+  constructor(parts: OpenedParts, endpoint: Endpoint | undefined, reopen: Reopen) {
+    this.#first = parts;
+    this.#endpoint = endpoint;
+    const dependents = dependentsOf(parts.kafka.cluster).add(this);
+    this.#current = this.#create(parts);
+    this.queries = new Queries(this.#current.instance, endpoint);
+    this.ended = this.#run(reopen).finally(() => dependents.delete(this));
+    const cancelled = () =>
+      clientError("CANCELLED", `the start of ${parts.plan.name} was cancelled`, {
+        cause: parts.settings.signal?.reason,
+      });
+    this.ended.then(() => this.#started.reject(cancelled()), this.#started.reject);
+  }
+
+  get started(): Promise<void> {
+    return this.#started.promise;
+  }
+
+  status(): ReturnType<StatusPublisher["status"]> {
+    return this.#current.publisher.status();
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await Promise.allSettled([this.#current.instance.close(), this.ended]);
+  }
+
+  #create(parts: OpenedParts) {
+    const instance: Instance = new Instance({
+      ...parts,
+      endpoint: this.#endpoint?.address,
+      onStopped: (cause) =>
+        cause instanceof PlanOutdated ? publisher.close(undefined) : this.#finish(cause),
+    });
+    const publisher = new StatusPublisher(instance, parts.settings.commitMs);
+    return { instance, publisher };
+  }
+
+  #finish(cause: unknown): Promise<unknown> {
+    return Promise.allSettled([this.queries.close(cause), this.#current.publisher.close(cause)]);
+  }
+
+  async #run(reopen: Reopen): Promise<void> {
+    for (;;) {
+      const { instance } = this.#current;
+      // `ended` has the error of a failed start too.
+      instance.start().then(this.#started.resolve, () => undefined);
+      try {
+        return await instance.ended;
+      } catch (thrown) {
+        if (!(thrown instanceof PlanOutdated)) throw thrown;
+        if (!(await this.#replace(thrown, reopen))) return await this.queries.close();
+      }
+    }
+  }
+
+  /** Returns false if the program was closed before it had a new instance. */
+  async #replace(cause: PlanOutdated, reopen: Reopen): Promise<boolean> {
+    const { kafka, plan, settings } = this.#first;
+    const { cluster } = kafka;
+    const signal = AbortSignal.any([this.#closed.signal, settings.signal ?? this.#closed.signal]);
+    cluster.logger.warn("an instance restarts to follow the partitioner of a source", {
+      program: plan.name,
+      reason: cause.message,
+    });
+    let parts: OpenedParts | undefined;
+    try {
+      const opened = await retry(
+        { cluster, plan },
+        "restarting",
+        signal,
+        async () => (parts = await reopen(cause, signal)),
+      );
+      signal.throwIfAborted();
+      this.#current = this.#create(opened);
+      this.queries.continueWith(this.#current.instance);
+      return true;
+    } catch (error) {
+      await parts?.state.close();
+      if (signal.aborted) return false;
+      cluster.logger.error("a stream program has stopped", { program: plan.name, error });
+      await this.#finish(error);
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,26 @@
+import { test } from "node:test";
+import fc from "fast-check";
+import { checkJoin, JOINS } from "./partitioners.fixture.ts";
+
+const count = fc.constantFrom(3, 1, 2, 3, 4);
+const side = fc.oneof(
+  { weight: 3, arbitrary: fc.tuple(count, fc.constantFrom("python", "java", "custom")) },
+  fc.tuple(count, fc.constant("java"), fc.constant("python")),
+);
+
+for (const join of JOINS) {
+  test(`the results of "${join}" do not depend on partitioners and partition counts`, () =>
+    fc.assert(
+      fc.asyncProperty(
+        fc.record({
+          left: side,
+          right: side,
+          startsEmpty: fc.boolean(),
+          instances: fc.constantFrom(1, 2),
+          hasJsonKeys: fc.boolean(),
+        }),
+        async (given) => void (await checkJoin({ join, ...given })),
+      ),
+      { numRuns: 16, endOnFailure: true },
+    ));
+}
