@@ -1,5 +1,6 @@
 import type { AnyCodec } from "../operators/row-codec.ts";
 import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
+import { keyText } from "./key-text.ts";
 
 /** A codec returns a promise only if it has to wait, for example for a schema registry. */
 export type Awaitable<T> = T | Promise<T>;
@@ -73,8 +74,19 @@ const NOT_ASCII = /[\x80-\xff]/;
 
 /** String keys. An ASCII string equals its `ByteString`, so most keys need no conversion. */
 export class TextKeys extends ByteKeys {
+  override encode(key: unknown): Awaitable<ByteString> {
+    return super.encode(key instanceof Uint8Array ? key : keyText(key));
+  }
+
   override decode(bytes: ByteString): unknown {
     return NOT_ASCII.test(bytes) ? super.decode(bytes) : bytes;
+  }
+}
+
+/** The codec takes only a bigint, but an id in JSON is a number. */
+export class Int64Keys extends ByteKeys {
+  override encode(key: unknown): Awaitable<ByteString> {
+    return super.encode(Number.isSafeInteger(key) ? BigInt(Number(key)) : key);
   }
 }
 

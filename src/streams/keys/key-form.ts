@@ -3,7 +3,7 @@ import type { Warn } from "../../client/reading/topic-decoder.ts";
 import { codecAt, codecOf } from "../../client/topics/codec.ts";
 import { registryCodecOf } from "../../client/topics/schema-codecs.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
-import { ByteKeys, TextKeys, UuidKeys } from "./byte-keys.ts";
+import { ByteKeys, Int64Keys, TextKeys, UuidKeys } from "./byte-keys.ts";
 import { JsonKeys } from "./json-keys.ts";
 import { RegistryKeys } from "./registry-keys.ts";
 
@@ -12,6 +12,7 @@ export type KeyForm = ByteKeys;
 
 export function createKeyForm(codec: AnyCodec, platform?: ClientPlatform, warn?: Warn): KeyForm {
   if (codec === codecOf("string")) return new TextKeys(codec);
+  if (codec === codecOf("int64")) return new Int64Keys(codec);
   const bound = codecAt(codec, platform);
   const registry = registryCodecOf(bound);
   if (registry !== undefined) return new RegistryKeys(bound, registry, warn);

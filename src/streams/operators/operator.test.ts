@@ -136,7 +136,7 @@ const mistakes: [message: RegExp, remedy: RegExp, Build][] = [
     /onError/,
     (stream) => stream.aggregate("s", { start: () => undefined, add: () => undefined }).updates(),
   ],
-  [/not of type number/, /onError/, (stream) => stream.keyBy("s", () => 1 as never)],
+  [/of type object/, /key: json/, (stream) => stream.keyBy("s", () => ({}) as never)],
   [
     /returned a promise/,
     /mapAsync/,

@@ -1,4 +1,5 @@
 import { codecOf } from "../../client/topics/codec.ts";
+import { keyText } from "../keys/key-text.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { Output, SenderTime } from "../task/contract.ts";
 import { sync, type RowCallback } from "./callback.ts";
@@ -129,26 +130,35 @@ export class KeyBy extends Sender {
 /** Sends the change of a row to its old and its new group, as pairs of the values to remove and to add. */
 export class GroupChanges extends Sender {
   readonly #selectKey: RowCallback;
+  readonly #route: Route;
+  readonly #hasStringKeys: boolean;
 
   constructor(place: Place, route: Route, selectKey: RowCallback) {
     super(place, route);
+    this.#route = route;
+    this.#hasStringKeys = route.key === codecOf("string");
     this.#selectKey = selectKey;
   }
 
   override receive(item: Item): void {
     const old = item.old?.() ?? null;
-    const from = old === null ? null : encodeStringKey(this.#selectKey(old, () => item.key));
-    const to =
-      item.value === null ? null : encodeStringKey(this.#selectKey(item.value, () => item.key));
+    const from = this.#groupOf(old, item);
+    const to = this.#groupOf(item.value, item);
     if (from !== null && from !== to) this.send(item, from, [old, undefined]);
     // If the group stays the same, send both values in one record, so that no result lacks the row (KIP-904).
     if (to !== null) this.send(item, to, [from === to ? old : undefined, item.value]);
     else if (item.value !== null) this.task.drop("skipped", this, item, "its new key is null");
+  }
+
+  #groupOf(value: unknown, item: Item): ByteString | null {
+    const key = value === null ? null : this.#selectKey(value, () => item.key);
+    if (this.#hasStringKeys) return encodeStringKey(key);
+    return isMissing(key) ? null : this.task.keys.encodeFor(this.#route, key);
   }
 }
 
 function encodeStringKey(key: unknown): ByteString | null {
   if (typeof key === "string") return encodeUtf8(key);
   if (isMissing(sync(key))) return null;
-  throw new TypeError(`the new key must be a string or null, not of type ${typeof key}`);
+  return encodeUtf8(keyText(key));
 }

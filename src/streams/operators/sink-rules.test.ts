@@ -15,7 +15,7 @@ const cases: [declaration: object, options: object, value: string | null, result
   [{}, { time: () => 2 ** 49 }, "v", /^k 562949953421312 /],
   [{}, { time: () => 2 ** 49 + 1 }, "v", /time must return/],
   [{}, { time: () => -1 }, "v", /time must return/],
-  [{}, { time: () => "1" }, "v", /time must return/],
+  [{}, { time: () => "1" }, "v", /not an ISO 8601 time/],
   [traced, {}, "v", /needs the header "trace"/],
   [traced, { headers: () => ({ trace: null }) }, "v", /needs the header "trace"/],
   [traced, { headers: () => ({ trace: "t", x: "new" }) }, "v", /^k 5 y=2,trace=t,x=new$/],

@@ -13,7 +13,7 @@ test("an event time must be a timestamp, and near the clock if stream time depen
     [111, false, /^111$/],
     [-1, false, /time -1 is not a number of milliseconds/],
     [NaN, false, /time NaN is not a number/],
-    ["5", false, /time 5 is not a number/],
+    ["5", false, /time "5" is not an ISO 8601 time/],
     [2 ** 50, false, /its time/],
   ] as const) {
     const app = streams("app", { onDecodeError: "skip", futureMsMax: 10 });

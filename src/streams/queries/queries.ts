@@ -8,7 +8,7 @@ import { messageOf } from "../../core/errors.ts";
 import { createKeyForm, type KeyForm } from "../keys/key-form.ts";
 import type { InstanceView } from "../runtime/view.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
-import type { Queryable, Windowed } from "../topology/api.ts";
+import type { KeyInput, Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
 import type { QueryPlan } from "../topology/plan.ts";
 import type { Endpoint } from "./endpoint.ts";
@@ -70,7 +70,7 @@ export interface TableQueries {
   /** The value of a key; `undefined` if the table has no such row. */
   get<K, V>(
     table: Queryable<K, V>,
-    key: NoInfer<K>,
+    key: KeyInput<NoInfer<K>>,
     options?: QueryOptions,
   ): Promise<V | undefined>;
   /**
@@ -80,7 +80,7 @@ export interface TableQueries {
   /** The windows of a key, ordered by their start. */
   windows<K, V>(
     table: Queryable<Windowed<K>, V>,
-    key: NoInfer<K>,
+    key: KeyInput<NoInfer<K>>,
     options?: WindowsOptions,
   ): Promise<WindowRow<V>[]>;
   /**
@@ -125,7 +125,7 @@ export class Queries implements TableQueries {
 
   async get<K, V>(
     table: Queryable<K, V>,
-    wanted: K,
+    wanted: KeyInput<K>,
     options?: QueryOptions,
   ): Promise<V | undefined> {
     const call = queryOptions.read(options);
@@ -134,7 +134,8 @@ export class Queries implements TableQueries {
     const places = await this.#locateKey(plan, window === undefined ? wanted : window.key, call);
     const slot = plan.slotOf(window);
     const [stored] = await this.#readKey(plan, places, (key) => ({ only: { key, slot } }), call);
-    const row = plan.rowOf(window?.key ?? wanted, slot, stored?.value ?? null);
+    if (stored === undefined) return undefined;
+    const row = plan.rowOf(await plan.keys.decode(stored.key), slot, stored.value);
     return row.end === window?.end ? ((row.value ?? undefined) as V | undefined) : undefined;
   }
 
@@ -150,7 +151,7 @@ export class Queries implements TableQueries {
 
   async windows<K, V>(
     table: Queryable<Windowed<K>, V>,
-    wanted: K,
+    wanted: KeyInput<K>,
     options?: WindowsOptions,
   ): Promise<WindowRow<V>[]> {
     const { from = -Infinity, to = Infinity, ...call } = windowsOptions.read(options);

@@ -13,7 +13,7 @@ import type { AnyCodec } from "../operators/row-codec.ts";
 import { decideMoves } from "../placement/decide-moves.ts";
 import { byAddress } from "../state/row-order.ts";
 import type { DroppedRecord } from "../task/contract.ts";
-import type { Queryable, Windowed } from "../topology/api.ts";
+import type { KeyInput, Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
 import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
@@ -62,7 +62,7 @@ export interface StreamsTest {
   /** The records that the program has written to a topic since the last call. */
   read<K, V, H>(topic: Topic<never, K, never, V, H>): Promise<ConsumerRecord<K | null, V, H>[]>;
   read(topic: string): Promise<ConsumerRecord[]>;
-  get<K, V>(table: Queryable<K, V>, key: NoInfer<K>): Promise<V | undefined>;
+  get<K, V>(table: Queryable<K, V>, key: KeyInput<NoInfer<K>>): Promise<V | undefined>;
   /** All rows of a table, in the order of the bytes of their keys. */
   rows<K, V>(table: Queryable<K, V>): Promise<{ key: K; value: V }[]>;
   /** Moves the wall clock, for wall timers and `idleMs`. */
@@ -182,7 +182,7 @@ class Driver {
           : findCommittedKey(store, { key: bytes, identity, indexSlot });
       return store.get(stored ?? bytes, query.slotOf(window)) ?? [];
     });
-    const found = row && query.rowOf(wanted, row.slot, row.value);
+    const found = row && query.rowOf(await keys.decode(row.key), row.slot, row.value);
     return found?.end === window?.end ? (found?.value ?? undefined) : undefined;
   }
 

@@ -119,13 +119,13 @@ test("types follow the steps", () => {
   // @ts-expect-error The topic takes no tombstones.
   sums.to(topic("plain", { key: "string", value: "int32" }));
   // @ts-expect-error Only mapAsync waits.
-  orders.map(async () => 1);
+  assert.throws(() => orders.map(async () => 1), /is async/);
   // @ts-expect-error Only mapAsync waits.
-  orders.process("p", { async onRecord() {} });
+  assert.throws(() => orders.process("p", { async onRecord() {} }), /is async/);
   // @ts-expect-error The key of a source may be null.
   orders.map((_, { key }) => key.length);
   // @ts-expect-error The foreign key is text.
-  sums.join("wrong", names, { by: (sum) => sum });
+  sums.join("wrong", names, { by: (sum) => ({ sum }) });
   const sessions = orders.window(session({ gapMs: 1, graceMs: 0 }));
   // @ts-expect-error Sessions need merge.
   assert.throws(() => sessions.aggregate("s", sum), /merge/);

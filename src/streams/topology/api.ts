@@ -58,6 +58,15 @@ export type SourceTopic<K, V> = Topic<never, K, never, V>;
 /** A topic that accepts these types. */
 export type SinkTopic<K, V> = Topic<NonNullable<K>, unknown, V, unknown>;
 
+/** Milliseconds since 1970, a `Date`, or an ISO 8601 string with an offset, such as `2025-03-30T12:00:00Z`. */
+export type TimeInput = number | bigint | Date | string;
+
+/** A value that can serve as a string key. A value that is no string becomes its JSON. */
+export type TextKey = string | number | bigint | boolean | readonly (TextKey | null | undefined)[];
+
+/** The values that name a key of the type `K`. */
+export type KeyInput<K> = K | (string extends K ? TextKey : bigint extends K ? number : never);
+
 /** Any type but a promise. Only `mapAsync` waits for promises. */
 export type Sync<T> = T extends PromiseLike<unknown> ? never : T;
 
@@ -89,8 +98,8 @@ export interface JoinWindow {
 export interface SinkOptions<K, V> {
   /** Headers to set. The record keeps its other headers. */
   readonly headers?: (value: V, meta: Meta<K>) => HeadersInput;
-  /** The timestamp to write, in milliseconds since 1970. Default: the event time of the record. */
-  readonly time?: (value: V, meta: Meta<K>) => number;
+  /** The timestamp to write. Default: the event time of the record. */
+  readonly time?: (value: V, meta: Meta<K>) => TimeInput;
 }
 
 /** The state and the timer of one key in `process`. It is valid until the callback returns. */
@@ -142,6 +151,11 @@ export interface Stream<K, V> {
     change: (value: V, meta: Meta<K> & { readonly signal: AbortSignal }) => PromiseLike<R>,
     options?: { concurrency?: number; timeoutMs?: number },
   ): Stream<K, R>;
+  /** Calls a function for each record, under the rules of `mapAsync`. The function need not return a promise. */
+  forEach(
+    act: (value: V, meta: Meta<K> & { readonly signal: AbortSignal }) => unknown,
+    options?: { concurrency?: number; timeoutMs?: number },
+  ): void;
   merge<L extends K | null, W>(other: Stream<L, W>): Stream<K | L, V | W>;
   /** Sets the codec with which the next steps store values. Only instances of classes need one. */
   storedAs(codec: Codec<NonNullable<V>>): Stream<K, V>;
@@ -151,8 +165,8 @@ export interface Stream<K, V> {
     keyOf: (value: V, meta: Meta<K>) => N,
     options: { key: C; value?: Codec<NonNullable<V>>; partitions?: number },
   ): Stream<(unknown extends OutputOf<C> ? N : OutputOf<C>) | Extract<N, null>, V>;
-  /** Changes the key, and sends each record through a repartition topic to the task of that key. */
-  keyBy<N extends string | null>(
+  /** Changes the key to a string, and sends each record through a repartition topic to the task of that key. */
+  keyBy<N extends TextKey | null>(
     name: string,
     keyOf: (value: V, meta: Meta<K>) => N,
     options?: { value?: Codec<NonNullable<V>>; partitions?: number },
@@ -164,6 +178,14 @@ export interface Stream<K, V> {
     name: string,
     options?: { value?: Codec<NonNullable<V>>; partitions?: number },
   ): Stream<K, V>;
+  /** Keeps only the first record for each result of `by`. Records keep their keys, and pass two repartitions. */
+  distinct(
+    name: string,
+    options: {
+      by: (value: NonNullable<V>, meta: Meta<K>) => TextKey | null | undefined;
+      withinMs?: number;
+    },
+  ): Stream<K, NonNullable<V>>;
   /** Keeps only the first record of each key. The key is forgotten `withinMs` after that record, by default never. */
   distinct(name: string, options?: { withinMs?: number }): Stream<NonNullable<K>, V>;
   /** The last value of each key. Null deletes the key. */
@@ -190,10 +212,25 @@ export interface Stream<K, V> {
     table: Table<NonNullable<K>, R>,
     options?: { name: string; graceMs: number; keepRows?: boolean } | { inOrder: boolean },
   ): Stream<K, [NonNullable<V>, R | undefined]>;
+  /**
+   * Pairs each record with the row whose key `by` returns. Records keep their keys, and pass two repartitions.
+   * `name` names those, and is `SOURCE-in-TABLE` by default.
+   */
+  lookup<F, R>(
+    table: Table<F, R>,
+    options: {
+      by: (value: NonNullable<V>, meta: Meta<K>) => KeyInput<NoInfer<F>> | null | undefined;
+      name?: string;
+    } & ({ graceMs: number; keepRows?: boolean } | { inOrder?: boolean }),
+  ): Stream<K, [NonNullable<V>, R | undefined]>;
+  /** Pairs each record with the row of its key, without a repartition. */
+  lookup<R>(table: GlobalTable<NonNullable<K>, R>): Stream<K, [NonNullable<V>, R | undefined]>;
   /** Pairs each record with the row of any key, without a repartition. */
   lookup<G, R>(
     table: GlobalTable<G, R>,
-    options: { by: (value: NonNullable<V>, meta: Meta<K>) => NoInfer<G> | null | undefined },
+    options: {
+      by: (value: NonNullable<V>, meta: Meta<K>) => KeyInput<NoInfer<G>> | null | undefined;
+    },
   ): Stream<K, [NonNullable<V>, R | undefined]>;
   /** Pairs the records of two streams that have the same key and are close in time. */
   join<L extends K | null, R>(
@@ -221,10 +258,17 @@ export interface Stream<K, V> {
     name: string,
     steps: ProcessSteps<NonNullable<K>, V, S, R>,
   ): Stream<NonNullable<K>, R>;
+  /** Writes each record to one of `topics`. `choose` returns that topic or its name. */
+  to(
+    choose: (value: V, meta: Meta<K>) => SinkTopic<K, V> | string,
+    options: SinkOptions<K, V> & { topics: readonly SinkTopic<K, V>[] },
+  ): void;
   /** Writes each record with another key, without a repartition. */
   to<N>(
     topic: Topic<N, unknown, V, unknown>,
-    options: SinkOptions<K, V> & { key: (value: V, meta: Meta<K>) => NoInfer<N> | null },
+    options: SinkOptions<K, V> & {
+      key: (value: V, meta: Meta<K>) => NoInfer<N | (string extends N ? TextKey : never)> | null;
+    },
   ): void;
   to(topic: SinkTopic<K, V>, options?: SinkOptions<K, V>): void;
 }
@@ -284,41 +328,53 @@ export interface Table<K, V> extends Queryable<K, V> {
   /** Sets the codec with which the next steps store values. Only instances of classes need one. */
   storedAs(codec: Codec<V>): Table<K, V>;
   /** Pairs the rows that have the same key, and follows the changes of both tables. */
-  join<R>(name: string, other: Table<K, R>): Table<K, [V, R]>;
+  join<R>(name: string, other: Table<K, R> | GlobalTable<K, R>): Table<K, [V, R]>;
   /** Pairs each row with the row that its foreign key names. */
   join<F, R>(
     name: string,
-    other: Table<F, R>,
-    options: { by: (value: V, meta: RowMeta<K>) => NoInfer<F> | null | undefined },
+    other: Table<F, R> | GlobalTable<F, R>,
+    options: { by: (value: V, meta: RowMeta<K>) => KeyInput<NoInfer<F>> | null | undefined },
   ): Table<K, [V, R]>;
   join<F, R>(
     name: string,
-    other: Table<F, R>,
-    options: { by: (value: V) => NoInfer<F> | null | undefined },
+    other: Table<F, R> | GlobalTable<F, R>,
+    options: { by: (value: V) => KeyInput<NoInfer<F>> | null | undefined },
   ): Table<K, [V, R]>;
-  leftJoin<R>(name: string, other: Table<K, R>): Table<K, [V, R | undefined]>;
+  leftJoin<R>(name: string, other: Table<K, R> | GlobalTable<K, R>): Table<K, [V, R | undefined]>;
   leftJoin<F, R>(
     name: string,
-    other: Table<F, R>,
-    options: { by: (value: V, meta: RowMeta<K>) => NoInfer<F> | null | undefined },
+    other: Table<F, R> | GlobalTable<F, R>,
+    options: { by: (value: V, meta: RowMeta<K>) => KeyInput<NoInfer<F>> | null | undefined },
   ): Table<K, [V, R | undefined]>;
   leftJoin<F, R>(
     name: string,
-    other: Table<F, R>,
-    options: { by: (value: V) => NoInfer<F> | null | undefined },
+    other: Table<F, R> | GlobalTable<F, R>,
+    options: { by: (value: V) => KeyInput<NoInfer<F>> | null | undefined },
   ): Table<K, [V, R | undefined]>;
-  outerJoin<R>(name: string, other: Table<K, R>): Table<K, [V | undefined, R | undefined]>;
+  outerJoin<R>(
+    name: string,
+    other: Table<K, R> | GlobalTable<K, R>,
+  ): Table<K, [V | undefined, R | undefined]>;
+  /** Aggregates the rows by a key of the codec `key`, such as `"int32"` or `customers.key`. */
+  regroup<A, C extends CodecLike, N extends InputOf<C>>(
+    name: string,
+    keyOf: (value: V, meta: RowMeta<K>) => N | null,
+    fold: KeyedFold<V, A, OutputOf<C>> & {
+      readonly key: C;
+      readonly remove: (all: NoInfer<A>, value: V, meta: FoldMeta<OutputOf<C>>) => NoInfer<A>;
+    },
+  ): Table<unknown extends OutputOf<C> ? N : OutputOf<C>, NonNullable<A>>;
   /** Aggregates the rows by another key. When a row changes, its old value is removed and its new value is added. */
   regroup<A>(
     name: string,
-    keyOf: (value: V, meta: RowMeta<K>) => string | null,
+    keyOf: (value: V, meta: RowMeta<K>) => TextKey | null,
     fold: KeyedFold<V, A, string> & {
       readonly remove: (all: NoInfer<A>, value: V, meta: FoldMeta<string>) => NoInfer<A>;
     },
   ): Table<string, NonNullable<A>>;
   regroup<A>(
     name: string,
-    keyOf: (value: V) => string | null,
+    keyOf: (value: V) => TextKey | null,
     fold: Fold<V, A> & {
       readonly remove: (all: NoInfer<A>, value: V) => NoInfer<A>;
     },
@@ -340,12 +396,15 @@ export interface Table<K, V> extends Queryable<K, V> {
 /** A table that is fully replicated to each instance. */
 export interface GlobalTable<K, V> extends Queryable<K, V> {
   readonly isGlobal: true;
+  filter<S extends V>(keep: (value: V, meta: RowMeta<K>) => value is S): GlobalTable<K, S>;
+  filter(keep: (value: V, meta: RowMeta<K>) => boolean): GlobalTable<K, V>;
+  map<R>(change: (value: V, meta: RowMeta<K>) => Sync<R>): GlobalTable<K, NonNullable<R>>;
 }
 
 /** The options of a source. */
 export interface SourceOptions<V> {
-  /** The event time in milliseconds since 1970. Default, and for tombstones: the timestamp of the record. */
-  readonly time?: (value: NonNullable<V>) => number;
+  /** The event time. Default, and for tombstones: the timestamp of the record. */
+  readonly time?: (value: NonNullable<V>) => TimeInput;
 }
 
 /** The sources of a program. */

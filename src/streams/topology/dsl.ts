@@ -1,17 +1,26 @@
 /** Streams and tables turn into each other, so their classes share a file. */
-import { callback, flag, text, unchecked, whole } from "../../client/options/kinds.ts";
+import {
+  callback,
+  flag,
+  isObject,
+  listOf,
+  text,
+  unchecked,
+  whole,
+} from "../../client/options/kinds.ts";
 import { declareOptions } from "../../client/options/options.ts";
 import { codecOf } from "../../client/topics/codec.ts";
-import { shareDigitsIfSpread } from "../../client/topics/json-numbers.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import { CalendarWindow } from "../operators/calendar-window.ts";
 import { rowCallback, type GivenRowCallback } from "../operators/callback.ts";
+import type { Carried } from "../operators/detour.ts";
 import {
   ForeignKeyJoin,
   Subscriber,
   Subscriptions,
   type ForeignKey,
 } from "../operators/foreign-key-join.ts";
+import { GlobalView } from "../operators/global-view.ts";
 import { Delay, HoldUpdates } from "../operators/hold.ts";
 import { HoppingWindow } from "../operators/hopping-window.ts";
 import { GlobalLookup, Lookup } from "../operators/lookup.ts";
@@ -43,21 +52,27 @@ import {
   type View,
 } from "../operators/table.ts";
 import { TIMED_SLOT_BYTES } from "../operators/timed-operator.ts";
+import { TopicChoice } from "../operators/topic-choice.ts";
 import { FinalResults, windowSlotBytes } from "../operators/window.ts";
 import type { JoinWindow } from "./api.ts";
+import { addDetour, defaultLookupName } from "./detour.ts";
+import { GlobalTableHandle } from "./global-table.ts";
 import type { NewStep, Step } from "./graph.ts";
 import {
   checkCallback,
+  checkSameKeys,
+  checkSync,
+  checkTopic,
   codecOption,
   counting,
   foldingOf,
-  GlobalTableHandle,
   Handle,
   QueryHandle,
   type GivenFold,
 } from "./handle.ts";
+import { viewOf, withView } from "./table-view.ts";
 import { invalidTopology } from "./topology-error.ts";
-import { positiveMs, spanMs, type Windows } from "./windows.ts";
+import { positiveMs, requireGrace, spanMs, type Windows } from "./windows.ts";
 
 const stringKeys: AnyCodec = codecOf("string");
 const requiredMs = spanMs.required();
@@ -68,7 +83,7 @@ const asyncOptions = declareOptions({
 });
 const repartitionOptions = declareOptions({ value: codecOption, partitions: whole({ min: 1 }) });
 const keyByOptions = declareOptions({ ...repartitionOptions.fields, key: codecOption });
-const distinctOptions = declareOptions({ withinMs: positiveMs });
+const distinctOptions = declareOptions({ withinMs: positiveMs, by: callback<Callback>() });
 const windowOptions = declareOptions({
   late: unchecked<AnyTopic>("a topic"),
   keepMs: spanMs.or(0),
@@ -82,6 +97,9 @@ const graceOptions = declareOptions({
 const lookupOptions = declareOptions({ inOrder: flag() });
 const holdOptions = declareOptions({ name: text().required(), holdMs: requiredMs });
 const byOptions = declareOptions({ by: callback<GivenRowCallback>().required() });
+const globalOptions = declareOptions({ by: callback<Callback>() });
+const detourOptions = declareOptions({ name: text(), by: callback<Callback>().required() });
+const choiceOptions = declareOptions({ topics: listOf(unchecked<AnyTopic>("a topic")).or([]) });
 const joinOptions = declareOptions({
   beforeMs: requiredMs,
   afterMs: requiredMs,
@@ -93,6 +111,8 @@ const processOptions = declareOptions({
   onRecord: callback().required(),
   onTimer: callback(),
 });
+
+type LookupBy = { readonly name?: string; readonly by: Callback };
 
 interface By {
   readonly by: GivenRowCallback;
@@ -136,6 +156,11 @@ export class StreamHandle extends Handle {
     );
   }
 
+  forEach(act: MapAsyncSettings["change"], options?: object): void {
+    checkCallback(act, "forEach");
+    this.mapAsync(async (value, meta) => void (await act(value, meta)), options);
+  }
+
   merge(other: unknown): StreamHandle {
     checkStream(other);
     const step = this.add({ kind: "merge", create: (place) => new Merge(place) }, other.step);
@@ -165,7 +190,19 @@ export class StreamHandle extends Handle {
   }
 
   distinct(name: string, options?: object): StreamHandle {
-    const { withinMs } = distinctOptions.read(options);
+    const { withinMs, by } = checkSync(distinctOptions.read(options));
+    if (by === undefined) return this.#distinct(name, withinMs);
+    const step = addDetour(this, {
+      name,
+      by,
+      key: stringKeys,
+      result: this.codec,
+      steps: (first, codec) => this.#stream(first, codec).#distinct(name, withinMs),
+    });
+    return this.#stream(step, this.codec);
+  }
+
+  #distinct(name: string, withinMs: number | undefined): StreamHandle {
     const steps: ProcessSettings["steps"] = {
       onRecord(value, cell) {
         if (cell.get() !== undefined) return;
@@ -182,6 +219,7 @@ export class StreamHandle extends Handle {
 
   process(name: string, steps: ProcessSettings["steps"]): StreamHandle {
     processOptions.check(steps);
+    checkSync(steps);
     return this.#stream(this.#process("process", name, steps));
   }
 
@@ -230,24 +268,14 @@ export class StreamHandle extends Handle {
     };
   }
 
-  lookup(table: unknown, options?: By & { name: string; graceMs: number }): StreamHandle {
-    if (table instanceof GlobalTableHandle) {
-      const settings = {
-        store: table.step.id,
-        key: table.step.key,
-        value: table.codec,
-        ...byOptions.read(options),
-      };
-      const step = this.add({
-        kind: "lookup",
-        remote: table.step,
-        create: (place) => new GlobalLookup(place, settings),
-      });
-      return this.#stream(step, pairCodec(this.codec, table.codec));
-    }
+  lookup(table: unknown, options?: object): StreamHandle {
+    if (table instanceof GlobalTableHandle) return this.#lookUpGlobal(table, options);
     checkTable(table);
+    if (isObject(options) && "by" in options) return this.#lookUpBy(table, options as LookupBy);
     const hasGrace = options !== undefined && !("inOrder" in Object(options));
-    const grace = hasGrace ? graceOptions.read(options) : undefined;
+    const grace = hasGrace
+      ? graceOptions.read(options as { name: string; graceMs: number })
+      : undefined;
     const inOrder = hasGrace ? undefined : lookupOptions.read(options).inOrder;
     const stream = grace === undefined ? this : this.#delayed(table, grace);
     const step = stream.add(
@@ -275,7 +303,8 @@ export class StreamHandle extends Handle {
     return this.#join("outer", name, other, window);
   }
 
-  to(topic: AnyTopic, options?: object): void {
+  to(topic: AnyTopic | Callback, options?: object): void {
+    if (typeof topic === "function") return this.#toChosen(topic, options);
     let step: Step | undefined = this.step;
     while (step?.kind === "map" || step?.kind === "filter") step = step.inputs[0];
     this.addSink(topic, options, step?.settings?.["coalesce"] === true);
@@ -283,6 +312,64 @@ export class StreamHandle extends Handle {
 
   #stream(step: Step, codec = plainCodec): StreamHandle {
     return new StreamHandle(this.graph, step, codec);
+  }
+
+  #toChosen(choose: Callback, { topics: given, ...options }: { topics?: AnyTopic[] } = {}): void {
+    checkCallback(choose, "to");
+    const { topics } = choiceOptions.read({ topics: given });
+    if (topics.length === 0) {
+      throw invalidTopology(
+        "to() lacks the topics that its callback chooses from, which must be checked before the start",
+        "List them: to((order) => (order.isLarge ? large : small), { topics: [large, small] }).",
+      );
+    }
+    for (const topic of topics) checkTopic(topic);
+    const names = topics.map(({ name }) => name);
+    const choice = this.add({
+      kind: "filter",
+      create: (place) => new TopicChoice(place, names, choose),
+    });
+    for (const topic of topics) this.#stream(choice).to(topic, options);
+  }
+
+  #lookUpGlobal(table: GlobalTableHandle, options: object | undefined): StreamHandle {
+    const { by = sameKey } = checkSync(globalOptions.read(options));
+    const { step: remote, codec: value, view } = table.rows;
+    const { id: store, key } = remote;
+    if (by === sameKey) checkSameKeys("lookup", [this.step.key, key]);
+    const codec = pairCodec(this.codec, table.codec);
+    const settings = { store, key, value, by };
+    const found = this.#stream(
+      this.add({ kind: "lookup", remote, create: (place) => new GlobalLookup(place, settings) }),
+      codec,
+    );
+    if (view === undefined) return found;
+    return this.#stream(
+      found.add({ kind: "map", create: (place) => new GlobalView(place, { key, by, view }) }),
+      codec,
+    );
+  }
+
+  #lookUpBy(table: TableHandle, { name: given, by: select, ...others }: LookupBy): StreamHandle {
+    const { name = defaultLookupName(this, table), by } = checkSync(
+      detourOptions.read({ name: given, by: select }),
+    );
+    const options = "graceMs" in others ? { name, ...others } : { inOrder: undefined, ...others };
+    const result = pairCodec(this.codec, table.codec);
+    const step = addDetour(this, {
+      name,
+      by,
+      key: table.step.key,
+      result,
+      steps: (first, codec) =>
+        this.#stream(first, codec)
+          .lookup(table, options)
+          .map((pair) => {
+            const [[key, value], row] = pair as [Carried, unknown];
+            return [key, [value, row]];
+          }),
+    });
+    return this.#stream(step, result);
   }
 
   #aggregate(name: string, fold: Folding): TableHandle {
@@ -344,7 +431,7 @@ export class StreamHandle extends Handle {
 
   #join(type: JoinType, name: string, other: unknown, given: JoinWindow): StreamHandle {
     checkStream(other);
-    const { graceMs, ...reach } = joinOptions.read(given);
+    const { graceMs, ...reach } = joinOptions.read(requireGrace(given));
     const [left, right] = [this.codec, other.codec];
     const step = this.add(
       {
@@ -364,6 +451,14 @@ export class StreamHandle extends Handle {
 }
 
 class WindowedTableHandle extends QueryHandle {
+  readonly join = refuseWindowJoin;
+  readonly leftJoin = refuseWindowJoin;
+  readonly outerJoin = refuseWindowJoin;
+  readonly filter = refuseWindowStep;
+  readonly map = refuseWindowStep;
+  readonly forEach = refuseWindowStep;
+  readonly to = refuseWindowStep;
+
   updates(options?: object): StreamHandle {
     const settings = updatesOptions.read(options);
     return new StreamHandle(
@@ -384,19 +479,11 @@ class WindowedTableHandle extends QueryHandle {
 
 export class TableHandle extends QueryHandle {
   filter(keep: GivenRowCallback): TableHandle {
-    checkCallback(keep, "filter");
-    const keeps = rowCallback(keep);
-    return this.#view("filter", this.codec, (value, readKey) =>
-      value !== null && keeps(value, readKey) ? value : null,
-    );
+    return this.#view("filter", this.codec, viewOf("filter", keep));
   }
 
   map(change: GivenRowCallback): TableHandle {
-    checkCallback(change, "map");
-    const changed = rowCallback(change);
-    return this.#view("map", plainCodec, (value, readKey) =>
-      value === null ? null : (shareDigitsIfSpread(value, changed(value, readKey)) ?? null),
-    );
+    return this.#view("map", plainCodec, viewOf("map", change));
   }
 
   storedAs(codec: AnyCodec): TableHandle {
@@ -420,17 +507,18 @@ export class TableHandle extends QueryHandle {
   regroup(name: string, selectKey: GivenRowCallback, given: GivenFold): TableHandle {
     checkCallback(selectKey, "regroup");
     const fold = foldingOf(given, "remove");
+    const key: AnyCodec = codecOf(given.key ?? stringKeys);
     const changes = this.graph.repartition({
       sender: { kind: "send", name, suffix: "-changes", inputs: [this.step], key: this.step.key },
       create: (place, route) => new GroupChanges(place, route, rowCallback(selectKey)),
-      key: stringKeys,
+      key,
       value: pairCodec(this.codec, this.codec),
     });
     const step = this.graph.add({
       kind: "regroup",
       name,
       inputs: [changes],
-      key: stringKeys,
+      key,
       ...tableStore(fold.codec),
       inputCodecs: [pairCodec(this.codec, this.codec)],
       create: (place) => new Regroup(place, fold),
@@ -452,18 +540,22 @@ export class TableHandle extends QueryHandle {
   }
 
   to(topic: AnyTopic, options?: object): void {
+    if (typeof topic === "function") {
+      throw invalidTopology(
+        "a table cannot choose a topic for each row, because a changed row would stay in its former topic",
+        "Use table.filter(keep).to(topic) for each topic.",
+      );
+    }
     this.addSink(topic, options, true);
   }
 
   #view(kind: "filter" | "map", codec: RowCodec, own: View): TableHandle {
-    const before = this.rows.view;
-    const view: View =
-      before === undefined ? own : (value, readKey) => own(before(value, readKey), readKey);
     const step = this.add({ kind, create: (place) => new TableView(place, own) });
-    return new TableHandle(this.graph, step, codec, { ...this.rows, view });
+    return new TableHandle(this.graph, step, codec, withView(this.rows, own));
   }
 
-  #join(type: JoinType, name: string, other: unknown, options: By | undefined): TableHandle {
+  #join(type: JoinType, name: string, given: unknown, options: By | undefined): TableHandle {
+    const other = given instanceof GlobalTableHandle ? given.partitioned() : given;
     checkTable(other);
     const codec = pairCodec(this.codec, other.codec);
     const sides = { left: this.step, right: other.step };
@@ -481,7 +573,7 @@ export class TableHandle extends QueryHandle {
       return new TableHandle(this.graph, step, codec);
     }
     const foreignKey = {
-      by: rowCallback(byOptions.read(options).by),
+      by: rowCallback(checkSync(byOptions.read(options)).by),
       requests: { topic: this.graph.repartitionTopic(`${name}-requests`), key: other.step.key },
     };
     const step = this.add(
@@ -537,6 +629,20 @@ function holdStep(
   };
 }
 
+function refuseWindowJoin(): never {
+  throw invalidTopology(
+    "tables with windows cannot be joined directly",
+    'Join their results by key and window. Give each side final().keyBy("NAME", ({ start }, { key }) => [key, start]), and call left.join("NAME", right, { beforeMs: sizeMs, afterMs: sizeMs, graceMs: 0 }).',
+  );
+}
+
+function refuseWindowStep(): never {
+  throw invalidTopology(
+    "a table with windows must say when it emits its results",
+    "Call final() first for each closed window, or updates() for each change.",
+  );
+}
+
 function checkStream(other: unknown): asserts other is StreamHandle {
   if (other instanceof StreamHandle) return;
   throw invalidTopology(
@@ -547,6 +653,12 @@ function checkStream(other: unknown): asserts other is StreamHandle {
 
 function checkTable(other: unknown): asserts other is TableHandle {
   if (other instanceof TableHandle) return;
+  if (other instanceof WindowedTableHandle) {
+    throw invalidTopology(
+      "the other side has a row for each window of a key, so it is unclear which row to use",
+      'Give windows.updates().toTable("NAME") for the window that has changed last, or windows.final().toTable("NAME") for the last closed one.',
+    );
+  }
   throw invalidTopology(
     "the other side is not a table",
     "Give app.table(topic), or an aggregate without windows.",

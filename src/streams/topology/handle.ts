@@ -1,12 +1,18 @@
+import { isAsyncFunction } from "node:util/types";
 import { callback, unchecked } from "../../client/options/kinds.ts";
 import { checkArgument, declareOptions } from "../../client/options/options.ts";
+import { codecOf } from "../../client/topics/codec.ts";
 import { isTypedTopic, type AnyTopic } from "../../client/topics/topic.ts";
+import { keyText } from "../keys/key-text.ts";
+import { sync } from "../operators/callback.ts";
+import { isMissing } from "../operators/item.ts";
 import { countCodec, rowCodec, type AnyCodec, type RowCodec } from "../operators/row-codec.ts";
 import { Sink, type SinkSettings } from "../operators/sink.ts";
 import type { Callback } from "../operators/stateless.ts";
 import type { Folding, FoldStep, View } from "../operators/table.ts";
 import type { FoldMeta } from "./api.ts";
-import type { Graph, NewStep, Step } from "./graph.ts";
+import { toMilliseconds } from "./event-time.ts";
+import { reachable, recordInputsOf, type Graph, type NewStep, type Step } from "./graph.ts";
 import { invalidTopology } from "./topology-error.ts";
 import type { Windows } from "./windows.ts";
 
@@ -41,12 +47,7 @@ export class Handle {
 
   protected add(step: Omit<NewStep, "inputs" | "key">, other?: Step): Step {
     const { key } = this.step;
-    if (other !== undefined && keyFormatOf(other.key) !== keyFormatOf(key)) {
-      throw invalidTopology(
-        `the two sides of ${step.name ?? step.kind} have keys of the codecs ${key.name} and ${other.key.name}, so equal keys would not meet`,
-        "Declare both topics with the same codec for keys, or convert one side with keyBy and its option key.",
-      );
-    }
+    if (other !== undefined) checkSameKeys(step.name ?? step.kind, [key, other.key]);
     return this.graph.add({
       ...step,
       key,
@@ -56,7 +57,13 @@ export class Handle {
 
   protected addSink(topic: AnyTopic, options: object | undefined, coalesces: boolean): void {
     checkTopic(topic);
-    const callbacks = sinkOptions.read(options);
+    const { headers, key, time } = checkSync(sinkOptions.read(options));
+    if (key === undefined) checkSinkKeys(this.step, topic);
+    const callbacks: Omit<SinkSettings, "topic" | "coalesces"> = {
+      headers,
+      key: key && topic.key === codecOf("string") ? asStringKey(key) : key,
+      time: time && ((value, meta) => toMilliseconds(time(value, meta))),
+    };
     this.add({
       kind: "sink",
       topic: topic.name,
@@ -76,8 +83,35 @@ export class QueryHandle extends Handle {
   }
 }
 
-export class GlobalTableHandle extends QueryHandle {
-  readonly isGlobal = true;
+export function checkSameKeys(step: string, sides: readonly [AnyCodec, AnyCodec]): void {
+  const [left, right] = sides;
+  if (keyFormatOf(left) === keyFormatOf(right)) return;
+  throw invalidTopology(
+    `the two sides of ${step} have keys of the codecs ${left.name} and ${right.name}, so equal keys would not meet`,
+    "Declare both topics with the same codec for keys, or convert one side with keyBy(name, keyOf, { key: otherTopic.key }).",
+  );
+}
+
+/** `keyBy` and `regroup` make strings of numbers, which a codec of numbers would refuse at the first record. */
+function checkSinkKeys(step: Step, { name, key }: AnyTopic): void {
+  const isRekeyed = [...reachable([step], recordInputsOf)].some(({ kind }) => kind === "receive");
+  if (
+    !isRekeyed ||
+    step.key !== codecOf("string") ||
+    !["int32", "int64", "float64"].includes(key.name)
+  )
+    return;
+  throw invalidTopology(
+    `the keys for "${name}" are strings, but the topic has keys of the codec ${key.name}`,
+    `Give keyBy or regroup the option { key: "${key.name}" }.`,
+  );
+}
+
+function asStringKey(select: Callback): Callback {
+  return (value, meta) => {
+    const key = sync(select(value, meta));
+    return isMissing(key) || key instanceof Uint8Array ? key : keyText(key);
+  };
 }
 
 function keyFormatOf({ name }: AnyCodec): string {
@@ -94,6 +128,17 @@ export function checkTopic(topic: unknown): void {
 
 export function checkCallback(given: unknown, step: string): void {
   checkArgument(callback().required(), given, `the callback of ${step}`);
+  if (step !== "mapAsync" && step !== "forEach") checkSync({ [step]: given });
+}
+
+/** Refuses the `async` functions among some options. Other functions may still return a promise to their step. */
+export function checkSync<T extends object>(options: T): T {
+  const name = Object.entries(options).find(([, given]) => isAsyncFunction(given))?.[0];
+  if (name === undefined) return options;
+  throw invalidTopology(
+    `the callback of ${name} is async, but only mapAsync and forEach wait for a promise`,
+    "Make it synchronous, and wait in a step before it: stream.mapAsync(async (value) => [value, await load(value)]).",
+  );
 }
 
 export const counting: Folding = {
@@ -106,6 +151,8 @@ export const counting: Folding = {
 type GivenFoldStep = (all: unknown, value: unknown, meta?: FoldMeta<unknown>) => unknown;
 
 export interface GivenFold {
+  /** Only `regroup` has a codec for keys. */
+  readonly key?: AnyCodec;
   readonly value?: AnyCodec;
   readonly start: () => unknown;
   readonly add: GivenFoldStep;
@@ -128,9 +175,10 @@ export function foldingOf(given: GivenFold, needs?: "merge" | "remove"): Folding
     add: required,
     merge: callback(),
     remove: callback(),
+    ...(needs === "remove" && { key: codecOption }),
   };
   declareOptions({ ...fields, ...(needs && { [needs]: required }) }).check(given);
-  const { start, add, merge, remove, value } = given;
+  const { start, add, merge, remove, value } = checkSync(given);
   return {
     start,
     add: foldStep(given, add),

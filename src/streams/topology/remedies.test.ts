@@ -12,6 +12,12 @@ const near = { beforeMs: 9, afterMs: 9, graceMs: 0 };
 const grace = { name: "held", graceMs: 5 };
 const by = { by: () => "k" };
 const leftAsBytes = topic("left", { ...text, key: "bytes" });
+const numbered = topic("numbered", { ...text, key: "int32" });
+const counted = (app: Sources, source: typeof left | typeof right) =>
+  app
+    .stream(source)
+    .window(tumbling({ sizeMs: 10, graceMs: 0 }))
+    .count(`${source.name}-counts`);
 
 type Case = [
   remedy: RegExp,
@@ -92,6 +98,116 @@ const cases: Case[] = [
         .final()
         .map(({ value }) => value),
     ["1"],
+  ],
+  [
+    /same options/,
+    (app) => [app.table(right), app.table(right, { historyMs: 5 })],
+    (app) => app.stream(left).lookup(app.table(right)).lookup(app.table(right)),
+    ["l,r,r"],
+  ],
+  [
+    /second topic/,
+    (app) => [app.stream(left, { time: () => 1 }), app.stream(left, { time: () => 7 })],
+    (app) => {
+      const copy = topic("copy", text);
+      app.stream(left, { time: () => 1 }).to(copy, { time: () => 7 });
+      return app.stream(copy).map((_, { time }) => time);
+    },
+    ["7"],
+  ],
+  [
+    /second lookup a name/,
+    (app) => app.stream(left).lookup(app.table(right), by).lookup(app.table(right), by),
+    (app) =>
+      app
+        .stream(left)
+        .lookup(app.table(right), by)
+        .lookup(app.table(right), { name: "seller", ...by }),
+    ["l,r,r"],
+  ],
+  [
+    /updates\(\).toTable/,
+    // @ts-expect-error A key has several windows.
+    (app) => app.stream(left).lookup(counted(app, right)),
+    (app) =>
+      app
+        .stream(left)
+        .lookup(counted(app, right).updates().toTable("last"))
+        .map(([, row]) => row?.value),
+    ["1"],
+  ],
+  [
+    /by key and window/,
+    // @ts-expect-error Windows have no join.
+    (app) => counted(app, left).join("j", counted(app, right)),
+    (app) => {
+      const side = (source: typeof left | typeof right) =>
+        counted(app, source)
+          .final()
+          .keyBy(`${source.name}-window`, ({ start }, { key }) => [key, start]);
+      return side(left)
+        .join("j", side(right), { beforeMs: 10, afterMs: 10, graceMs: 0 })
+        .map((pair) => pair.map(({ value }) => value));
+    },
+    ["1,1"],
+  ],
+  [
+    /final\(\) first/,
+    // @ts-expect-error Windows have no map.
+    (app) => counted(app, left).map(String),
+    (app) =>
+      counted(app, left)
+        .final()
+        .map(({ value }) => value),
+    ["1"],
+  ],
+  [
+    /with app.table/,
+    // @ts-expect-error A global table has no changes.
+    (app) => app.globalTable(left).updates(),
+    (app) => app.table(left).updates(),
+    ["l"],
+  ],
+  [
+    /mapAsync/,
+    // @ts-expect-error Only mapAsync waits.
+    (app) => app.stream(left).process("p", { async onRecord() {} }),
+    (app) =>
+      app
+        .stream(left)
+        .mapAsync(async (value) => [value, await Promise.resolve("x")])
+        .process("p", { onRecord: (value, cell) => cell.emit(value) }),
+    ["l,x"],
+  ],
+  [
+    /topics: /,
+    // @ts-expect-error The topics are missing.
+    (app) => app.stream(left).to(() => out),
+    (app) => {
+      app.stream(left).to(() => out, { topics: [out] });
+      return app.stream(right);
+    },
+    ["r", "l"],
+  ],
+  [
+    /key: "int32"/,
+    (app) =>
+      app
+        .stream(left)
+        .keyBy("n", () => 5)
+        // @ts-expect-error The keys are strings.
+        .to(numbered),
+    (app) => {
+      app
+        .stream(left)
+        .keyBy("n", () => 5, { key: "int32" })
+        .to(numbered);
+      return app
+        .stream(numbered)
+        .keyBy("text", (_, { key }) => key)
+        .map((_, { key }) => key);
+    },
+    ["5"],
   ],
 ];
 

@@ -6,12 +6,14 @@ import { Source, WithTombstones, type SourceSettings } from "../operators/source
 import { StoredTable } from "../operators/table.ts";
 import { HISTORY_STORE, VersionedTable } from "../operators/versioned-table.ts";
 import { StreamHandle, TableHandle, tableStore } from "./dsl.ts";
+import { SourceTime, type TimeCallback } from "./event-time.ts";
+import { GlobalTableHandle } from "./global-table.ts";
 import type { Graph, Step } from "./graph.ts";
-import { checkTopic, codecOption, GlobalTableHandle } from "./handle.ts";
+import { checkSync, checkTopic, codecOption } from "./handle.ts";
 import { invalidTopology } from "./topology-error.ts";
 import { positiveMs } from "./windows.ts";
 
-const time = callback<(value: unknown) => number>();
+const time = callback<TimeCallback>();
 const streamOptions = declareOptions({ time, tombstones: flag().or(false) });
 const tableOptions = declareOptions({
   time,
@@ -21,10 +23,14 @@ const tableOptions = declareOptions({
 });
 const globalOptions = declareOptions({ value: codecOption });
 
+type TableOptions = ReturnType<typeof tableOptions.read>;
+
 /** Declares the sources of a program. The streams and the table of one topic share a step, so that it is read once. */
 export class SourceSteps {
   protected readonly graph: Graph;
-  readonly #byTopic = new Map<string, SourceSettings & { readonly step: Step }>();
+  readonly #byTopic = new Map<string, { step: Step; time: SourceTime | undefined }>();
+  readonly #tables = new Map<string, { table: TableHandle; options: TableOptions }>();
+  readonly #globals = new Map<string, GlobalTableHandle>();
 
   constructor(graph: Graph) {
     this.graph = graph;
@@ -44,8 +50,25 @@ export class SourceSteps {
     return new StreamHandle(this.graph, step, rowCodecOfSource(topic.value));
   }
 
-  table(topic: AnyTopic, options?: object): TableHandle {
-    const { time, historyMs, value, repartition } = tableOptions.read(options);
+  table(topic: AnyTopic, given?: object): TableHandle {
+    const options = tableOptions.read(given);
+    this.#shared({ topic, time: options.time });
+    const known = this.#tables.get(topic.name) ?? {
+      options,
+      table: this.#addTable(topic, options),
+    };
+    this.#tables.set(topic.name, known);
+    const { historyMs, repartition, value } = known.options;
+    if (
+      historyMs === options.historyMs &&
+      repartition === options.repartition &&
+      value?.name === options.value?.name
+    )
+      return known.table;
+    throw declaredTwice(topic);
+  }
+
+  #addTable(topic: AnyTopic, { time, historyMs, value, repartition }: TableOptions): TableHandle {
     const source = repartition
       ? this.stream(topic, { time, tombstones: true }).repartition(`${topic.name}-keys`, { value })
           .step
@@ -71,7 +94,14 @@ export class SourceSteps {
 
   globalTable(topic: AnyTopic, options?: object): GlobalTableHandle {
     checkTopic(topic);
-    const codec = rowCodec(globalOptions.read(options).value, rowCodecOfSource(topic.value));
+    const { value } = globalOptions.read(options);
+    const codec = rowCodec(value, rowCodecOfSource(topic.value));
+    const known = this.#globals.get(topic.name);
+    if (known !== undefined) {
+      if (hasCodecsOf(known.step.inputs[0]!, topic) && known.codec.name === codec.name)
+        return known;
+      throw declaredTwice(topic);
+    }
     const step = this.graph.add({
       kind: "globalTable",
       name: `global-${topic.name}`,
@@ -80,19 +110,28 @@ export class SourceSteps {
       ...tableStore(codec),
       create: (place) => new StoredTable(place, codec),
     });
-    return new GlobalTableHandle(this.graph, step, codec);
+    const table = new GlobalTableHandle(this.graph, codec, { step, codec }, () =>
+      this.table(topic, { value }),
+    );
+    this.#globals.set(topic.name, table);
+    return table;
   }
 
-  #shared(settings: SourceSettings): Step {
-    const { topic, time } = settings;
+  #shared({ topic, time: given }: { topic: AnyTopic; time: TimeCallback | undefined }): Step {
     checkTopic(topic);
-    const known = this.#byTopic.get(topic.name) ?? { ...settings, step: this.#add(settings) };
-    this.#byTopic.set(topic.name, known);
-    if (known.topic.key === topic.key && known.topic.value === topic.value && known.time === time)
-      return known.step;
+    checkSync({ time: given });
+    const known = this.#byTopic.get(topic.name);
+    if (known === undefined) {
+      const time = given && new SourceTime(given);
+      const step = this.#add({ topic, time: time?.of });
+      this.#byTopic.set(topic.name, { step, time });
+      return step;
+    }
+    const hasSameTime = given === undefined ? known.time === undefined : known.time?.add(given);
+    if (hasSameTime === true && hasCodecsOf(known.step, topic)) return known.step;
     throw invalidTopology(
       `the topic "${topic.name}" is read twice, with different codecs or times`,
-      "Keep its stream in a variable, or give the same declaration and the same function for time.",
+      "Keep its stream in a variable, or give the same declaration and the same function for time. For another time, copy the records to a second topic with to(copy, { time }), and read that.",
     );
   }
 
@@ -107,4 +146,15 @@ export class SourceSteps {
       create: (place) => new Source(place, settings),
     });
   }
+}
+
+function hasCodecsOf({ declared }: Step, { key, value }: AnyTopic): boolean {
+  return declared?.key === key && declared.value === value;
+}
+
+function declaredTwice({ name }: AnyTopic): Error {
+  return invalidTopology(
+    `the table of "${name}" is declared twice, with different options or codecs`,
+    "Give both the same options, or keep the table in a variable.",
+  );
 }

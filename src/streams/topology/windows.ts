@@ -1,5 +1,5 @@
-import { oneOf, text, whole } from "../../client/options/kinds.ts";
-import { declareOptions } from "../../client/options/options.ts";
+import { isObject, oneOf, text, whole } from "../../client/options/kinds.ts";
+import { declareOptions, invalidArgument } from "../../client/options/options.ts";
 import { Calendar } from "./calendar.ts";
 import { invalidTopology } from "./topology-error.ts";
 
@@ -49,7 +49,7 @@ const sizeMs = positiveMs.required();
 
 /** Windows `[start, start + sizeMs)` without gaps or overlaps, aligned to 1970 in UTC. */
 export function tumbling(options: { sizeMs: number; graceMs: number }): HoppingWindows {
-  const read = declareOptions({ sizeMs, graceMs }).read(options);
+  const read = declareOptions({ sizeMs, graceMs }).read(requireGrace(options));
   return { kind: "tumbling", everyMs: read.sizeMs, ...read };
 }
 
@@ -59,7 +59,7 @@ export function hopping(options: {
   everyMs: number;
   graceMs: number;
 }): HoppingWindows {
-  const read = declareOptions({ sizeMs, everyMs: sizeMs, graceMs }).read(options);
+  const read = declareOptions({ sizeMs, everyMs: sizeMs, graceMs }).read(requireGrace(options));
   const least = Math.ceil(read.sizeMs / WINDOWS_PER_RECORD_MAX);
   if (read.everyMs > read.sizeMs || read.everyMs < least) {
     throw invalidTopology(
@@ -72,7 +72,7 @@ export function hopping(options: {
 
 /** A window `[start, start + sizeMs]` for each set of a key's records that are at most `sizeMs` apart (KIP-450). */
 export function sliding(options: { sizeMs: number; graceMs: number }): SlidingWindows {
-  return { kind: "sliding", ...declareOptions({ sizeMs, graceMs }).read(options) };
+  return { kind: "sliding", ...declareOptions({ sizeMs, graceMs }).read(requireGrace(options)) };
 }
 
 /** Windows `[start, end)` from midnight to midnight in a time zone such as `"Europe/Berlin"`. Weeks start on Monday. */
@@ -82,7 +82,9 @@ export function calendar(options: {
   graceMs: number;
 }): CalendarWindows {
   const unit = oneOf("day", "week", "month").required();
-  const read = declareOptions({ unit, timeZone: text().required(), graceMs }).read(options);
+  const read = declareOptions({ unit, timeZone: text().required(), graceMs }).read(
+    requireGrace(options),
+  );
   try {
     new Calendar(read.unit, read.timeZone).periodOf(0);
   } catch {
@@ -96,5 +98,19 @@ export function calendar(options: {
 
 /** Windows `[first, last]` in which each record of a key is at most `gapMs` from the next. */
 export function session(options: { gapMs: number; graceMs: number }): SessionWindows {
-  return { kind: "session", ...declareOptions({ gapMs: sizeMs, graceMs }).read(options) };
+  return {
+    kind: "session",
+    ...declareOptions({ gapMs: sizeMs, graceMs }).read(requireGrace(options)),
+  };
+}
+
+/** The grace period has no default, because it decides which records are dropped. */
+export function requireGrace<T>(options: T): T {
+  if (!isObject(options) || Object.keys(options).some((name) => /^grace/i.test(name)))
+    return options;
+  throw invalidArgument({
+    message: "the option graceMs is missing",
+    remedy:
+      "Add how long to wait for records that are out of order, such as graceMs: 5000. Later records are dropped.",
+  });
 }
