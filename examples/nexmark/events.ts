@@ -88,7 +88,11 @@ export class EventGenerator {
 export async function createTopics(kafka: Kafka): Promise<void> {
   for (const topic of [...Object.values(inputs), ...QUERIES.map(results)])
     await kafka.admin.ensure(topic);
-  await kafka.producer().sendAll(inputs.sideInput, SIDE_INPUT);
+  // The rows are valid for events of any age.
+  await kafka.producer().sendAll(
+    inputs.sideInput,
+    SIDE_INPUT.map((row) => ({ ...row, timestamp: 0 })),
+  );
 }
 
 export function sendEvent(producer: Producer, value: Event): Promise<unknown> {

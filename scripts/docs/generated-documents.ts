@@ -3,10 +3,12 @@ import { formatsDocument } from "./formats-document.ts";
 import { wasmModule } from "../build/wasm-module.ts";
 import { modulePicture, producePicture } from "./pictures.ts";
 import { settingsDocument } from "./settings-document.ts";
+import { streamTimeDocument } from "./stream-time-document.ts";
 
 export const generatedDocuments: ReadonlyMap<string, () => string> = new Map([
   ["docs/reference/settings.md", settingsDocument],
   ["docs/internals/formats.md", formatsDocument],
+  ["docs/develop/stream-time.md", streamTimeDocument],
   ["docs/images/modules.svg", modulePicture],
   ["docs/images/produce.svg", producePicture],
   ["src/core/crc32c-fold-module.ts", () => wasmModule("src/core/crc32c-fold.wat")],

@@ -11,10 +11,10 @@ export class CalendarWindow extends WindowOperator<CalendarWindows> {
   #period: Period | undefined;
   #slot = "";
 
-  protected add(item: KeyedItem): boolean {
+  protected add(item: KeyedItem, closedUpTo: number): boolean {
     const { windows, fold } = this;
     const period = this.#calendar.periodOf(item.time);
-    if (period.end <= this.time.closedUpTo) return false;
+    if (period.end <= closedUpTo) return false;
     if (period !== this.#period) {
       this.#period = period;
       this.#slot = windowSlot(windows, period.start, period.end);

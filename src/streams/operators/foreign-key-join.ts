@@ -47,7 +47,7 @@ export class Subscriber extends Sender {
 
   override receive(item: Item): void {
     // A change without a request still waits in the join's sorter, and later requests must follow it.
-    this.observe(item, item.time);
+    this.observe(item);
     const from = foreignKeyOf(this.task, this.#foreignKey, item, item.old?.());
     const to = foreignKeyOf(this.task, this.#foreignKey, item, item.value);
     if (from !== null && from !== to) this.send(item, from, CANCEL + item.rawKey);
@@ -76,7 +76,8 @@ export class Subscriptions extends Sender implements DueWork {
     if (request.startsWith(CANCEL)) return this.#store.delete(key, leftKey);
     if (this.#store.get(key, leftKey) === undefined) this.#store.put(key, leftKey, "", item.time);
     const right = this.#right.read(key);
-    this.send(item, leftKey, [key, right?.value], Math.max(item.time, right?.time ?? 0));
+    const time = Math.max(item.time, right?.time ?? 0);
+    this.send(item.with(item.value, time), leftKey, [key, right?.value]);
   }
 
   /**
@@ -85,7 +86,7 @@ export class Subscriptions extends Sender implements DueWork {
    */
   holdBack(bounds: OutputBounds): void {
     const row = this.firstDue();
-    if (row !== undefined) holdBefore(bounds, row.time);
+    if (row !== undefined) holdBefore(bounds, row.due);
   }
 
   firstDue(): Row | undefined {
@@ -97,7 +98,7 @@ export class Subscriptions extends Sender implements DueWork {
       this.#store.put(row.key, row.slot, "", row.time);
       this.#sendPage(change, row.key, row.slot);
     };
-    return { operator: this, item: decodeItem(row, null, rawCodec), run };
+    return { operator: this, item: decodeItem(row, null, rawCodec).at(row.due), run };
   }
 
   #sendPage(change: Item, key: ByteString, from: ByteString): void {
@@ -107,7 +108,7 @@ export class Subscriptions extends Sender implements DueWork {
     for (const { slot } of this.#store.scan(key, { from, limit: PAGE_ROWS + 1 })) {
       if (count++ === PAGE_ROWS || this.task.outputBytes >= endBytes) {
         const origin = encodeItem(change.with(undefined), rawCodec);
-        return this.#store.put(key, slot, origin, change.time, change.time);
+        return this.#store.put(key, slot, origin, change.time, change.clock);
       }
       this.send(change, slot, response);
     }

@@ -22,7 +22,7 @@ abstract class Holder extends TimedOperator {
   }
 
   protected itemOf(row: Row): Item {
-    return this.storedItem(row, this.codec);
+    return this.storedItem(row, this.codec).at(Math.max(this.time.now, this.time.newestRecord));
   }
 }
 
@@ -30,8 +30,8 @@ abstract class Holder extends TimedOperator {
 export class HoldUpdates extends Holder {
   override receive(item: Item): void {
     if (!this.requireKey(item)) return;
-    this.time.observe(item.time);
-    const since = this.store.get(item.rawKey, ONLY_SLOT)?.due ?? item.time;
+    this.time.observe(item.clock);
+    const since = this.store.get(item.rawKey, ONLY_SLOT)?.due ?? item.clock;
     this.store.put(item.rawKey, ONLY_SLOT, encodeItem(item, this.codec), item.time, since);
   }
 }
@@ -49,7 +49,7 @@ export class Delay extends Holder {
     const { rawKey, time } = item;
     if (rawKey === null) return this.forward(item);
     this.onArrival?.(item);
-    this.time.observe(time);
+    this.time.observe(item.clock);
     this.store.put(
       rawKey,
       this.nextSlot(rawKey, int64(time)),

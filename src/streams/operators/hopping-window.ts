@@ -1,7 +1,6 @@
 import type { HoppingWindows } from "../topology/windows.ts";
 import { folded } from "./callback.ts";
 import type { KeyedItem } from "./item.ts";
-import type { StreamTime } from "./stream-time.ts";
 import { aggregateIn } from "./table.ts";
 import { windowSlot, WindowOperator } from "./window.ts";
 
@@ -13,9 +12,9 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
   #start = -1;
   #slot = "";
 
-  protected add(item: KeyedItem): boolean {
+  protected add(item: KeyedItem, closedUpTo: number): boolean {
     const { windows, fold } = this;
-    const first = firstOpenWindow(windows, item.time, this.time);
+    const first = firstWindowEndingAfter(windows, Math.max(item.time, closedUpTo));
     const isLate = first > item.time;
     if (isLate) return false;
     for (let start = first; start <= item.time; start += windows.everyMs) {
@@ -40,14 +39,6 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
   protected override earliestResult(closedUpTo: number): number {
     return firstWindowEndingAfter(this.windows, closedUpTo);
   }
-}
-
-/**
- * The rule for late records: the start of the first open window that ends after the record. If that start is
- * after the record too, all its windows have closed and the record is late.
- */
-function firstOpenWindow(windows: HoppingWindows, recordTime: number, time: StreamTime): number {
-  return firstWindowEndingAfter(windows, Math.max(recordTime, time.closedUpTo));
 }
 
 function firstWindowEndingAfter({ sizeMs, everyMs }: HoppingWindows, time: number): number {

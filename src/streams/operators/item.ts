@@ -5,6 +5,9 @@ import type { Row } from "../state/state.ts";
 import { decodePlainData, encodePlainData } from "./plain-data.ts";
 import { decodeOptional, encodeOptional, type RowCodec } from "./row-codec.ts";
 
+/** A record that advances time by more than this may come from a wrong clock. */
+export const STEP_MS_MAX = 60_000;
+
 /** The topic record from which an item derives. */
 export interface Origin {
   readonly topic: string;
@@ -22,6 +25,8 @@ export class Item {
   readonly key: unknown;
   readonly value: unknown;
   readonly time: number;
+  /** The time to which the item advances stream time. It is below `time` for an unconfirmed jump. */
+  clock: number;
   readonly origin: Origin | undefined;
   /** Distinguishes the items of one origin. If it begins with "(", it is the whole id. */
   path = "";
@@ -40,7 +45,7 @@ export class Item {
     this.rawKey = rawKey;
     this.key = key;
     this.value = value;
-    this.time = time;
+    this.time = this.clock = time;
     this.origin = origin;
   }
 
@@ -66,6 +71,8 @@ export class Item {
 
   with(value: unknown, time = this.time): Item {
     const item = new Item(this.rawKey, this.key, value, time, this.origin);
+    // A result can get its time from a stored row, and so from an unconfirmed jump.
+    if (time === this.time || time > this.clock + STEP_MS_MAX) item.clock = this.clock;
     item.path = this.path;
     item.slot = this.slot;
     return item;
@@ -73,10 +80,17 @@ export class Item {
 
   withKey(rawKey: ByteString | null, key: unknown, value = this.value): Item {
     const item = new Item(rawKey, key, value, this.time, this.origin);
+    item.clock = this.clock;
     item.path = this.path;
     item.slot = this.slot;
     item.old = this.old;
     return item;
+  }
+
+  /** Sets the clock of a new item, which is never ahead of its time. */
+  at(clock: number): this {
+    this.clock = Math.min(this.time, Math.floor(clock));
+    return this;
   }
 
   /** Creates one of several results of this item. */

@@ -1,15 +1,17 @@
 import type { ByteString } from "../state/byte-string.ts";
+import type { TableTimes } from "../task/contract.ts";
 import { sync } from "./callback.ts";
 import { Delay } from "./hold.ts";
 import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
-import { OrderWatch, warnOfDelayedTable } from "./order-watch.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { SortedStream, type Sorter } from "./sorter.ts";
 import type { Callback } from "./stateless.ts";
 import { tableAt, valueIn, type HistoryReader, type TableReader } from "./table.ts";
 
 const TOO_OLD = "it is older than the history of the table, and continues without a row";
+const CHANGED =
+  "a change of the table, and continues with the current row. For the row of its own time, use app.table with historyMs";
 const WAITING_REMEDY =
   ". If the table ran ahead while the record waited, give the lookup keepRows: true";
 
@@ -20,7 +22,7 @@ export class Lookup extends Operator implements HistoryReader {
   #committedChange = 0;
   readonly keepsRows: boolean;
   readonly #table: TableReader;
-  readonly #order = new OrderWatch(this.place, "lookup");
+
   readonly #sorter: Sorter | undefined;
   readonly #delay: Delay | undefined;
 
@@ -31,7 +33,15 @@ export class Lookup extends Operator implements HistoryReader {
     const stream = this.#sorter?.place.inputs[0] ?? input;
     this.#delay = stream instanceof Delay ? stream : undefined;
     this.#table = tableAt(place, 1);
-    warnOfDelayedTable(place);
+    if (place.order.hasDelayedTable) {
+      this.task.warn?.("a lookup may come before its row", {
+        step: place.id,
+        reason:
+          "its table gets rows only when windows close or timers fire, and records do not wait for that",
+        remedy:
+          "If a record needs the row of its own time, set idleMs or inOrder: true. If the latest available row is enough, give the lookup inOrder: false.",
+      });
+    }
     this.keepsRows = keepsRows;
     if (keepsRows && this.#delay) this.#delay.onArrival = (item) => this.#checkArrival(item);
     this.#table.keepFor?.(this);
@@ -60,13 +70,13 @@ export class Lookup extends Operator implements HistoryReader {
 
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
-    const mayWarn = this.#order.isActive && item.time < this.changeTime;
-    if (item.rawKey !== null && this.#table.lookUp !== undefined && !mayWarn)
+    const mayBeLate = item.time < this.changeTime;
+    if (item.rawKey !== null && this.#table.lookUp !== undefined && !mayBeLate)
       return this.forward(item.with([item.value, this.#table.lookUp(item.rawKey)]));
     const row = item.rawKey === null ? undefined : this.#table.read(item.rawKey, item.time);
     // Without the time of a row, any later change may have deleted or replaced it.
     const hasTime = row !== undefined && row.time > 0;
-    this.#order.check(item, hasTime ? row.time : this.changeTime);
+    if (item.rawKey !== null) this.checkOrder(item, hasTime ? row.time : this.changeTime, CHANGED);
     if (row === undefined && !this.keepsRows && this.#table.hasForgotten?.(item.time) === true) {
       const remedy = this.#delay === undefined ? "" : WAITING_REMEDY;
       this.task.drop("late", this, item, TOO_OLD + remedy);
@@ -91,6 +101,7 @@ interface GlobalLookupSettings {
 
 export class GlobalLookup extends Operator {
   readonly #settings: GlobalLookupSettings;
+  #times: TableTimes | undefined;
 
   constructor(place: Place, settings: GlobalLookupSettings) {
     super(place);
@@ -101,9 +112,12 @@ export class GlobalLookup extends Operator {
     if (!this.requireValue(item)) return;
     const { store, key, value, by } = this.#settings;
     const wanted = sync(by(item.value, item));
-    const found = isMissing(wanted)
-      ? undefined
-      : valueIn(this.task.globalStore(store), this.task.encodeKey(key, wanted), value);
-    this.forward(item.with([item.value, found]));
+    if (isMissing(wanted)) return this.forward(item.with([item.value, undefined]));
+    const rows = this.task.globalStore(store);
+    const rawKey = this.task.encodeKey(key, wanted);
+    const times = (this.#times ??= this.task.globalTimes(store));
+    if (times !== undefined && item.time < times.newestChange)
+      this.checkOrder(item, rows.get(rawKey, "")?.time ?? times.changeTime, CHANGED);
+    this.forward(item.with([item.value, valueIn(rows, rawKey, value)]));
   }
 }

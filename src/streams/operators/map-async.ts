@@ -122,7 +122,7 @@ export class MapAsync extends Operator {
     const call = this.#inOrder.first;
     if (call === undefined) return;
     Object.assign(this.bounds, call.bounds);
-    holdBefore(this.bounds, Math.max(call.item.time, call.bounds.reached));
+    holdBefore(this.bounds, Math.max(call.item.clock, call.bounds.reached));
   }
 
   /** Starts the calls of a job that has succeeded. */

@@ -4,7 +4,12 @@ import type { Clock } from "../../platform/clock.ts";
 import type { KeyContext } from "../keys/key-context.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { Row, RowAddress, Store } from "../state/state.ts";
-import type { Output, UpdatedRow, StepCounters } from "../task/contract.ts";
+import {
+  type Output,
+  type StepCounters,
+  type TableTimes,
+  type UpdatedRow,
+} from "../task/contract.ts";
 import type { StepOrder } from "../topology/step-order.ts";
 import { copyValue, findSharedInstance } from "./copy-value.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
@@ -16,6 +21,9 @@ export interface TaskContext {
   readonly clock: Clock;
   readonly platform: ClientPlatform | undefined;
   readonly futureMsMax: number;
+  readonly idleMs: number;
+  /** The task has read all records that its sources had at this time of the wall clock. */
+  readUpToWallMs: number;
   /** Whether a failed step writes a dead letter, which has the bytes of the input record. */
   readonly writesDeadLetters: boolean;
   /** The sequence number of the input record that caused the current work. */
@@ -28,6 +36,7 @@ export interface TaskContext {
   readonly warn: Warn | undefined;
   store(name: string): Store;
   globalStore(name: string): Store;
+  globalTimes(name: string): TableTimes | undefined;
   /** The name in the cluster of a repartition topic of the plan. */
   topicOf(planned: string): string;
   /** The part of a record's id that distinguishes a repartition topic from earlier topics with its name. */
@@ -89,6 +98,8 @@ export class Operator {
   readonly place: Place;
   readonly counters: StepCounters = { records: 0, late: 0, skipped: 0, failed: 0 };
   readonly bounds: OutputBounds = { ...UNKNOWN_BOUNDS };
+  /** The settled clock of the task's sources, which also counts dropped records. It is -1 without `idleMs`. */
+  sourceClock = -1;
   /** Whether the current job is being retried without this step, which has failed. */
   isBypassed = false;
   protected readonly task: TaskContext;
@@ -113,7 +124,8 @@ export class Operator {
     let limit = Infinity;
     let reached = -1;
     let drained = Infinity;
-    for (const { bounds } of this.place.inputs) {
+    for (const { bounds, sourceClock } of this.place.inputs) {
+      if (sourceClock > this.sourceClock) this.sourceClock = sourceClock;
       limit = Math.min(limit, bounds.limit);
       reached = Math.max(reached, bounds.reached);
       drained = Math.min(drained, bounds.drained);
@@ -170,6 +182,12 @@ export class Operator {
   protected withStoredKey(item: Item, row: RowAddress | undefined): Item {
     if (row === undefined || row.key === item.rawKey) return item;
     return item.withKey(row.key, this.task.decodeKey(this.place.keyCodec, row.key));
+  }
+
+  /** Counts the item as late if no sorter could put it before a change with this time. */
+  protected checkOrder(item: Item, changeTime: number, effect: string): void {
+    if (changeTime <= item.time || !this.place.order.goesByTime) return;
+    this.task.drop("late", this, item, `it is ${changeTime - item.time} ms older than ${effect}`);
   }
 
   /** Counts the item as skipped if it has no key. */

@@ -12,9 +12,9 @@ import {
 } from "./cell/collection-rows.ts";
 import { StoredList, StoredMap } from "./cell/collections.ts";
 import { EmittedValues } from "./cell/emitted-values.ts";
-import { encodeItem, isUnstorable, Item } from "./item.ts";
+import { encodeItem, isUnstorable, Item, type KeyedItem } from "./item.ts";
 import type { Place } from "./operator.ts";
-import type { RowCodec } from "./row-codec.ts";
+import { plainCodec, type RowCodec } from "./row-codec.ts";
 import { TimedOperator } from "./timed-operator.ts";
 
 export const WALL_TIMER_STORE = { suffix: "-wall-timers", slotBytes: 1 };
@@ -48,6 +48,8 @@ interface Shared extends ProcessSettings {
  */
 export class Process extends TimedOperator {
   readonly #shared: Shared;
+  /** The stream time that later steps have seen. */
+  protected passedTime: number;
 
   constructor(place: Place, settings: ProcessSettings) {
     super(place, { graceMs: 0, slotBytes: 1 });
@@ -55,6 +57,7 @@ export class Process extends TimedOperator {
       ? place.task.store(place.id + WALL_TIMER_STORE.suffix)
       : undefined;
     this.#shared = { ...settings, store: this.store, wallTimers, place };
+    this.passedTime = Math.min(this.time.closedUpTo, this.firstDueTime);
   }
 
   get hasOnTimer(): boolean {
@@ -71,10 +74,11 @@ export class Process extends TimedOperator {
 
   override receive(item: Item): void {
     if (!this.requireKey(item)) return;
-    const { rawKey: key, time } = item;
+    const { rawKey: key, clock: time } = item;
     this.time.observe(time);
-    if (time <= this.time.closedUpTo && this.store.firstDue(recordDue(time)) === undefined) {
-      return this.#call(item, key, undefined);
+    if (item.time < this.time.closedUpTo) this.checkDelayed(item);
+    if (time <= this.time.closedUpTo && this.#firstDueUpTo(time) === undefined) {
+      return this.call(item, key, undefined);
     }
     const slot = this.nextSlot(key, WAITING + int64(time));
     const waitsOnlyForTimers = time <= this.time.closedUpTo;
@@ -84,26 +88,28 @@ export class Process extends TimedOperator {
         this.#shared.input,
         waitsOnlyForTimers && this.task.writesDeadLetters,
       );
-      this.store.put(key, slot, stored, time, recordDue(time));
+      this.store.put(key, slot, stored, item.time, recordDue(time));
     } catch (thrown) {
       if (!waitsOnlyForTimers || !isUnstorable(thrown)) throw thrown;
       this.#fireUpTo(time);
-      this.#call(item, key, undefined);
+      this.call(item, key, undefined);
     }
+  }
+
+  protected checkDelayed(item: KeyedItem): void {
+    if (this.time.followsOthers && (this.hasOnTimer || this.time.limit < Infinity))
+      this.task.drop("late", this, item, "it is processed after newer records or timers");
   }
 
   /** A record that cannot be stored cannot wait for the due timers, so they fire in its job. */
   #fireUpTo(time: number): void {
-    for (let row; (row = this.store.firstDue(recordDue(time))) !== undefined;) {
+    for (let row; (row = this.#firstDueUpTo(time)) !== undefined;) {
       const job = this.take(row);
       job?.run(job.item);
     }
   }
 
-  /**
-   * Only a strict sorter waits for timers. Other steps do not, because one idle partition would then stall
-   * them.
-   */
+  /** Later steps wait for timers only with `inOrder`, because a quiet partition could stall them. */
   override updateTime(): void {
     super.updateTime();
     if (!this.place.order.feedsStrictSorter) return;
@@ -112,25 +118,36 @@ export class Process extends TimedOperator {
   }
 
   override firstDue(): Row | undefined {
-    return (
-      this.store.firstDue(recordDue(this.time.closedUpTo)) ??
-      this.#shared.wallTimers?.firstDue(this.task.clock.nowMs())
-    );
+    const row = this.#firstDueUpTo(this.time.closedUpTo);
+    if (row === undefined) this.passedTime = this.time.closedUpTo;
+    return row;
+  }
+
+  /** A wall-clock timer must not overtake input that was written before its time, and could cancel it. */
+  #firstDueUpTo(time: number): Row | undefined {
+    const { task, store } = this;
+    const row = store.firstDue(recordDue(time));
+    const readUpTo = Math.max(time, Math.min(task.readUpToWallMs, this.bounds.drained));
+    const timer = this.#shared.wallTimers?.firstDue(readUpTo);
+    if (timer === undefined || timer.due > task.clock.nowMs()) return row;
+    if (row !== undefined && row.due < timerDue(timer.due)) return row;
+    const earlier = { from: WAITING, to: WAITING + int64(timer.due), limit: 1 };
+    return store.scan(timer.key, earlier).length > 0 ? row : timer;
   }
 
   protected itemOf(row: Row): Item | undefined {
     if (isGarbageSlot(row.slot)) return undefined;
     if (row.slot === STREAM_TIMER)
       return this.newItem(row, `${row.time}-${row.due / 2}`, null, row.due / 2);
-    if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input);
+    if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input).at(row.due / 2);
     // Use stream time, because a result with the wall-clock time would close all downstream windows during a
     // replay.
     return this.newItem(
       row,
       `${row.time}-w${row.due}`,
       null,
-      Math.max(row.time, this.time.closedUpTo),
-    );
+      Math.max(row.time, this.passedTime),
+    ).at(Math.max(0, this.passedTime));
   }
 
   protected override retire(row: Row): void {
@@ -140,10 +157,11 @@ export class Process extends TimedOperator {
   }
 
   protected override fire(item: Item, row: Row): void {
-    this.#call(item, row.key, row.slot.startsWith(WAITING) ? undefined : row);
+    this.call(item, row.key, row.slot.startsWith(WAITING) ? undefined : row);
   }
 
-  #call(item: Item, key: ByteString, timer: Row | undefined): void {
+  protected call(item: Item, key: ByteString, timer: Row | undefined): void {
+    this.passedTime = Math.max(this.passedTime, item.clock);
     const { steps } = this.#shared;
     const cell = new KeyCell(this.#shared, item, key, timer);
     let emitted: EmittedValues;
@@ -152,6 +170,14 @@ export class Process extends TimedOperator {
     } finally {
       emitted = cell.end();
     }
+    const { timerTime } = cell;
+    if (
+      timer === undefined &&
+      timerTime > item.time &&
+      timerTime <= this.passedTime &&
+      !this.time.followsOthers
+    )
+      this.task.drop("late", this, item, "stream time has passed its timer, which fires at once");
     const results = emitted.take();
     // Downstream steps run outside the callback, so that it cannot catch their errors.
     for (let index = 0; index < results.length; index++)
@@ -159,7 +185,44 @@ export class Process extends TimedOperator {
   }
 }
 
+/** Passes the first record of each key. Its rows are those of a `process` with a value and a timer. */
+export class Distinct extends Process {
+  readonly #withinMs: number;
+
+  constructor(place: Place, input: RowCodec, withinMs = Infinity) {
+    super(place, { steps: { onRecord() {} }, state: plainCodec, input, hasWallTimers: false });
+    this.#withinMs = withinMs;
+  }
+
+  protected override checkDelayed(item: KeyedItem): void {
+    const seen = this.store.get(item.rawKey, STATE);
+    if (seen === undefined && item.time + this.#withinMs <= this.time.closedUpTo)
+      this.task.drop(
+        "late",
+        this,
+        item,
+        "it is older than withinMs, and passes although it may be a duplicate",
+      );
+    else if (seen !== undefined && seen.time > item.time && this.time.limit < Infinity)
+      this.task.drop("late", this, item, "a newer record of its key has already passed");
+  }
+
+  protected override call(item: Item, key: ByteString, timer: Row | undefined): void {
+    const { store } = this;
+    if (timer !== undefined) return store.delete(key, STATE);
+    const seen = store.get(key, STATE);
+    if (seen !== undefined && item.time < seen.time + this.#withinMs) return;
+    store.put(key, STATE, plainCodec.encode(true), item.time);
+    // The expiry starts at stream time, or the row of a delayed record would be gone before its duplicate.
+    const expiry = Math.max(item.time, this.passedTime) + this.#withinMs;
+    if (expiry <= TIME_MS_MAX) store.put(key, STREAM_TIMER, "", item.time, timerDue(expiry));
+    this.forward(item.branch(0, item.value));
+  }
+}
+
 class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
+  /** The time of the timer that the callback has set. */
+  timerTime = Infinity;
   readonly #key: ByteString;
   readonly #firedTimer: Row | undefined;
   readonly #results = new EmittedValues();
@@ -208,7 +271,7 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
   }
 
   wakeAt(time: number, clock: "stream" | "wall" = "stream"): void {
-    const { store, wallTimers, steps } = this.#use();
+    const { store, wallTimers, steps, place } = this.#use();
     if (steps.onTimer === undefined)
       throw new UsageError("wakeAt was called without onTimer", "Add onTimer to the step.");
     if (clock !== "stream" && clock !== "wall")
@@ -224,6 +287,10 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
       );
     }
     this.cancelTimer();
+    if (!isWall || due <= this.wallTime) this.timerTime = time;
+    // Input that was written since the last check may still cancel a timer that is set in the past.
+    if (isWall && this.#firedTimer === undefined && due <= place.task.readUpToWallMs)
+      place.task.readUpToWallMs = -1;
     (isWall ? wallTimers : store)?.put(this.#key, slot, "", this.time, due);
   }
 

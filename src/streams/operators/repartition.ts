@@ -3,14 +3,14 @@ import { keyText } from "../keys/key-text.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { Output, SenderTime } from "../task/contract.ts";
 import { sync, type RowCallback } from "./callback.ts";
-import { isMissing, type Item, type Origin } from "./item.ts";
+import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import { encodeUtf8 } from "./plain-data.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { inheritedHeaders } from "./sink.ts";
-import { SORT_TIME_HEADER, sortTimeOf } from "./sort-time.ts";
+import { SENDER_TIME_HEADER, SORT_TIME_HEADER, sortTimeOf, timeInHeader } from "./sort-time.ts";
 import type { Callback } from "./stateless.ts";
-import { TrustedTime } from "./trusted-time.ts";
+import { StreamTime } from "./stream-time.ts";
 
 /** A repartition topic of the plan, with the codecs of its keys and values. */
 export interface Route {
@@ -23,15 +23,10 @@ export interface Route {
 export abstract class Sender extends Operator {
   readonly topic: string;
   readonly #codec: RowCodec;
-  /** The largest time sent. */
+  /** The largest sort time sent. */
   #newest = -1;
-  #trusted = new TrustedTime();
-  /** The origin of the last item. Several results of one record must not confirm each other's time. */
-  #lastOrigin: Origin | undefined;
-  /** Times up to this are known not to be too far ahead, so that the clock need not be read for each record. */
-  #plausibleUpTo = 0;
   #markedNewest = -1;
-  readonly #markedTrusted = new TrustedTime();
+  readonly #time = new StreamTime(0, undefined);
 
   constructor(place: Place, { topic, codec }: Route) {
     super(place);
@@ -41,58 +36,69 @@ export abstract class Sender extends Operator {
 
   override mark(): void {
     this.#markedNewest = this.#newest;
-    this.#markedTrusted.copyFrom(this.#trusted);
+    this.#time.mark();
   }
 
   override undo(): void {
     this.#newest = this.#markedNewest;
-    this.#trusted.copyFrom(this.#markedTrusted);
-    this.#lastOrigin = undefined;
+    this.#time.undo();
   }
 
-  resume({ reached, newest }: Pick<SenderTime, "reached" | "newest">): void {
-    this.#trusted = new TrustedTime(reached);
+  override updateTime(): void {
+    super.updateTime();
+    const { bounds } = this;
+    bounds.reached = this.#time.reached(bounds.reached, this.sourceClock, this.task.idleMs);
+  }
+
+  resume({ reached, newest, lagMs = -1 }: Omit<SenderTime, "limit" | "drained">): void {
+    this.#time.newestRecord = Math.min(reached, newest);
+    this.#time.lagMs = lagMs;
     this.#newest = newest;
   }
 
-  sentTime(hasLag: boolean): SenderTime {
-    if (!hasLag) this.#trusted.confirmAt(this.task.clock.nowMs());
-    const reached = Math.max(this.#trusted.time, this.bounds.reached);
-    return { ...this.bounds, reached, newest: this.#newest };
+  sentTime(): SenderTime {
+    const { newestRecord, lagMs } = this.#time;
+    const reached = Math.max(newestRecord, this.bounds.reached);
+    return { ...this.bounds, reached, newest: this.#newest, ...(lagMs >= 0 && { lagMs }) };
   }
 
-  protected send(item: Item, key: ByteString | null, value: unknown, time = item.time): void {
-    this.observe(item, time);
+  protected send(item: Item, key: ByteString | null, value: unknown): void {
+    this.observe(item);
     this.task.send({
       topic: this.topic,
       key: key === null ? null : bytesOf(key),
       value: value === null ? null : bytesOf(this.#codec.encode(value)),
-      timestamp: time,
-      headers: this.#headersOf(item, time),
+      timestamp: item.time,
+      headers: this.#headersOf(item),
     });
   }
 
-  protected observe(item: Item, time: number): void {
-    const { origin } = item;
-    if (origin === undefined || origin !== this.#lastOrigin) this.#trusted.observe(time);
-    this.#lastOrigin = origin;
+  protected observe(item: Item): void {
+    this.#time.observe(item.clock);
     // The response of a foreign-key join must not be sorted before the change that asked for it.
-    const sortTime = Math.max(time, sortTimeOf(item));
-    // The sources of a program without windows or timers accept any time.
-    if (sortTime > this.#plausibleUpTo)
-      this.#plausibleUpTo = Math.floor(this.task.clock.nowMs()) + this.task.futureMsMax;
-    this.#newest = Math.max(this.#newest, Math.min(sortTime, this.#plausibleUpTo));
+    this.#newest = Math.max(this.#newest, sortTimeOf(item));
   }
 
-  #headersOf(item: Item, time: number): Output["headers"] {
-    const headers = inheritedHeaders(item.headers);
-    const { feedsSorter, getsChanges, isUnordered } = this.place.order;
-    if (!feedsSorter || !getsChanges) return headers;
+  #headersOf(item: Item): Output["headers"] {
+    let headers = inheritedHeaders(item.headers);
+    const { feedsSorter, getsChanges, isUnordered, followsRepartition, lateAfterMs } =
+      this.place.order;
+    let sortTime = item.clock;
     // A task that mixes the changes of several senders passes on the order that they have set.
-    const sortTime = isUnordered ? sortTimeOf(item) : this.#newest;
-    if (sortTime === time) return headers;
-    return [...headers, { key: SORT_TIME_HEADER, value: Buffer.from(`${sortTime}`) }];
+    if (feedsSorter && getsChanges) sortTime = isUnordered ? sortTimeOf(item) : this.#newest;
+    if (sortTime !== item.time) headers = withTime(headers, SORT_TIME_HEADER, sortTime);
+    if (lateAfterMs === Infinity) return headers;
+    const senderTime = followsRepartition
+      ? (timeInHeader(item, SENDER_TIME_HEADER) ?? -1)
+      : this.#time.newestRecord;
+    return senderTime - item.time > lateAfterMs
+      ? withTime(headers, SENDER_TIME_HEADER, senderTime)
+      : headers;
   }
+}
+
+function withTime(headers: Output["headers"], key: string, time: number): Output["headers"] {
+  return [...headers, { key, value: Buffer.from(`${time}`) }];
 }
 
 /**

@@ -9,7 +9,7 @@ const LAST_END = int64(Number.MAX_SAFE_INTEGER);
 
 /** Session windows. The time of a session's row is the end of the session. */
 export class SessionWindow extends WindowOperator<SessionWindows> {
-  protected add(item: KeyedItem): boolean {
+  protected add(item: KeyedItem, closedUpTo: number): boolean {
     const { windows, fold } = this;
     const { rawKey: key, time } = item;
     // A closed session is never merged, because its records would be in two final results.
@@ -21,7 +21,7 @@ export class SessionWindow extends WindowOperator<SessionWindows> {
     const [first, second] = near;
     const start = first === undefined ? time : Math.min(time, int64At(first.slot, 8));
     const end = Math.max(time, (second ?? first)?.time ?? 0);
-    if (this.closingTime(end) <= this.time.closedUpTo) return false;
+    if (this.closingTime(end) <= closedUpTo) return false;
     let all = aggregateIn(fold, first);
     if (second !== undefined) all = folded(fold.merge?.(all, aggregateIn(fold, second), item));
     all = folded(fold.add(all, item.value, item));

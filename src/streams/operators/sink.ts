@@ -11,7 +11,7 @@ import { sync } from "./callback.ts";
 import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec } from "./row-codec.ts";
-import { SORT_TIME_HEADER } from "./sort-time.ts";
+import { SENDER_TIME_HEADER, SORT_TIME_HEADER } from "./sort-time.ts";
 import type { Callback } from "./stateless.ts";
 
 const NO_HEADERS: readonly NewHeader[] = [];
@@ -22,7 +22,10 @@ const SCHEMA_HEADERS = new Set(["__key_schema_id", "__value_schema_id"]);
 export function inheritedHeaders(headers: Headers): readonly NewHeader[] {
   return headers.size === 0
     ? NO_HEADERS
-    : [...headers].filter(({ key }) => !SCHEMA_HEADERS.has(key) && key !== SORT_TIME_HEADER);
+    : [...headers].filter(
+        ({ key }) =>
+          !SCHEMA_HEADERS.has(key) && key !== SORT_TIME_HEADER && key !== SENDER_TIME_HEADER,
+      );
 }
 
 export interface SinkSettings {

@@ -38,10 +38,12 @@ export class SlidingCount extends SlidingWindow {
     super.saveTime();
   }
 
-  protected override add(item: KeyedItem): boolean {
+  protected override add(item: KeyedItem, closedUpTo: number): boolean {
+    if (item.time + this.windows.sizeMs < closedUpTo) return false;
     const { rawKey: key, time } = item;
     const first = Math.max(0, time - this.windows.sizeMs);
-    if (this.isClosed(first) || !this.#deferred.allows(key, time)) return super.add(item);
+    if (this.isClosed(first) || !this.#deferred.allows(key, time))
+      return super.add(item, closedUpTo);
     const own = this.#predecessor(key, first);
     const next = this.#predecessor(key, time + 1);
     // The window after the previous record may have been empty so far.

@@ -23,9 +23,9 @@ export function isHiddenSlot(slot: ByteString): boolean {
  * come out of order, so that they are not missing from open windows.
  */
 export class SlidingWindow extends WindowOperator<SlidingWindows> {
-  protected add(item: KeyedItem): boolean {
+  protected add(item: KeyedItem, closedUpTo: number): boolean {
     const { time } = item;
-    if (this.isClosed(time)) return false;
+    if (time + this.windows.sizeMs < closedUpTo) return false;
     const first = Math.max(0, time - this.windows.sizeMs);
     const rows = this.windowsAround(item, first);
     const starts = new Set([first, time + 1]);

@@ -1,13 +1,20 @@
+/** The headers with which a record carries its clock through a repartition topic. */
 import type { Item } from "./item.ts";
 
 /**
- * A header in repartition topics. The changes of a table must keep their order even if their times
- * do not, so such a change is sorted by the largest time that its sender has sent.
+ * The time by which a record is sorted, if that is not its own. It is smaller for an unconfirmed jump. It is
+ * larger for a change of a table that must not overtake an earlier change.
  */
 export const SORT_TIME_HEADER = "moldau.streams.sort-time";
+/** The stream time in the record's source partition, if the record is more than a grace period behind it. */
+export const SENDER_TIME_HEADER = "moldau.streams.sender-time";
 
-export function sortTimeOf({ headers, time }: Item): number {
-  if (headers.size === 0) return time;
-  const text = headers.text(SORT_TIME_HEADER);
-  return typeof text === "string" && /^\d{1,15}$/.test(text) ? Number(text) : time;
+export function timeInHeader({ headers }: Pick<Item, "headers">, name: string): number | undefined {
+  if (headers.size === 0) return undefined;
+  const text = headers.text(name);
+  return typeof text === "string" && /^\d{1,15}$/.test(text) ? Number(text) : undefined;
+}
+
+export function sortTimeOf(item: Item): number {
+  return Math.max(item.clock, timeInHeader(item, SORT_TIME_HEADER) ?? 0);
 }

@@ -61,6 +61,12 @@ export class Sorter extends TimedOperator {
     return this.#newest.reduce((newest, time) => Math.max(newest, time));
   }
 
+  /** The limit that releases all waiting records, or -1 if `drained` is enough. */
+  get awaitedLimit(): number {
+    const needsLimit = this.#isStrict || this.#sides.some(({ isAwaited }) => isAwaited);
+    return needsLimit && this.newestWaiting >= 0 ? this.newestWaiting + 1 : -1;
+  }
+
   /**
    * The time up to which all records have arrived. A record exactly at the limit may still come, and could be
    * the change of a table.
@@ -77,7 +83,7 @@ export class Sorter extends TimedOperator {
   override receive(item: Item, side: number): void {
     const output = this.outputs[side]!;
     if (this.#sides[side]!.kind === "versioned") return;
-    const time = Math.max(this.#ownTime(item, side), this.#timeOfPredecessor(item, side));
+    const time = Math.max(sortTimeOf(item), this.#timeOfPredecessor(item, side));
     if (time <= this.#completeUpTo && time < this.oldestWaiting) return output.release(item);
     try {
       this.#buffer(item, side, time);
@@ -108,7 +114,7 @@ export class Sorter extends TimedOperator {
     return row && decodeItem(row, null, this.#sides[side]!.codec);
   }
 
-  /** The sorter has no stream time, so a record with a wrong clock has no effect once it has been released. */
+  /** The sorter has no stream time. */
   protected override advanceTime(): void {
     if (this.oldestWaiting === Infinity) this.#newest.fill(-1);
   }
@@ -124,21 +130,11 @@ export class Sorter extends TimedOperator {
 
   protected override retire(row: Row): void {
     super.retire(row);
-    this.outputs[Number(row.slot[0])]!.noteRelease(row.time);
+    this.outputs[Number(row.slot[0])]!.noteRelease(Math.min(row.time, timeOfDue(row.due)));
   }
 
   protected override fire(item: Item, row: Row): void {
-    this.outputs[Number(row.slot[0])]!.release(item);
-  }
-
-  /**
-   * The sort time of an item. Senders cap an implausible time, so a table change with such a time must not
-   * wait, or its own effects would overtake it.
-   */
-  #ownTime(item: Item, side: number): number {
-    const time = sortTimeOf(item);
-    if (this.#sides[side]!.kind !== "table") return time;
-    return time > this.task.clock.nowMs() + this.task.futureMsMax ? 0 : time;
+    this.outputs[Number(row.slot[0])]!.release(item.at(timeOfDue(row.due)));
   }
 
   /** The time of the waiting record that this one must not overtake, or -1. */
@@ -211,7 +207,7 @@ class SortedTable extends SortedStream implements TableReader {
   }
 
   override release(item: Item): void {
-    this.noteRelease(item.time);
+    this.noteRelease(item.clock);
     if (this.step !== undefined) this.forward(item.with(this.read(item.rawKey!)?.value ?? null));
   }
 

@@ -6,9 +6,10 @@ import { MoldauError } from "../../core/errors.ts";
 import { byteStringAt, type ByteString } from "../state/byte-string.ts";
 import { TIME_MS_MAX } from "../topology/windows.ts";
 import { sync } from "./callback.ts";
-import { isMissing, Item } from "./item.ts";
+import { isMissing, Item, STEP_MS_MAX } from "./item.ts";
 import { Operator, type Edge, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
+import { SORT_TIME_HEADER, timeInHeader } from "./sort-time.ts";
 import { withoutLimit } from "./stream-time.ts";
 import { StoredTable } from "./table.ts";
 import { VersionedTable } from "./versioned-table.ts";
@@ -28,9 +29,7 @@ export abstract class Input extends Operator {
   override updateTime(): void {}
 
   /** The time of a record, if it is known without decoding. */
-  timestampOf(record: ConsumerRecord): number | undefined {
-    return record.timestamp;
-  }
+  abstract timestampOf(record: ConsumerRecord): number | undefined;
 
   abstract decode(record: ConsumerRecord): Item | Promise<Item>;
 }
@@ -44,6 +43,10 @@ export class Receiver extends Input {
   constructor(place: Place, codec: RowCodec) {
     super(place);
     this.#codec = codec;
+  }
+
+  timestampOf(record: ConsumerRecord): number {
+    return Math.min(record.timestamp, timeInHeader(record, SORT_TIME_HEADER) ?? Infinity);
   }
 
   decode(record: ConsumerRecord): Item | Promise<Item> {
@@ -99,7 +102,7 @@ export class Source extends Input {
     if (isTable || operator instanceof WithTombstones) this.#tombstoneEdges.push(edge);
   }
 
-  override timestampOf({ timestamp }: ConsumerRecord): number | undefined {
+  timestampOf({ timestamp }: ConsumerRecord): number | undefined {
     return this.#settings.time === undefined && this.#isValid(timestamp) ? timestamp : undefined;
   }
 
@@ -113,6 +116,23 @@ export class Source extends Input {
   override receive(item: Item): void {
     const takesAll = this.#tombstoneEdges.length === this.edges.length;
     this.forward(item, takesAll || this.requireValue(item) ? this.edges : this.#tombstoneEdges);
+  }
+
+  /** Warns of an unconfirmed jump. Returns an error if the record was invalid when it was written. */
+  checkJump({ id, time, clock, value }: Item, timestamp: number): MoldauError | undefined {
+    const { futureMsMax, warn } = this.task;
+    const hasUsableTimestamp = timestamp > Math.max(0, clock - STEP_MS_MAX);
+    if (this.place.feedsTime && hasUsableTimestamp && time > timestamp + futureMsMax) {
+      const why = `more than futureMsMax (${futureMsMax} ms) ahead of its timestamp`;
+      return new MoldauError(`its time ${time} is ${why}`, { code: "INVALID_TIMESTAMP" });
+    }
+    if (isMissing(value)) return undefined;
+    warn?.("a record is far ahead of its partition, and does not advance stream time", {
+      topic: this.#settings.topic.name,
+      reason: `the record ${id} has the time ${time}, which the next records do not confirm`,
+      remedy: "Check the clock of its producer.",
+    });
+    return undefined;
   }
 
   /** An ASCII string equals its `ByteString`, which saves a second string for each record. */

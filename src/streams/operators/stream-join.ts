@@ -49,7 +49,7 @@ export class StreamJoin extends TimedOperator {
     if (item.rawKey === null && own.isOuter) return this.forward(unmatchedResult(own, item));
     if (!this.requireKey(item)) return;
     const { rawKey: key, time, id } = item;
-    this.time.observe(time);
+    this.time.observe(item.clock);
     if (time < this.time.closedUpTo) {
       this.task.drop(
         "late",
@@ -84,7 +84,7 @@ export class StreamJoin extends TimedOperator {
           ? item.value
           : decodeOptional(own.codec, stored.slice(stored.indexOf("\n") + 1));
       const pair = orderPair(own, value, decodeOptional(other.codec, row.value.slice(end + 1)));
-      const result = item.with(pair, Math.max(time, row.time));
+      const result = item.with(pair, Math.max(time, row.time)).at(this.time.newestRecord);
       result.path = side === 0 ? pairPath(id, partnerId) : pairPath(partnerId, id);
       this.forward(result);
     }

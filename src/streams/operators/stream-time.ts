@@ -30,7 +30,13 @@ export class StreamTime {
    * longer grace period reopens a closed window.
    */
   closedUpTo = -1;
+  /**
+   * How far the step was behind its sources when its records paused, or -1. Its time continues at this
+   * distance, so that records which always lag behind the dropped ones are not late.
+   */
+  lagMs = -1;
   readonly graceMs: number;
+  #sourceClock = -1;
   #markedNewestRecord = -1;
   #markedClosedUpTo = -1;
 
@@ -39,6 +45,7 @@ export class StreamTime {
     if (stored === undefined) return;
     this.closedUpTo = int64At(stored, 0);
     this.newestRecord = int64At(stored, 8);
+    if (stored.length > 16) this.lagMs = int64At(stored, 16);
   }
 
   /** Stream time, or -1 if it has not passed the first grace period. */
@@ -51,8 +58,30 @@ export class StreamTime {
     return this.newestRecord - this.graceMs > this.closedUpTo;
   }
 
-  /** Notes the time of a record that has reached the step. */
+  /** Whether `idleMs` or other partitions may have advanced stream time, which differs between runs. */
+  get followsOthers(): boolean {
+    return this.limit < Infinity || this.now > this.newestRecord;
+  }
+
+  /** The time that the step has reached without a record of its own. */
+  reached(reached: number, sourceClock: number, idleMs: number): number {
+    if (sourceClock < 0) return reached;
+    const own = Math.max(this.newestRecord, reached);
+    const hasMoved = this.#sourceClock >= 0 && sourceClock > this.#sourceClock;
+    this.#sourceClock = sourceClock;
+    if (
+      hasMoved &&
+      own >= 0 &&
+      sourceClock > own &&
+      (this.lagMs < 0 || sourceClock - own < this.lagMs)
+    )
+      this.lagMs = sourceClock - own;
+    return this.lagMs < 0 ? reached : Math.max(reached, sourceClock - this.lagMs - idleMs);
+  }
+
+  /** Notes the clock of a record that has reached the step. */
   observe(time: number): void {
+    this.lagMs = -1;
     if (time <= this.newestRecord) return;
     this.newestRecord = time;
     this.advanceTo(time);
@@ -75,6 +104,8 @@ export class StreamTime {
   }
 
   encode(): ByteString {
-    return int64(this.closedUpTo) + int64(this.newestRecord);
+    return (
+      int64(this.closedUpTo) + int64(this.newestRecord) + (this.lagMs < 0 ? "" : int64(this.lagMs))
+    );
   }
 }

@@ -4,7 +4,6 @@ import type { Row, Store } from "../state/state.ts";
 import { folded, sync, type RowCallback } from "./callback.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
-import { OrderWatch } from "./order-watch.ts";
 import { decodePlainData } from "./plain-data.ts";
 import { plainCodec, type Pair, type RowCodec } from "./row-codec.ts";
 
@@ -87,6 +86,8 @@ export function createTableChange(
 /** A table in a store. The base class keeps the last value of each key. */
 export class StoredTable extends Operator implements TableReader {
   newestChange = -1;
+  /** The largest time of a deletion. It is the only trace that a deleted row leaves. */
+  changeTime = 0;
   protected readonly store: Store;
   readonly #codec: RowCodec;
 
@@ -110,21 +111,25 @@ export class StoredTable extends Operator implements TableReader {
   }
 
   protected write(item: KeyedItem, value: unknown, time: number): void {
-    if (time > this.newestChange) this.newestChange = time;
+    if (item.clock > this.newestChange) this.newestChange = item.clock;
+    if (isMissing(value)) this.changeTime = Math.max(this.changeTime, item.clock);
     const isFollowed = this.edges.length > 0;
     const old = isFollowed ? this.store.get(item.rawKey, "") : undefined;
     if (isMissing(value)) this.store.delete(item.rawKey, "");
     else this.store.put(item.rawKey, "", this.#codec.encode(value), time);
-    if (isFollowed)
-      this.forward(
-        createTableChange(this.withStoredKey(item, old), { value, time }, old, this.#codec),
-      );
+    if (!isFollowed) return;
+    const change = createTableChange(
+      this.withStoredKey(item, old),
+      { value, time },
+      old,
+      this.#codec,
+    );
+    this.forward(change.at(Math.max(change.clock, this.newestChange)));
   }
 }
 
 export class Aggregate extends StoredTable {
   protected readonly fold: Folding;
-  readonly #order = new OrderWatch(this.place, "fold");
 
   constructor(place: Place, fold: Folding) {
     super(place, fold.codec);
@@ -134,7 +139,7 @@ export class Aggregate extends StoredTable {
   override receive(item: Item): void {
     if (!this.requireKey(item) || !this.requireValue(item)) return;
     const row = this.store.get(item.rawKey, "");
-    this.#order.check(item, row?.time ?? 0);
+    this.checkOrder(item, row?.time ?? 0, "the last record of its key, and is added after it");
     this.write(item, this.next(row, item), Math.max(item.time, row?.time ?? 0));
   }
 

@@ -84,7 +84,9 @@ export abstract class TimedOperator extends Operator {
    * Keeps the time of an operator behind the results that are still to come, so that they are not late
    * downstream.
    */
-  holdBack({ place, bounds }: Operator): void {
+  holdBack(operator: Operator): void {
+    const { place, bounds } = operator;
+    operator.sourceClock = -1;
     if (!place.feedsTime && !place.order.feedsSorter) return;
     const { closedUpTo, limit, graceMs } = this.time;
     const isEmpty = this.store.firstDue(Number.MAX_SAFE_INTEGER) === undefined;
@@ -116,12 +118,15 @@ export abstract class TimedOperator extends Operator {
   protected advanceTime(): void {
     const { time, bounds } = this;
     time.limit = bounds.limit;
+    const reached = time.reached(bounds.reached, this.sourceClock, this.task.idleMs);
+    // Later steps follow this step, because they must not overtake its results.
+    this.sourceClock = Math.min(this.sourceClock, time.now);
     for (const step of this.bypassedTimers) {
-      const next = Math.min(Math.max(time.newestRecord, bounds.reached), bounds.limit);
+      const next = Math.min(Math.max(time.newestRecord, reached), bounds.limit);
       step.time.advanceTo(next - time.graceMs);
       time.limit = Math.min(time.limit, step.firstDueTime + time.graceMs);
     }
-    time.advanceTo(bounds.reached);
+    time.advanceTo(reached);
   }
 
   /** Appends the next free sequence number of the key to `prefix`. */

@@ -56,7 +56,7 @@ export class VersionedTable extends TimedOperator implements TableReader {
       this.task.drop("late", this, item, "it is older than the history of the table");
       return;
     }
-    this.time.observe(time);
+    this.time.observe(item.clock);
     if (current === undefined && this.#hasTimeInValues) this.#moveDeletionTo(key, time);
     if (current === undefined || current.time > time) {
       const [next = current] = this.store.scan(key, {

@@ -3,8 +3,8 @@ import type { Row } from "../state/state.ts";
 import type { Windows } from "../topology/windows.ts";
 import type { Item, KeyedItem } from "./item.ts";
 import { Operator, type Edge, type Place } from "./operator.ts";
-import { OrderWatch } from "./order-watch.ts";
 import { Sink } from "./sink.ts";
+import { SENDER_TIME_HEADER, timeInHeader } from "./sort-time.ts";
 import type { Folding } from "./table.ts";
 import { TIMED_SLOT_BYTES, TimedOperator } from "./timed-operator.ts";
 
@@ -19,6 +19,8 @@ export interface WindowSettings<W extends Windows> {
   readonly keepMs: number;
 }
 
+/** The kinds of windows in which a record can miss one window and count in another. */
+const OVERLAPPING = new Set(["hopping", "sliding", "session"]);
 const FIRST = int32(0);
 
 export function windowSlotBytes({ kind }: Windows): number {
@@ -55,7 +57,7 @@ export class FinalResults extends Operator {
 export abstract class WindowOperator<W extends Windows> extends TimedOperator {
   protected readonly windows: W;
   protected readonly fold: Folding;
-  readonly #order = new OrderWatch(this.place, "fold");
+  #warnsOfOrder = this.place.order.goesByTime;
   readonly #keepMs: number;
   readonly #finalEdges: Edge[] = [];
   readonly #lateEdges: Edge[] = [];
@@ -75,14 +77,26 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
 
   override receive(item: Item): void {
     if (!this.requireKey(item) || !this.requireValue(item)) return;
-    this.time.observe(item.time);
-    if (this.add(item)) return;
+    const { time, windows } = this;
+    time.observe(item.clock);
+    if (this.add(item, this.#closedFor(item))) {
+      if (item.time < time.closedUpTo && time.followsOthers && OVERLAPPING.has(windows.kind))
+        this.task.drop("late", this, item, "it counts only in the windows that are still open");
+      return;
+    }
     this.task.drop("late", this, item, "its window has closed");
     this.forward(item, this.#lateEdges);
   }
 
-  /** Adds a record to its windows. Returns false if the record is late. */
-  protected abstract add(item: KeyedItem): boolean;
+  /** A record that is late in its source partition is late here too, however far other tasks have come. */
+  #closedFor(item: Item): number {
+    const { closedUpTo, graceMs, limit } = this.time;
+    if (limit === Infinity || this.place.order.lateAfterMs === Infinity) return closedUpTo;
+    return Math.max(closedUpTo, (timeInHeader(item, SENDER_TIME_HEADER) ?? -1) - graceMs);
+  }
+
+  /** Adds a record to its windows that close after `closedUpTo`. Returns false if there is none. */
+  protected abstract add(item: KeyedItem, closedUpTo: number): boolean;
 
   /** The value of `closedUpTo` at which a window with this end closes. */
   protected abstract closingTime(end: number): number;
@@ -98,7 +112,15 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
     value: unknown,
     time: number,
   ): void {
-    this.#order.check(item, time);
+    if (this.#warnsOfOrder && time > item.time) {
+      this.#warnsOfOrder = false;
+      this.task.warn?.("a step got a record out of order", {
+        step: this.place.id,
+        reason: `the record ${item.id} is ${time - item.time} ms older than the last record of its window`,
+        remedy:
+          "This is harmless if the fold does not depend on order, as a sum. Otherwise let `add` compare the `time` in its third argument.",
+      });
+    }
     this.store.put(item.rawKey, slot, this.fold.codec.encode(value), time, this.closingTime(end));
     this.emitUpdate(item, slot, value, time);
   }
@@ -113,6 +135,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
       time,
     );
     update.slot = slot;
+    if (update.clock < time) update.at(this.time.newestRecord);
     this.forward(update);
   }
 

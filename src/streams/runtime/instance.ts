@@ -82,7 +82,7 @@ export class Instance implements InstanceView {
     this.#processors = new Processors(this.#context, program, (stage) => {
       const table = this.#global(stage);
       assert(table !== undefined, "global tables must be opened before tasks", { stage });
-      return table.state;
+      return table;
     });
     this.ended = this.#conditions
       .until(() => this.#stop.signal.aborted)

@@ -47,8 +47,24 @@ export type AwaitedTime = Pick<TimeBounds, "limit" | "drained">;
 
 /** The time of one task in a repartition topic that it writes. */
 export interface SenderTime extends TimeBounds {
-  /** The largest time sent. `reached` leaves out a single record that is far ahead. */
+  /** The largest sort time sent. */
   readonly newest: number;
+  /** See `StreamTime.lagMs`. */
+  readonly lagMs?: number | undefined;
+}
+
+/** The clock of a partition at one record. */
+export interface RecordClock {
+  /** The record's time, or the partition's previous time if the record is an unconfirmed jump. */
+  readonly headTime: number | undefined;
+  /** The largest time that three consecutive records have reached. */
+  readonly settled: number;
+}
+
+/** The largest times of a change and of a deletion in a table. */
+export interface TableTimes {
+  newestChange: number;
+  readonly changeTime: number;
 }
 
 /** Counts of one step since its task was created. */
@@ -117,6 +133,7 @@ export interface ProcessorHost {
   /** Throws if a broker would refuse the output for a reason other than its size. */
   checkOutput?(output: Output): void;
   topicIdOf?(topic: string): string | undefined;
+  globalTimes?(stage: string): TableTimes | undefined;
 }
 
 /**
@@ -135,8 +152,11 @@ export interface Processor {
   readonly commitBytes: number;
   /** The largest job since `flush`. */
   readonly largestJob: LargestJob;
-  /** The wall-clock time at which `run` has a timer to fire, or `Infinity`. */
+  /** The wall-clock time at which a timer needs {@link readUpTo}, or `Infinity`. */
   readonly nextWallMs: number;
+  readonly wallMs: number;
+  /** The times of the table, if the task is a global table. */
+  readonly tableTimes: TableTimes | undefined;
   /** The stream time of the step that is furthest behind, once a step has one. */
   readonly streamTime: number | undefined;
   /**
@@ -154,7 +174,13 @@ export interface Processor {
    */
   timeOf(record: ConsumerRecord): number | undefined;
   /** Processes an undecoded record. Like `run`, it throws if the record fails and the policy is `"throw"`. */
-  process(record: ConsumerRecord): void;
+  process(record: ConsumerRecord, clock?: RecordClock): void;
+  /** Whether the topic is a source whose times affect the results. */
+  checksJumps(topic: string): boolean;
+  /** Passes on the settled clock of an input. `process` does that too. */
+  settleClock(topic: string, settled: number): void;
+  /** Notes that `process` has got all records that the sources had at this time. It must be ready. */
+  readUpTo(wallMs: number): void;
   /**
    * Sets the bounds of an input, which the next `process` or `run` applies. At first they are `Infinity` and -1. For an
    * idle source, `reached` follows the wall clock.
@@ -165,9 +191,9 @@ export interface Processor {
    * or a step holds results back, and then binds the receivers even if this task has no lag. If due rows
    * hold the time back, this call sets `hasWork`.
    */
-  sentTime(topic: string, hasLag?: boolean): SenderTime;
+  sentTime(topic: string): SenderTime;
   /** Continues with the times that the task has last committed for a repartition topic. */
-  resumeSending(topic: string, times: Pick<SenderTime, "reached" | "newest">): void;
+  resumeSending(topic: string, times: Omit<SenderTime, "limit" | "drained">): void;
   /** Continues with the `changeTimes` that the task has last committed. */
   resumeChangeTimes(changeTimes: readonly number[]): void;
   /**

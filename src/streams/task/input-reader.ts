@@ -24,6 +24,7 @@ export class RecordJob implements Job {
   }
 
   run(item: Item): void {
+    item.clock = this.item.clock;
     this.operator.receive(item, 0);
   }
 
@@ -33,20 +34,29 @@ export class RecordJob implements Job {
 }
 
 /**
- * Decodes the records of one input. It caches the result for the head record, whose time may be requested
- * often.
+ * Decodes the records of one input. It caches the results for the records whose time was requested.
  */
 export class InputReader {
   readonly input: Input;
   /** Whether it feeds a table that is looked up after `mapAsync`. Its records then wait for the earlier calls. */
   readonly followsCalls: boolean;
+  /** Whether it is a source whose records keep the task from being idle. */
+  readonly endsIdleness: boolean;
   readonly #runner: JobRunner;
   readonly #guard: PlacementGuard | undefined;
   #head: { readonly record: ConsumerRecord; decoded: Decoded } | undefined;
+  /** The other decoded records, while a jump is being checked. */
+  readonly #others = new Map<ConsumerRecord, Decoded>();
 
   constructor(input: Input, topic: string, runner: JobRunner, { stage }: ProcessorOptions) {
     this.input = input;
     this.#runner = runner;
+    this.endsIdleness =
+      runner.idleMs < Infinity &&
+      stage.inputs.some(
+        (plan) =>
+          plan.topic === topic && plan.kind === "source" && (plan.movesTime || !plan.isTable),
+      );
     this.followsCalls = deferredTopics(stage.steps).includes(topic);
     this.#guard = runner.keys.guard(topic, input.place.keyCodec);
   }
@@ -68,7 +78,11 @@ export class InputReader {
   }
 
   #peek(record: ConsumerRecord): Decoded {
-    if (this.#head?.record !== record) this.#head = { record, decoded: this.#decode(record) };
+    if (this.#head?.record === record) return this.#head.decoded;
+    if (this.#head !== undefined) this.#others.set(this.#head.record, this.#head.decoded);
+    const known = this.#others.size > 0 ? this.#others.get(record) : undefined;
+    if (known !== undefined) this.#others.delete(record);
+    this.#head = { record, decoded: known ?? this.#decode(record) };
     return this.#head.decoded;
   }
 
@@ -83,8 +97,9 @@ export class InputReader {
 
   async #decodeLater(record: ConsumerRecord, item: Promise<Item>): Promise<void> {
     const outcome = await this.#runner.codecWaits.outcome(item, () => this.input.decode(record));
-    if (this.#head?.record === record)
-      this.#head.decoded = outcome.status === "fulfilled" ? outcome.value : outcome;
+    const decoded = outcome.status === "fulfilled" ? outcome.value : outcome;
+    if (this.#head?.record === record) this.#head.decoded = decoded;
+    else this.#others.set(record, decoded);
     this.#runner.wake();
   }
 }

@@ -12,13 +12,14 @@ import type { Store, WorkingState } from "../state/state.ts";
 import { FUTURE_MS_MAX } from "../topology/options.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { CodecWaits, unwrapSettled } from "./codec-waits.ts";
-import type {
-  DroppedRecord,
-  LargestJob,
-  Output,
-  OutputList,
-  UpdatedRow,
-  ProcessorHost,
+import {
+  type DroppedRecord,
+  type LargestJob,
+  type Output,
+  type OutputList,
+  type ProcessorHost,
+  type TableTimes,
+  type UpdatedRow,
 } from "./contract.ts";
 import {
   concernsAllRecords,
@@ -71,11 +72,13 @@ export class JobRunner implements TaskContext {
   readonly clock;
   readonly platform;
   readonly futureMsMax: number;
+  readonly idleMs: number;
   readonly outputs: Outputs;
   readonly codecWaits: CodecWaits;
   readonly keys: TaskKeys;
   readonly warn;
   sequence = 0;
+  readUpToWallMs = -1;
   current: Operator | undefined;
   /** Whether started work waits for `resume`. No other job may run until then. */
   isWaiting = false;
@@ -102,6 +105,7 @@ export class JobRunner implements TaskContext {
     this.clock = host.clock;
     this.platform = host.platform;
     this.futureMsMax = plan.options.futureMsMax ?? FUTURE_MS_MAX;
+    this.idleMs = Math.ceil(plan.options.idleMs ?? Infinity);
     this.outputs = new Outputs(host);
     this.codecWaits = new CodecWaits(host);
     this.warn = host.warn;
@@ -216,6 +220,10 @@ export class JobRunner implements TaskContext {
 
   globalStore(name: string): Store {
     return this.keys.indexed(name, this.#options.globalState(name).store(name));
+  }
+
+  globalTimes(name: string): TableTimes | undefined {
+    return this.#options.host.globalTimes?.(name);
   }
 
   topicOf(planned: string): string {

@@ -11,17 +11,20 @@ import { Process } from "../operators/process.ts";
 import { Queue } from "../operators/queue.ts";
 import { Sender } from "../operators/repartition.ts";
 import { Input, Source, undecodedItem } from "../operators/source.ts";
+import { StoredTable } from "../operators/table.ts";
 import { TimedOperator } from "../operators/timed-operator.ts";
 import type { Step } from "../topology/graph.ts";
-import type {
-  AwaitedTime,
-  LargestJob,
-  OutputList,
-  Processor,
-  SenderTime,
-  StepCounters,
-  TimeBounds,
-  WorkBudget,
+import {
+  type AwaitedTime,
+  type LargestJob,
+  type OutputList,
+  type Processor,
+  type RecordClock,
+  type SenderTime,
+  type StepCounters,
+  type TableTimes,
+  type TimeBounds,
+  type WorkBudget,
 } from "./contract.ts";
 import { createOperators, needsTime } from "./create-operators.ts";
 import { canOvertakeDeferred } from "./deferred-topics.ts";
@@ -38,11 +41,13 @@ const DEFERRED_MAX = 10_000;
 export class TaskProcessor implements Processor {
   readonly counters = new Map<string, StepCounters>();
   hasWork = false;
+  readonly tableTimes: TableTimes | undefined;
   readonly #runner: JobRunner;
   readonly #readers = new Map<string, InputReader>();
   readonly #operators: readonly Operator[];
   /** The operators that need stream time for each record, in the order of the steps. */
   readonly #timePath: readonly Operator[];
+  readonly #sources: readonly Source[];
   readonly #asyncSteps: readonly MapAsync[];
   readonly #processSteps: readonly Process[];
   readonly #changeWatchers: readonly (Lookup | NewestTable)[];
@@ -75,6 +80,9 @@ export class TaskProcessor implements Processor {
     for (const [step, { operator }] of created) this.#register(step, operator, options);
     const all = created.flatMap(([, { sorting, operator }]) => [...sorting, operator]);
     this.#operators = all;
+    this.#sources = all.filter((operator) => operator instanceof Source);
+    if (options.plan.globals.includes(options.stage))
+      this.tableTimes = all.find((operator) => operator instanceof StoredTable);
     this.#timePath = created.flatMap(([step, { sorting, operator }]) =>
       needsTime(step) ? [...sorting, operator] : sorting,
     );
@@ -109,7 +117,16 @@ export class TaskProcessor implements Processor {
   get nextWallMs(): number {
     // `wake` follows in these cases, and a time in the past would make the runtime spin until then.
     if (this.#runner.isWaiting || this.#hasFullStep()) return Infinity;
-    return this.#processSteps.reduce((first, step) => Math.min(first, step.nextWallMs), Infinity);
+    const { readUpToWallMs } = this.#runner;
+    return this.#processSteps.reduce(
+      (first, { nextWallMs }) =>
+        nextWallMs > readUpToWallMs ? Math.min(first, nextWallMs) : first,
+      Infinity,
+    );
+  }
+
+  get wallMs(): number {
+    return this.#runner.clock.nowMs();
   }
 
   get streamTime(): number | undefined {
@@ -117,7 +134,7 @@ export class TaskProcessor implements Processor {
   }
 
   get awaitedTime(): AwaitedTime | undefined {
-    return awaitedTimeOf(this.#timePath);
+    return awaitedTimeOf(this.#timePath, this.#runner.readUpToWallMs);
   }
 
   get changeTimes(): number[] | undefined {
@@ -137,9 +154,25 @@ export class TaskProcessor implements Processor {
     return this.#readerOf(record.topic).timeOf(record);
   }
 
-  process(record: ConsumerRecord): void {
+  checksJumps(topic: string): boolean {
+    const usesTime =
+      this.#timePath.length > 0 || this.#readers.size > 1 || this.tableTimes !== undefined;
+    return usesTime && this.#readerOf(topic).input instanceof Source;
+  }
+
+  settleClock(topic: string, settled: number): void {
+    if (!this.#readerOf(topic).endsIdleness) return;
+    for (const source of this.#sources) source.sourceClock = Math.max(source.sourceClock, settled);
+  }
+
+  readUpTo(wallMs: number): void {
+    this.#runner.readUpToWallMs = Math.floor(wallMs);
+  }
+
+  process(record: ConsumerRecord, clock?: RecordClock): void {
     if (this.#isBusy) assert(false, "a processor must be ready when it gets a record");
-    this.#accept(record);
+    this.settleClock(record.topic, clock?.settled ?? -1);
+    this.#accept(record, clock?.headTime ?? Infinity);
     // A record that has no job yet has still taken time, and it may have a dead letter.
     if (this.#next === undefined) this.#spend();
     this.#work(false);
@@ -156,19 +189,19 @@ export class TaskProcessor implements Processor {
     input.bounds.drained = bounds.drained;
   }
 
-  sentTime(topic: string, hasLag = false): SenderTime {
+  sentTime(topic: string): SenderTime {
     const hasDueRows = this.#isBusy || this.#firstWithDueRow(this.#operators) !== undefined;
     // Rows may have become due only now, because a lookup passes its limit back to a versioned table. Without
     // another run and another report, the receivers would wait until this task gets its next record.
     if (hasDueRows && !this.#isBusy) this.hasWork = true;
     const sender = this.#senderOf(topic);
-    const time = sender.sentTime(hasLag);
+    const time = sender.sentTime();
     if (sender instanceof Subscriptions) sender.holdBack(time);
     // The input of due rows is committed before their results, so receivers cannot see this lag.
     return hasDueRows ? { ...time, limit: Math.min(time.limit, time.reached), drained: -1 } : time;
   }
 
-  resumeSending(topic: string, times: Pick<SenderTime, "reached" | "newest">): void {
+  resumeSending(topic: string, times: Omit<SenderTime, "limit" | "drained">): void {
     this.#senderOf(topic).resume(times);
   }
 
@@ -221,15 +254,23 @@ export class TaskProcessor implements Processor {
     return reader;
   }
 
-  #accept(record: ConsumerRecord): void {
+  #accept(record: ConsumerRecord, clock: number): void {
     const reader = this.#readerOf(record.topic);
     const { input } = reader;
     const decoded = reader.take(record);
-    if (decoded instanceof Promise) return this.#runner.wait(decoded, () => this.#accept(record));
+    if (decoded instanceof Promise)
+      return this.#runner.wait(decoded, () => this.#accept(record, clock));
     input.counters.records++;
     if (!(decoded instanceof Item)) {
       const policy = input instanceof Source ? "onDecodeError" : "onError";
       return this.#runner.fail(input, undecodedItem(record), decoded.reason, policy);
+    }
+    if (clock < decoded.time) {
+      decoded.clock = clock;
+      const error =
+        input instanceof Source ? input.checkJump(decoded, record.timestamp) : undefined;
+      if (error !== undefined)
+        return this.#runner.fail(input, undecodedItem(record), error, "onDecodeError");
     }
     const job = new RecordJob(input, record, decoded, ++this.#sequence);
     if (reader.followsCalls) this.#deferred.push(job);

@@ -1,9 +1,9 @@
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
-import { Queue } from "../operators/queue.ts";
 import type { InputSpec } from "../runtime/layout.ts";
 import type { TimeMetadata } from "../runtime/offsets/offset-metadata.ts";
-import { earliestInput } from "../runtime/tasks/record-order.ts";
+
 import { InputTime } from "../runtime/time/input-time.ts";
+import { earliestInput, PartitionClock } from "../runtime/time/partition-clock.ts";
 import { TaskTime, timeMetadataOf } from "../runtime/time/task-time.ts";
 import { memoryTaskState } from "../state/memory-task-state.ts";
 import type { ChangelogRecord, TaskState } from "../state/state.ts";
@@ -16,10 +16,13 @@ export class LocalInput {
   readonly topic: string;
   readonly partition: number;
   readonly spec: InputSpec;
-  readonly unread = new Queue<ConsumerRecord>();
+  /** The records from `position` on, by their offsets. */
+  readonly unread = new Map<number, ConsumerRecord>();
+  readonly isFetching = false;
   position = 0;
-  headTime: number | undefined;
+  clock = new PartitionClock(this);
   time: InputTime;
+  #fetched = 0;
   committed: { readonly offset: number; readonly metadata: TimeMetadata } | undefined;
 
   constructor(spec: InputSpec) {
@@ -33,8 +36,16 @@ export class LocalInput {
     return this.unread.size > 0;
   }
 
-  peek(): ConsumerRecord | undefined {
-    return this.time.isInformed ? this.unread.first : undefined;
+  read(): ConsumerRecord | undefined {
+    return this.time.isInformed && this.unread.has(this.#fetched)
+      ? this.unread.get(this.#fetched++)
+      : undefined;
+  }
+
+  restart(): void {
+    this.time = new InputTime(this.spec.kind, this.committed?.metadata);
+    this.clock = new PartitionClock(this, this.committed?.metadata);
+    this.#fetched = this.position;
   }
 }
 
@@ -61,8 +72,7 @@ export class LocalTask {
     this.state = memoryTaskState(stage.stores.map(({ name, slotBytes }) => ({ name, slotBytes })));
     for (const [store, record] of changes.values()) this.state.restore(store, record);
     this.processor = new TaskProcessor({ ...parts, state: this.state });
-    for (const input of inputs)
-      input.time = new InputTime(input.spec.kind, input.committed?.metadata);
+    for (const input of inputs) input.restart();
     const written = plan.repartitions.filter(({ from }) => from === stage.name);
     this.#time = new TaskTime(this.processor, inputs, written);
   }
@@ -81,13 +91,14 @@ export class LocalTask {
     for (let count = 0; count < recordsMax; count++) {
       const input = await this.#nextInput();
       if (input === undefined) break;
-      processor.process(input.unread.shift()!);
-      input.time.records.observe(input.headTime!);
-      input.headTime = undefined;
-      input.position++;
+      input.clock.feed(processor);
+      input.unread.delete(input.position++);
       await this.#finishWork();
     }
-    if (this.#time.apply()) processor.run();
+    const hasReadAll = parts.inputs.every(({ time, isBehind }) => !time.isSource || !isBehind);
+    const hasTimers = hasReadAll && processor.nextWallMs <= processor.wallMs;
+    if (hasTimers) processor.readUpTo(processor.wallMs);
+    if (this.#time.apply() || hasTimers) processor.run();
     await this.#finishWork();
     return this.#commit();
   }
@@ -102,10 +113,9 @@ export class LocalTask {
 
   async #nextInput(): Promise<LocalInput | undefined> {
     const { inputs } = this.parts;
-    for (const input of inputs) {
-      const head = input.peek();
-      if (head !== undefined) input.headTime ??= await this.timeOf(head);
-    }
+    for (const { clock } of inputs)
+      while (clock.peek(this.processor) === undefined && clock.head !== undefined)
+        await this.parts.woken();
     return earliestInput(inputs, this.processor);
   }
 
@@ -118,7 +128,7 @@ export class LocalTask {
   }
 
   #commit(): Output[] {
-    const { inputs, changes, host } = this.parts;
+    const { inputs, changes } = this.parts;
     const outputs = [...this.processor.flush()];
     this.state.takeChanges((store, record) => {
       const row = `${store} ${record.key.toString("latin1")}`;
@@ -126,7 +136,7 @@ export class LocalTask {
       else changes.set(row, [store, record]);
     });
     this.state.commit([]);
-    const reports = this.#time.report(host.clock.nowMs());
+    const reports = this.#time.report();
     for (const [index, input] of inputs.entries())
       input.committed = {
         offset: input.position,

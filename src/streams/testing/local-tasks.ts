@@ -72,6 +72,8 @@ export class LocalTasks {
       clock: cluster.clock,
       partitionsOf: cluster.partitionsOf,
       keyPlacements: new Map(),
+      globalTimes: (name) =>
+        this.#globals.find(({ parts }) => parts.stage.name === name)?.processor.tableTimes,
       wake: () => this.#waiting?.resolve(),
       registryOutage: (error) => this.#waiting?.reject(error),
       dropped: ({ source: at, ...rest }) => {
@@ -117,7 +119,7 @@ export class LocalTasks {
     );
     this.#ends.set(formatPartitionName(record), record.offset + 1);
     for (const { unread } of this.#readers.get(formatPartitionName(record)) ?? [])
-      unread.push(record);
+      unread.set(record.offset, record);
     return record;
   }
 

@@ -249,7 +249,10 @@ class Driver {
     };
     if (this.#followsRecords) await this.#moveClock(await this.#tasks.timeOf(output));
     this.#lastRecordMs = this.#clock.nowMs();
-    this.#tasks.append(output, input.partition);
+    this.#tasks.append(
+      { ...output, timestamp: input.timestamp ?? this.#lastRecordMs },
+      input.partition,
+    );
     if (!this.#isPaused) await this.#tasks.settle();
   }
 

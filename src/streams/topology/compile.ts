@@ -36,7 +36,8 @@ export function compile(graph: Graph, options: StreamsOptions, moved?: Plan["mov
     );
   }
   graph.seal();
-  for (const [step, order] of planOrder(steps)) step.order = order;
+  for (const [step, order] of planOrder(steps, options.inOrder ?? options.idleMs !== undefined))
+    step.order = order;
   const all = mergeOverlapping(steps.map((step) => [step, ...step.inputs])).map((group) =>
     planStage(
       graph,

@@ -27,7 +27,7 @@ import { GlobalLookup, Lookup } from "../operators/lookup.ts";
 import { MapAsync, type MapAsyncSettings } from "../operators/map-async.ts";
 import { NewestTable } from "../operators/newest-table.ts";
 import { Operator } from "../operators/operator.ts";
-import { Process, WALL_TIMER_STORE, type ProcessSettings } from "../operators/process.ts";
+import { Distinct, Process, WALL_TIMER_STORE, type ProcessSettings } from "../operators/process.ts";
 import { GroupChanges, KeyBy, sameKey } from "../operators/repartition.ts";
 import {
   pairCodec,
@@ -203,24 +203,21 @@ export class StreamHandle extends Handle {
   }
 
   #distinct(name: string, withinMs: number | undefined): StreamHandle {
-    const steps: ProcessSettings["steps"] = {
-      onRecord(value, cell) {
-        if (cell.get() !== undefined) return;
-        cell.set(true);
-        if (withinMs !== undefined) cell.wakeAt(cell.time + withinMs);
-        cell.emit(value);
-      },
-      onTimer(cell) {
-        cell.delete();
-      },
-    };
-    return this.#stream(this.#process("distinct", name, steps), this.codec);
+    const { codec } = this;
+    const step = this.add({
+      kind: "distinct",
+      name,
+      stores: [{ slotBytes: "any" }],
+      format: { value: plainCodec.name, input: codec.name },
+      create: (place) => new Distinct(place, codec, withinMs),
+    });
+    return this.#stream(step, codec);
   }
 
   process(name: string, steps: ProcessSettings["steps"]): StreamHandle {
     processOptions.check(steps);
     checkSync(steps);
-    return this.#stream(this.#process("process", name, steps));
+    return this.#stream(this.#process(name, steps));
   }
 
   toTable(name: string): TableHandle {
@@ -384,16 +381,16 @@ export class StreamHandle extends Handle {
     return new TableHandle(this.graph, step, fold.codec);
   }
 
-  #process(kind: "process" | "distinct", name: string, steps: ProcessSettings["steps"]): Step {
+  #process(name: string, steps: ProcessSettings["steps"]): Step {
     const state = rowCodec(steps.state);
-    const hasWallTimers = kind === "process";
     return this.add({
-      kind,
+      kind: "process",
       name,
       variant: { hasOnTimer: steps.onTimer !== undefined },
-      stores: [{ slotBytes: "any" }, ...(hasWallTimers ? [WALL_TIMER_STORE] : [])],
+      stores: [{ slotBytes: "any" }, WALL_TIMER_STORE],
       format: { value: state.name, input: this.codec.name },
-      create: (place) => new Process(place, { steps, state, input: this.codec, hasWallTimers }),
+      create: (place) =>
+        new Process(place, { steps, state, input: this.codec, hasWallTimers: true }),
     });
   }
 

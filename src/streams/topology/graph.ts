@@ -13,6 +13,8 @@ const UNPLANNED: StepOrder = {
   sorter: undefined,
   feedsSorter: false,
   feedsStrictSorter: false,
+  followsRepartition: false,
+  lateAfterMs: Infinity,
   isUnordered: false,
   getsChanges: false,
   hasDelayedTable: false,

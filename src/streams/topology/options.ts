@@ -1,4 +1,4 @@
-import { anyOf, duration, listOf, mapOf, oneOf, text } from "../../client/options/kinds.ts";
+import { anyOf, duration, flag, listOf, mapOf, oneOf, text } from "../../client/options/kinds.ts";
 import { declareOptions } from "../../client/options/options.ts";
 
 /**
@@ -11,6 +11,11 @@ export type ErrorPolicy = "throw" | "skip" | { readonly deadLetter: string };
 export interface StreamsOptions {
   /** Once all sources have had no lag for this long, stream time follows the wall clock. Default: never. */
   readonly idleMs?: number | undefined;
+  /**
+   * Whether steps that need time order wait for the open windows, joins and timers upstream of them.
+   * Default: true if `idleMs` is set.
+   */
+  readonly inOrder?: boolean | undefined;
   /**
    * The policy for a record on which a step throws. Default `"throw"`. The other policies undo the effects
    * that the record has had since the last topic, `mapAsync` or step in which it waited.
@@ -40,6 +45,7 @@ const errorPolicy = anyOf(
 
 export const streamsOptions = declareOptions({
   idleMs: duration(),
+  inOrder: flag(),
   onError: errorPolicy,
   onDecodeError: errorPolicy,
   futureMsMax: duration(),

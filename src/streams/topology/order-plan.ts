@@ -1,18 +1,25 @@
 /** Decides which steps get a sorter, so that their results do not depend on the speed of tasks. */
+import { smallest } from "../../core/lists.ts";
 import { murmur2OfText } from "../../core/murmur2.ts";
 import { allInputsOf, reachable, recordInputsOf, upstreamOf, type Step } from "./graph.ts";
 import type { SortedSide, SorterPlan, StepOrder } from "./step-order.ts";
 
 /** The steps must be in topological order. */
-export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
+export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, StepOrder> {
   const needsOrder = reachable(steps.filter(dependsOnOrder), (step) =>
     step.kind === "final" ? [] : allInputsOf(step),
   );
+  // A versioned table has the rows for deferred results in its history.
+  const isStrict = (step: Step): boolean =>
+    step.inOrder ??
+    (inOrder && isLookup(step) && !step.traits.usesTime && step.inputs.some(hasDelayedResults));
   // The history of a table is exact only if the steps that derive it wait too.
-  const strictTables = steps.filter(isStrict).map(({ inputs }) => inputs[1]!);
+  const strictTables = steps.filter((step) => step.inOrder).map(({ inputs }) => inputs[1]!);
   const derivingStrict = reachable(strictTables, allInputsOf);
+  const waitsOnRequest = (step: Step): boolean =>
+    step.inOrder === true || (derivingStrict.has(step) && step.inputs.some(hasDelayedResults));
   const waitsForResults = (step: Step): boolean =>
-    isStrict(step) || (derivingStrict.has(step) && step.inputs.some(hasDelayedResults));
+    waitsOnRequest(step) || (isLookup(step) ? isStrict(step) : inOrder && mixesResults(step));
   const unordered = new Set<Step>();
   const sorted: Step[] = [];
   for (const step of steps) {
@@ -28,26 +35,43 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
     sorted.flatMap(({ inputs }) => inputs),
     allInputsOf,
   );
-  const feedingStrict = reachable(sorted.filter(isStrict), allInputsOf);
+  const waiting = steps.filter((step) =>
+    sorted.includes(step)
+      ? waitsForResults(step)
+      : inOrder && step.traits.emits === "mixed" && step.feedsTime,
+  );
+  const feedingStrict = reachable(waiting, allInputsOf);
+  // The lookups that `idleMs` makes wait must not rename the stores of the others.
+  const isOptional = (step: Step): boolean => !waitsOnRequest(step) && !lacksOrder(step, unordered);
   return new Map(
     steps.map((step) => [
       step,
       {
         sorter: sorted.includes(step)
           ? {
-              ...sorterName(step, sorted),
-              sides: planSortedSides(step, unordered, waitsForResults(step)),
+              ...sorterName(
+                step,
+                sorted.filter((other) => isOptional(other) === isOptional(step)),
+                isOptional(step),
+              ),
+              sides: planSortedSides(step, unordered, {
+                waitsForResults: waitsForResults(step),
+                isStrict: isStrict(step),
+              }),
               isStrict: isStrict(step),
             }
           : undefined,
         feedsSorter: feeding.has(step),
         feedsStrictSorter: feedingStrict.has(step),
+        followsRepartition: followsRepartition([step]),
+        lateAfterMs: lateAfterMs(step, steps),
         isUnordered: unordered.has(step),
         getsChanges: stepsBefore(step).some(
           (earlier) => isTableChange(earlier) || earlier.kind === "process",
         ),
         hasDelayedTable:
           step.traits.passes === "first" &&
+          step.inOrder === undefined &&
           !waitsForResults(step) &&
           step.inputs.slice(1).some(hasDelayedResults),
         goesByTime: goesByTime(step, sorted.includes(step)),
@@ -56,13 +80,42 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
   );
 }
 
-function dependsOnOrder({ kind, traits, inputs }: Step): boolean {
-  if (kind === "updates") return findBackingTable(inputs[0]!)?.traits.usesTime === true;
-  return traits.needs === "results" || (traits.needs === "history" && kind !== "hold");
+function dependsOnOrder({ traits, settings }: Step): boolean {
+  // Coalesced updates leave out intermediate rows in any case.
+  return (
+    traits.needs === "results" || (traits.needs === "history" && settings?.["coalesce"] !== true)
+  );
 }
 
-function isStrict({ inOrder }: Step): boolean {
-  return inOrder === true;
+function isLookup({ traits, remote }: Step): boolean {
+  return traits.passes === "first" && remote === undefined;
+}
+
+function followsRepartition(steps: readonly Step[]): boolean {
+  return upstreamOf(steps).some(({ traits }) => traits.emits === "mixed");
+}
+
+/** Whether a deferred result can reach the step after a newer record of its key. */
+function mixesResults(step: Step): boolean {
+  return [step, ...stepsBefore(step)].some((earlier) => {
+    const { defers, emits } = earlier.traits;
+    const mixes = emits === "mixed" || recordInputsOf(earlier).length > 1;
+    return defers === "outOfOrder" || (mixes && hasDelayedResults(earlier));
+  });
+}
+
+/** Joins and deferred results have no place in the order of one source partition. */
+function lateAfterMs(step: Step, steps: readonly Step[]): number {
+  const graces = steps
+    .filter(({ kind }) => kind === "window")
+    .flatMap((window) => {
+      const path = [...reachable([window], recordInputsOf)];
+      const keepsPlace = path.every(
+        ({ traits, sides }) => traits.defers === "never" && sides === undefined,
+      );
+      return keepsPlace && path.includes(step) ? Number(window.settings!["graceMs"]) : [];
+    });
+  return smallest(graces);
 }
 
 /** Whether a step, or one upstream of it, keeps results until later input releases them. */
@@ -82,7 +135,7 @@ function lacksOrder({ inputs, traits }: Step, unordered: ReadonlySet<Step>): boo
   if (traits.passes === "all") return areDelayed(inputs);
   if (areDelayed(inputs.slice(1))) return true;
   // A versioned table serves records in any order, and the task lets any table wait for `mapAsync`.
-  return !traits.usesTime && upstreamOf(inputs).some((step) => step.traits.emits === "mixed");
+  return !traits.usesTime && followsRepartition(inputs);
 }
 
 function emitsUnordered(step: Step, unordered: ReadonlySet<Step>): boolean {
@@ -106,7 +159,7 @@ function isTableChange({ traits }: Step): boolean {
 function goesByTime(step: Step, hasSorter: boolean): boolean {
   if (step.traits.needs !== "results") return false;
   // The table moves on while a producer, a window or a timer delays a record.
-  if (step.traits.passes === "first") return true;
+  if (step.traits.passes === "first") return step.inOrder !== false;
   const before = stepsBefore(step);
   const mayBeOvertaken = hasSorter || before.some(({ traits }) => traits.defers === "outOfOrder");
   return mayBeOvertaken && !before.some(isTableChange);
@@ -121,16 +174,15 @@ function findBackingTable(step: Step): Step | undefined {
 function planSortedSides(
   step: Step,
   unordered: ReadonlySet<Step>,
-  waitsForResults: boolean,
+  { waitsForResults, isStrict }: { waitsForResults: boolean; isStrict: boolean },
 ): SortedSide[] {
   return step.inputs.map((input, side) => {
     const codec = step.inputCodecs![side]!;
-    const isAwaited =
-      waitsForResults && hasDelayedResults(input) && !(isStrict(step) && side === 0);
+    const isAwaited = waitsForResults && hasDelayedResults(input) && !(isStrict && side === 0);
     if (findBackingTable(input) !== undefined)
       return { kind: step.traits.usesTime ? "versioned" : "table", codec, isAwaited };
     return {
-      kind: unordered.has(input) || isStrict(step) || isAwaited ? "unordered" : "ordered",
+      kind: unordered.has(input) || isStrict || isAwaited ? "unordered" : "ordered",
       codec,
       isAwaited,
     };
@@ -142,7 +194,11 @@ function planSortedSides(
  * has no name, so its table and the sources of its stream identify it. If several lookups share both, adding
  * one renames them all, so that none gets the records of another.
  */
-function sorterName(step: Step, sorted: readonly Step[]): Pick<SorterPlan, "store" | "owner"> {
+function sorterName(
+  step: Step,
+  sorted: readonly Step[],
+  isOptional: boolean,
+): Pick<SorterPlan, "store" | "owner"> {
   const hash = (text: string): string => (murmur2OfText(text) >>> 0).toString(36);
   const codecs = step.inputCodecs!.map(({ name }) => name).join();
   if (step.name !== undefined)
@@ -155,7 +211,7 @@ function sorterName(step: Step, sorted: readonly Step[]): Pick<SorterPlan, "stor
       findBackingTable(other.inputs[1]!) === table &&
       upstreamSourceNames(other) === sources,
   );
-  const identity = `${codecs} ${sources} ${alike.indexOf(step)}/${alike.length}`;
+  const identity = `${codecs} ${sources} ${alike.indexOf(step)}/${alike.length}${isOptional ? " optional" : ""}`;
   return { store: `${table.id}-lookup-${hash(identity)}`, owner: table.id };
 }
 

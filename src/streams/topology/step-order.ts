@@ -26,7 +26,11 @@ export interface StepOrder {
   readonly sorter: SorterPlan | undefined;
   /** Whether its records reach a sorter, in this stage or another. */
   readonly feedsSorter: boolean;
+  /** Whether downstream steps wait for its timers. */
   readonly feedsStrictSorter: boolean;
+  readonly followsRepartition: boolean;
+  /** A record that is further behind its source partition is late in a window, here or downstream. */
+  readonly lateAfterMs: number;
   /** Whether it gets the records of several tasks in no particular order. */
   readonly isUnordered: boolean;
   /** Whether it gets changes of state, whose order matters more than their times. */

@@ -78,6 +78,13 @@ test("a changelog that loses committed records stops the program, also once it h
     code: "STATE_LOST",
     remedy: /acceptOffsets/,
   });
+  // Without an exact end, the changelog shows the loss as little as after a compaction.
+  await amendCommit(scene, ({ metadata }) => ({
+    metadata: encodeMetadata({ ...decodeMetadata(metadata)!, inexact: undefined }),
+  }));
+  await assert.rejects(async () => endOf(scene, await scene.start("a", counting())), {
+    code: "STATE_LOST",
+  });
   for (const acceptOffsets of [true, false]) {
     const accepting = await scene.start("a", counting(), { acceptOffsets });
     await scene.feed();

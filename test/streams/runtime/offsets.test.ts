@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { kafkaError } from "../../../src/client/errors.ts";
+import type { ConsumerRecord } from "../../../src/client/index.ts";
 import { Purger } from "../../../src/streams/runtime/offsets/purger.ts";
 import { SourceTombstones } from "../../../src/streams/runtime/offsets/source-tombstones.ts";
 import { fetchLag } from "../../../src/streams/runtime/reading/reader.ts";
 import { retry } from "../../../src/streams/runtime/retries.ts";
 import { ChangelogFollower } from "../../../src/streams/runtime/tasks/changelog-follower.ts";
-import { OldestFirst } from "../../../src/streams/runtime/tasks/oldest-first.ts";
 import { RecordOrder } from "../../../src/streams/runtime/tasks/record-order.ts";
 import { TaskInput } from "../../../src/streams/runtime/tasks/task-input.ts";
 import { TombstoneWatch } from "../../../src/streams/runtime/tasks/tombstone-watch.ts";
@@ -96,7 +96,7 @@ test("rows whose keys have left the source stop a task, unless retention may exp
   await assert.rejects(running.follow({ committedOffset: 2 }), lost);
 });
 
-test("a reader that was too slow for tombstones starts over once, and then warns", async () => {
+test("a reader that was too slow for tombstones starts over once, and then stops unless that is accepted", async () => {
   await using parts = await Parts.open(kit, "slow");
   for (const [retentionMs, limitMs] of [
     [DAY_MS, DAY_MS / 2],
@@ -105,7 +105,13 @@ test("a reader that was too slow for tombstones starts over once, and then warns
     const stores = [retentionMs, 9 * DAY_MS].map((deleteRetentionMs, at) => ({
       changelog: { topic: `t${at}`, topicId: "", deleteRetentionMs, rowBytesMax: 0 },
     }));
-    const watch = new TombstoneWatch(parts.context(), stores);
+    const context = parts.context();
+    const strict = new TombstoneWatch(context, stores);
+    assert.equal(strict.mustReadAgain(), true);
+    parts.aheadMs += limitMs + 1;
+    assert.throws(() => strict.mustReadAgain(), { code: "RESTORE_TOO_SLOW" });
+    const settings = { ...context.settings, acceptOffsets: true };
+    const watch = new TombstoneWatch({ ...context, settings }, stores);
     watch.begin();
     const answers = [1, 0, 0, 1, 1].map((excessMs) => {
       parts.aheadMs += limitMs + excessMs;
@@ -175,20 +181,19 @@ test("partitions are merged by time, and a record waits for those that may be ol
   const fetched = starts.map((start) => reader.open(start, 0));
   await kit.pause(500);
   assert.equal(fetchLag(fetched), 4);
-  const merge = new OldestFirst(reader);
-  const next = (end: number) => merge.next(fetched, [2, end])?.partition;
-  assert.deepEqual([next(3), next(3), next(3), next(3)], [1, 0, 1, undefined]);
-  assert.deepEqual(
-    [merge.waitingOffset(0), merge.waitingOffset(1), next(2), next(2)],
-    [1, undefined, 0, undefined],
-  );
   reader.remove(fetched);
 
-  const inputs = starts.map((start) => new TaskInput(reader, start));
-  const order = new RecordOrder(context, inputs, context.stopped);
+  const inputs = starts.map((start) => new TaskInput(context, reader, start));
+  const order = new RecordOrder(context, inputs, [], context.stopped);
+  const processor = {
+    timeOf: ({ timestamp }: ConsumerRecord) => timestamp,
+    checksJumps: () => true,
+    wallMs: 0,
+    process() {},
+  };
   const take = (): number | undefined => {
-    const input = order.next({ timeOf: ({ timestamp }) => timestamp });
-    input?.taken(input.headTime!);
+    const input = order.next(processor);
+    input?.feed(processor);
     return input?.partition;
   };
   const transaction = await parts.kafka.transactionalProducer("merge").begin();
@@ -198,11 +203,7 @@ test("partitions are merged by time, and a record waits for those that may be ol
   await kit.pause(500);
   assert.equal(take(), undefined);
   assert.deepEqual(
-    inputs.map(({ position, time, hasMisplacedKeys }) => [
-      position,
-      time.records.time,
-      hasMisplacedKeys,
-    ]),
+    inputs.map(({ position, clock, hasMisplacedKeys }) => [position, clock.time, hasMisplacedKeys]),
     [
       [1, 2, false],
       [2, 2, false],
@@ -217,7 +218,7 @@ test("committed records are purged, and a lasting refusal is reported once", asy
   await using instance = await prepareInstance(kit, "purge");
   const { parts, context, reader } = instance;
   await parts.write(["a", "b"]);
-  const input = new TaskInput(reader, (await instance.starts())[0]!);
+  const input = new TaskInput(context, reader, (await instance.starts())[0]!);
   const purger = new Purger(context);
   for (const [offset, error, earliest, warning] of [
     [1, undefined, 1, /^$/],

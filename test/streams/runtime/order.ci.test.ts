@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { partitionOfKey } from "../../../src/client/producer/batches/partitioner.ts";
 import { streams, tumbling, type App } from "../../../src/streams/index.ts";
 import { numbers } from "../../client/kit-scene.fixture.ts";
 import { input, numbersIn, output, Scene } from "./scene.fixture.ts";
@@ -54,7 +53,7 @@ test("a lookup names the partition that it waits for, and cannot be removed unti
   );
 });
 
-test("a record with a wrong clock moves the stream time of one partition after a repartition", async () => {
+test("a record with a wrong clock moves the stream time of no partition after a repartition", async () => {
   await using scene = await Scene.open(6);
   const app = streams("app");
   app
@@ -69,7 +68,7 @@ test("a record with a wrong clock moves the stream time of one partition after a
       .status()
       .tasks.flatMap(({ streamTime }) => (streamTime === undefined ? [] : [streamTime - nowMs]));
   await scene.kafka.producer().send(input, { key: "k", value: 0, timestamp: nowMs + 3_000_000 });
-  await scene.until("the record has moved time", () => times().includes(3_000_000));
+  await scene.untilRead();
   const later = numbers(300).map((value) => ({
     key: `k${value}`,
     value,
@@ -77,12 +76,10 @@ test("a record with a wrong clock moves the stream time of one partition after a
   }));
   await scene.kafka.transaction("writer", (transaction) => transaction.sendAll(input, later));
   await scene.until(
-    "the other partitions follow the later records",
-    () => times().filter((time) => time === 299).length === 5,
+    "all partitions follow the later records",
+    () => times().filter((time) => time === 299).length === 6,
   );
-  const partitionOf = (value: number): number => partitionOfKey(Buffer.from(`${value % 60}`), 6);
-  const neighbours = later.filter(({ value }) => partitionOf(value) === partitionOf(0));
-  assert.equal(running.status().figures.late, neighbours.length);
+  assert.equal(running.status().figures.late, 0);
 });
 
 test("the last result of a lookup needs no further record, although history expires at its commit", async () => {

@@ -95,7 +95,9 @@ test("a task takes records only when it may, and commits only what has changed",
     [false, false, undefined],
   );
   assert.deepEqual(step(), { hasMore: true, hasRestored: false });
-  assert.deepEqual(tasks.all[0]?.view().inputs, [{ topic: "steps.in", partition: 0, lag: 2 }]);
+  assert.deepEqual(tasks.all[0]?.view().inputs, [
+    { topic: "steps.in", partition: 0, lag: 2, committedOffset: 0, hasUncommitted: true },
+  ]);
   assert.deepEqual(commit(7), [128, 0, 2, [7], 1]);
   task.checkAppended("n", 7);
   assert.throws(() => task.checkAppended("n", 6), {

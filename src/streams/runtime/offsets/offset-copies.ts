@@ -6,9 +6,14 @@ import { declareData } from "../../../client/options/options.ts";
 import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
+import { changelogLoss } from "../../manifest/refusal.ts";
+import { waitBestEffort } from "../conditions.ts";
 import type { RuntimeContext } from "../context.ts";
+import type { TaskSpec } from "../layout.ts";
 
 const ALL_RECORDS = 2 ** 31 - 1;
+/** How long a failed instance waits until its losses are recorded. */
+const LOSS_WRITE_MS = 10_000;
 
 const offsetCopy = declareData({
   offset: offset().required(),
@@ -34,6 +39,7 @@ export class OffsetCopies {
   readonly #topic: string;
   readonly #producer: Producer;
   #reading: Promise<Map<string, Buffer>> | undefined;
+  #losses: Promise<unknown> | undefined;
 
   constructor(context: RuntimeContext) {
     this.#context = context;
@@ -41,14 +47,40 @@ export class OffsetCopies {
     this.#producer = new Producer(context.cluster, WRITE_LARGE_RECORDS);
   }
 
-  /** Tasks that start together share one read. */
   async read(): Promise<(partition: TopicPartition) => OffsetCopy | undefined> {
+    const values = await this.#values();
+    return (partition) => dataIn(values.get(offsetCopyKey(partition)), offsetCopy);
+  }
+
+  /** Records that a changelog has lost records, because compaction can remove the evidence. */
+  noteLoss(topicId: string, partition: number): void {
+    const sent = this.#producer.send(this.#topic, {
+      key: lossKey(topicId, partition),
+      value: "{}",
+      partition: 0,
+    });
+    this.#losses = Promise.allSettled([this.#losses, sent]);
+  }
+
+  /** Refuses a task with a recorded loss, or deletes that record with `acceptOffsets`. */
+  async checkLosses(spec: TaskSpec): Promise<void> {
+    const { plan, settings } = this.#context;
+    const values = await this.#values();
+    for (const { changelog } of spec.stores) {
+      const key = lossKey(changelog.topicId, spec.partition);
+      if (!values.has(key)) continue;
+      if (!settings.acceptOffsets) throw changelogLoss(plan.name, spec);
+      await this.#producer.send(this.#topic, { key, value: null, partition: 0 });
+    }
+  }
+
+  /** Tasks that start together share one read. */
+  #values(): Promise<Map<string, Buffer>> {
     const { cluster, stopped: signal } = this.#context;
     this.#reading ??= latestValues(cluster, this.#topic, ALL_RECORDS, { signal }).finally(() => {
       this.#reading = undefined;
     });
-    const values = await this.#reading;
-    return (partition) => dataIn(values.get(offsetCopyKey(partition)), offsetCopy);
+    return this.#reading;
   }
 
   async write(offsets: readonly InputOffset[], kind: "running" | "final"): Promise<void> {
@@ -63,11 +95,17 @@ export class OffsetCopies {
     await this.#producer.sendAll(this.#topic, records);
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    if (this.#losses !== undefined)
+      await waitBestEffort(this.#context.cluster, LOSS_WRITE_MS, this.#losses);
     return this.#producer.close({ drainMs: 0 });
   }
 }
 
 function offsetCopyKey({ topic, partition }: TopicPartition): string {
   return `offset:${topic}:${partition}`;
+}
+
+function lossKey(topicId: string, partition: number): string {
+  return `lost:${topicId}:${partition}`;
 }

@@ -10,9 +10,13 @@ export type SentTime = readonly [
   leaderEpochSum: number,
   drained?: number | null,
   newest?: number,
+  lagMs?: number,
 ];
 
-export type TimeMetadata = Pick<OffsetMetadata, "time" | "idle" | "sent" | "awaited" | "changed">;
+export type TimeMetadata = Pick<
+  OffsetMetadata,
+  "time" | "clock" | "idle" | "sent" | "awaited" | "changed"
+>;
 
 /**
  * The metadata that a task commits with the offset of each input. Brokers store at most 4,096 bytes, so names
@@ -23,8 +27,12 @@ export interface OffsetMetadata {
   readonly commit: number;
   /** The short key of the input's topic id. */
   readonly topic: string;
-  /** The largest trusted time of a record of this input, or -1. */
+  /** The largest confirmed time of a record of this input, or -1. */
   readonly time: number;
+  /** The rest of the `PartitionClock` of a source. */
+  readonly clock?:
+    | readonly [unconfirmedInRow: number, settled: number, last: number, beforeLast: number]
+    | undefined;
   /** Whether the time of this input follows the wall clock. */
   readonly idle: boolean;
   readonly awaited?: AwaitedTime | undefined;

@@ -8,10 +8,11 @@ import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { exactEnds } from "../offsets/changelog-ends.ts";
-import type { InputOffset } from "../offsets/offset-copies.ts";
+import { type InputOffset, type OffsetCopies } from "../offsets/offset-copies.ts";
 import { encodeMetadata, shortKey } from "../offsets/offset-metadata.ts";
 import { leaderEpochSum, type OffsetOf } from "../reading/log-bounds.ts";
 import { TaskTime, timeMetadataOf, type TimeReport } from "../time/task-time.ts";
+import type { GlobalTable } from "./global-table.ts";
 import { RecordOrder } from "./record-order.ts";
 import type { TaskInput } from "./task-input.ts";
 
@@ -25,6 +26,9 @@ export interface ActiveTaskParts {
   readonly inputs: readonly TaskInput[];
   /** The repartition topics that the task writes. */
   readonly written: readonly RepartitionPlan[];
+  /** The global tables that the task looks up. */
+  readonly globals: readonly GlobalTable[];
+  readonly copies: OffsetCopies;
   /** Aborted when the task stops being active. */
   readonly closed: AbortSignal;
 }
@@ -79,6 +83,7 @@ export class ActiveTask {
   lacksCopies: boolean;
   readonly #context: RuntimeContext;
   readonly #state: TaskState;
+  readonly #copies: OffsetCopies;
   readonly #order: RecordOrder;
   readonly #exactEnds: Map<string, number>;
   #isWoken = true;
@@ -89,7 +94,7 @@ export class ActiveTask {
 
   constructor(
     context: RuntimeContext,
-    { spec, state, processor, inputs, written, closed }: ActiveTaskParts,
+    { spec, state, processor, inputs, written, globals, copies, closed }: ActiveTaskParts,
   ) {
     this.spec = spec;
     this.processor = processor;
@@ -98,11 +103,12 @@ export class ActiveTask {
     this.lacksCopies = inputs.some(({ start }) => start.isNew);
     this.#context = context;
     this.#state = state;
+    this.#copies = copies;
     this.#exactEnds = exactEnds(
       context.settings.acceptOffsets ? [] : inputs.map(({ start }) => start),
     );
     this.time = new TaskTime(processor, inputs, written);
-    this.#order = new RecordOrder(context, inputs, closed);
+    this.#order = new RecordOrder(context, inputs, globals, closed);
     this.#commits = largest(
       inputs.map(({ start }) => start.metadata?.commit ?? 0),
       0,
@@ -158,12 +164,8 @@ export class ActiveTask {
   #run(): void {
     const { processor } = this;
     if (this.time.apply()) this.#isWoken = true;
-    if (
-      !this.#isWoken &&
-      !processor.hasWork &&
-      processor.nextWallMs > this.#context.cluster.platform.clock.nowMs()
-    )
-      return;
+    if (processor.isReady && this.#order.releaseTimers(processor)) this.#isWoken = true;
+    if (!this.#isWoken && !processor.hasWork) return;
     this.#isWoken = false;
     this.isTouched = true;
     processor.run();
@@ -179,9 +181,8 @@ export class ActiveTask {
     for (; count < SLICE_RECORDS && processor.isReady; count++) {
       if (pace.mustYield || pace.isFull) break;
       const input = this.#order.next(processor);
-      if (input?.head === undefined) break;
-      processor.process(input.head);
-      input.taken(input.headTime ?? -1);
+      if (input === undefined) break;
+      input.feed(processor);
       isBusy ||=
         input.start.kind === "source" && (!input.start.isTable || this.inputs.length === 1);
     }
@@ -220,7 +221,7 @@ export class ActiveTask {
     this.isSettling = false;
     const { commitBytes: bytes, largestJob } = this.processor;
     const outputs = this.processor.flush();
-    const reports = this.time.report(this.#context.cluster.platform.clock.nowMs());
+    const reports = this.time.report();
     const positions = this.inputs.map((input, index) => ({
       input,
       offset: input.position,
@@ -246,9 +247,12 @@ export class ActiveTask {
    * noticing.
    */
   checkAppended(store: string, firstOffset: number): void {
-    if (this.closed.aborted) return;
-    if (firstOffset < (this.#state.committed(store).offset(this.spec.partition) ?? 0))
-      throw changelogLoss(this.#context.plan.name, this.spec);
+    const { partition, stores } = this.spec;
+    if (this.closed.aborted || firstOffset >= (this.#state.committed(store).offset(partition) ?? 0))
+      return;
+    const { topicId } = stores.find(({ name }) => name === store)!.changelog;
+    this.#copies.noteLoss(topicId, partition);
+    throw changelogLoss(this.#context.plan.name, this.spec);
   }
 
   /**

@@ -1,20 +1,21 @@
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
-import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
-import { createKeyForm } from "../../keys/key-form.ts";
 import type { Changelog, TaskState } from "../../state/state.ts";
-import type { Processor } from "../../task/contract.ts";
+import { type Processor, type TableTimes } from "../../task/contract.ts";
 import type { StagePlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import { SLICE_MS } from "../pace/pace.ts";
+import { FetchedInput } from "../reading/fetched-input.ts";
 import { highWatermarks } from "../reading/log-bounds.ts";
 import { isOutOfRange, fetchLag, Reader } from "../reading/reader.ts";
 import { inBackground, pause, retry } from "../retries.ts";
+import { earliestInput } from "../time/partition-clock.ts";
 import type { TaskView } from "../view.ts";
-import { OldestFirst } from "./oldest-first.ts";
 import type { Processors } from "./processors.ts";
 import { CAUGHT_UP_EVERY_MS, TombstoneWatch } from "./tombstone-watch.ts";
 
 const SLICE_RECORDS = 256;
+/** While tasks look up rows, new partitions are noticed within this time. */
+const METADATA_EVERY_MS = 1_000;
 
 export interface GlobalSource {
   readonly stage: StagePlan;
@@ -24,10 +25,14 @@ export interface GlobalSource {
   readonly changelog: Changelog;
 }
 
-/** Loads all partitions of a topic into a store, and follows them. It writes nothing to the cluster. */
+/**
+ * Loads all partitions of a topic into a store, and follows them. It writes nothing to the cluster.
+ * It merges them by time, because the old records of a key that has moved must not replace the newer ones.
+ */
 export class GlobalTable {
   readonly source: GlobalSource;
   readonly state: TaskState;
+  readonly times: TableTimes;
   /** Whether it has all records that existed when loading began. */
   isLoaded = false;
   readonly #context: RuntimeContext;
@@ -35,14 +40,11 @@ export class GlobalTable {
   readonly #processor: Processor;
   readonly #reader: Reader;
   readonly #tombstones: TombstoneWatch;
-  readonly #merge: OldestFirst | undefined;
-  #partitions: AssignedPartition[] = [];
+  readonly #inputs: FetchedInput[] = [];
   #stop = new AbortController();
   /** The end offsets by partition, until they are reached. */
   #ends: readonly number[] | undefined;
-  /** A record that waits for its codec. */
-  #head: ConsumerRecord | undefined;
-  #turn = 0;
+  #metadataAtMs = -Infinity;
 
   constructor(
     context: RuntimeContext,
@@ -62,9 +64,32 @@ export class GlobalTable {
     );
     this.#reader.onTopic = (_topic, count) => this.#read(count);
     this.#tombstones = new TombstoneWatch(context, [source]);
-    const { hasSeveralEncodings } = createKeyForm(stage.stores[0]!.keyCodec);
-    this.#merge = hasSeveralEncodings ? new OldestFirst(this.#reader) : undefined;
+    this.times = this.#processor.tableTimes!;
+    // The rows in the folder may have any time until now.
+    this.times.newestChange = this.#processor.wallMs;
     this.#load(partitions);
+  }
+
+  get #partitions(): AssignedPartition[] {
+    return this.#inputs.map(({ fetched }) => fetched);
+  }
+
+  /** Lists the ends. The result tells whether the table has all rows that were written before this call. */
+  async catchUp(signal: AbortSignal): Promise<() => boolean> {
+    const { cluster } = this.#context;
+    const nowMs = cluster.platform.clock.monotonicMs();
+    if (nowMs - this.#metadataAtMs >= METADATA_EVERY_MS) {
+      const [topic] = await cluster.metadataOf([this.source.topic], { signal });
+      signal.throwIfAborted();
+      this.#metadataAtMs = nowMs;
+      this.#read(topic?.partitions.length ?? 0);
+    }
+    const ends = await this.#listEnds(signal);
+    return () => this.#processor.isSettled && this.#isAt(ends);
+  }
+
+  #isAt(ends: readonly number[]): boolean {
+    return this.#inputs.every(({ position }, partition) => position >= (ends[partition] ?? 0));
   }
 
   view(): TaskView {
@@ -87,23 +112,18 @@ export class GlobalTable {
     const untilMs = clock.monotonicMs() + SLICE_MS;
     processor.run();
     for (let count = 0; hasRoom && count < SLICE_RECORDS && processor.isReady; count++) {
-      this.#head ??= this.#next();
-      if (this.#head === undefined || processor.timeOf(this.#head) === undefined) break;
-      processor.process(this.#head);
-      this.#head = undefined;
+      const input =
+        this.isLoaded || this.#ends ? earliestInput(this.#inputs, processor) : undefined;
+      if (input === undefined) break;
+      input.clock.feed(processor);
       if (clock.monotonicMs() >= untilMs) break;
     }
-    this.#turn++;
+
     if (!processor.isSettled) return processor.hasWork;
     const hasMoved = this.#commit();
     // The table is not loaded until the keys of its stored rows are indexed.
     if (processor.hasWork) return true;
-    const ends = this.#ends;
-    const isAtEnds =
-      ends !== undefined &&
-      this.#partitions.every(
-        (fetched) => this.#positionOf(fetched) >= (ends[fetched.partition] ?? 0),
-      );
+    const isAtEnds = this.#ends !== undefined && this.#isAt(this.#ends);
     if (this.#partitions.some(isOutOfRange) || (isAtEnds && this.#tombstones.mustReadAgain())) {
       this.#reload();
     } else if (isAtEnds) {
@@ -114,50 +134,27 @@ export class GlobalTable {
     return hasMoved;
   }
 
-  #next(): ConsumerRecord | undefined {
-    const partitions = this.#partitions;
-    if (this.#merge !== undefined) {
-      const ends = this.isLoaded ? [] : this.#ends;
-      return ends && this.#merge.next(partitions, ends);
-    }
-    for (let left = partitions.length; left > 0; left--, this.#turn++) {
-      const record = this.#reader.next(partitions[this.#turn % partitions.length]!);
-      if (record !== undefined) return record;
-    }
-    return undefined;
-  }
-
-  #positionOf({ partition, position }: AssignedPartition): number {
-    if (this.#head?.partition === partition) return this.#head.offset;
-    return this.#merge?.waitingOffset(partition) ?? position;
-  }
-
   #commit(): boolean {
     const { store } = this.source;
     const committed = this.state.committed(store);
-    const moved = this.#partitions.filter(
-      (fetched) => this.#positionOf(fetched) > (committed.offset(fetched.partition) ?? 0),
-    );
+    const moved = this.#inputs
+      .map(({ position: offset }, partition) => ({ store, partition, offset }))
+      .filter(({ partition, offset }) => offset > (committed.offset(partition) ?? 0));
     if (moved.length === 0 && !this.state.hasChanges) return false;
     // Every instance sees a bad record at every load, so the record is counted and logged, but gets no dead
     // letter.
     this.#processor.flush();
     this.state.takeChanges(() => undefined);
-    this.state.commit(
-      moved.map((fetched) => ({
-        store,
-        partition: fetched.partition,
-        offset: this.#positionOf(fetched),
-      })),
-    );
+    this.state.commit(moved);
     return true;
   }
 
   #read(count: number): void {
     const { topic, store } = this.source;
     for (let partition = this.#partitions.length; partition < count; partition++) {
-      this.#partitions.push(
-        this.#reader.open({ topic, partition }, this.state.committed(store).offset(partition)),
+      const offset = this.state.committed(store).offset(partition);
+      this.#inputs.push(
+        new FetchedInput(this.#reader, this.#reader.open({ topic, partition }, offset)),
       );
     }
   }
@@ -165,7 +162,7 @@ export class GlobalTable {
   #load(count: number): void {
     this.#tombstones.begin();
     this.#read(count);
-    inBackground(this.#context, this.#stop.signal, this.#listEnds(this.#stop.signal));
+    inBackground(this.#context, this.#stop.signal, this.#followEnds(this.#stop.signal));
   }
 
   #reload(): void {
@@ -178,23 +175,26 @@ export class GlobalTable {
     this.#stop.abort();
     this.#stop = new AbortController();
     this.#reader.remove(this.#partitions);
-    this.#partitions = [];
-    this.#merge?.clear();
-    this.#head = undefined;
+    this.#inputs.length = 0;
     this.#ends = undefined;
     this.isLoaded = false;
     this.state.clear(store);
     this.#load(count);
   }
 
-  async #listEnds(signal: AbortSignal): Promise<never> {
+  async #listEnds(signal: AbortSignal): Promise<number[]> {
+    const inputs = [...this.#inputs];
+    const endOf = await highWatermarks(this.#context.cluster, this.#partitions, signal);
+    return inputs.map((input) => (input.listedEnd = endOf(input.fetched)));
+  }
+
+  async #followEnds(signal: AbortSignal): Promise<never> {
     const { cluster, wake } = this.#context;
     for (;;) {
-      const partitions = [...this.#partitions];
-      const endOf = await retry(this.#context, "listing offsets", signal, () =>
-        highWatermarks(cluster, partitions, signal),
+      const ends = await retry(this.#context, "listing offsets", signal, () =>
+        this.#listEnds(signal),
       );
-      this.#ends ??= partitions.map(endOf);
+      this.#ends ??= ends;
       wake();
       await pause(cluster, CAUGHT_UP_EVERY_MS, signal);
     }

@@ -181,6 +181,8 @@ export class LocalTask {
     if (delayMs > 0) await pause(context.cluster, delayMs, signal);
     await this.#services.whenStartable();
     const starts = await startOffsets(context, copies, this.spec.inputs, signal);
+    if (this.spec.stores.length > 0 && starts.some(({ isNew }) => !isNew))
+      await retry(context, "checking changelogs", signal, () => copies.checkLosses(this.spec));
     // Mark the copies as running, because a final copy would be wrong after the next commit.
     await retry(context, "copying offsets", signal, () =>
       copies.write(
@@ -246,17 +248,27 @@ export class LocalTask {
     watches: readonly (SourceTombstones | undefined)[],
     closed: AbortSignal,
   ): void {
-    const { context, processors, inputReader, repartitions } = this.#services;
+    const { context, processors, inputReader, repartitions, copies } = this.#services;
     const { spec, state } = this;
     const processor = processors.open(spec, state, () => this.active?.wake());
-    const inputs = starts.map((start) => new TaskInput(inputReader, start));
+    const inputs = starts.map((start) => new TaskInput(context, inputReader, start));
     for (const [index, input] of inputs.entries()) {
       input.tombstones = watches[index];
       if (input.tombstones !== undefined)
         inBackground(context, closed, input.tombstones.follow(input));
     }
     const written = repartitions.filter(({ from }) => from === spec.stage.name);
-    this.active = new ActiveTask(context, { spec, state, processor, inputs, written, closed });
+    const globals = processors.globalTablesOf(spec.stage);
+    this.active = new ActiveTask(context, {
+      spec,
+      state,
+      processor,
+      inputs,
+      written,
+      globals,
+      copies,
+      closed,
+    });
     context.cluster.logger.debug("a task is active", { program: context.plan.name, task: spec.id });
   }
 

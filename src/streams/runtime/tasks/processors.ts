@@ -6,6 +6,7 @@ import { TaskProcessor } from "../../task/processor.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { RefusedResults } from "../refused-results.ts";
+import type { GlobalTable } from "./global-table.ts";
 
 /** Minimum time between two warnings of one kind for one step. */
 const WARN_EVERY_MS = 10_000;
@@ -15,7 +16,7 @@ export class Processors {
   readonly refusedResults: RefusedResults;
   readonly #context: RuntimeContext;
   readonly #program: PreparedProgram | undefined;
-  readonly #globalState: (stage: string) => TaskState;
+  readonly #globalTable: (stage: string) => GlobalTable;
   readonly #open = new Set<Processor>();
   readonly #closedCounters = new Map<string, StepCounters>();
   readonly #keyPlacements: KeyPlacements = new Map();
@@ -24,11 +25,11 @@ export class Processors {
   constructor(
     context: RuntimeContext,
     program: PreparedProgram | undefined,
-    globalState: (stage: string) => TaskState,
+    globalTable: (stage: string) => GlobalTable,
   ) {
     this.#context = context;
     this.#program = program;
-    this.#globalState = globalState;
+    this.#globalTable = globalTable;
     const { clock } = context.cluster.platform;
     this.refusedResults = new RefusedResults(clock, (topic) => program?.limitsOf(topic));
   }
@@ -48,13 +49,14 @@ export class Processors {
       stage,
       partition,
       state,
-      globalState: this.#globalState,
+      globalState: (name) => this.#globalTable(name).state,
       topicOf: (topic) => program?.topicOf(topic) ?? topic,
       host: {
         clock: platform.clock,
         platform,
         wake,
         budget: plan.globals.includes(stage) ? undefined : this.#context.pace,
+        globalTimes: (name) => this.#globalTable(name).times,
         checkOutput: (output) => this.refusedResults.check(output),
         topicIdOf: (topic) => program?.topicIdOf(topic),
         dropped: (record) => this.#dropped(record),
@@ -70,6 +72,11 @@ export class Processors {
     });
     this.#open.add(processor);
     return processor;
+  }
+
+  globalTablesOf({ steps }: TaskSpec["stage"]): GlobalTable[] {
+    const names = steps.flatMap(({ remote }) => (remote?.kind === "globalTable" ? remote.id : []));
+    return [...new Set(names)].map(this.#globalTable);
   }
 
   close(processor: Processor): void {

@@ -1,73 +1,90 @@
 import type { Processor } from "../../task/contract.ts";
 import type { RuntimeContext } from "../context.ts";
-import { highWatermarks } from "../reading/log-bounds.ts";
+import { highWatermarks, type OffsetOf } from "../reading/log-bounds.ts";
 import { inBackground, retry } from "../retries.ts";
+import { earliestInput, type Times } from "../time/partition-clock.ts";
+import type { GlobalTable } from "./global-table.ts";
 import type { TaskInput } from "./task-input.ts";
 
-const hasHead = ({ head }: TaskInput): boolean => head !== undefined;
-
-/**
- * The input whose next record has the smallest time. Tables come first in the list, and so win a
- * tie. Returns `undefined` while an input has a next record whose time is not known yet.
- */
-export function earliestInput<Input extends Pick<TaskInput, "peek" | "isBehind" | "headTime">>(
-  inputs: readonly Input[],
-  processor: Pick<Processor, "timeOf">,
-): Input | undefined {
-  let first: Input | undefined;
-  let firstTime = Infinity;
-  let mustWait = false;
-  for (const input of inputs) {
-    const head = input.peek();
-    if (head === undefined) {
-      mustWait ||= input.isBehind;
-      continue;
-    }
-    const time = (input.headTime ??= processor.timeOf(head));
-    if (time === undefined) mustWait = true;
-    else if (first === undefined || time < firstTime) {
-      first = input;
-      firstTime = time;
-    }
-  }
-  return mustWait ? undefined : first;
-}
+const hasHead = ({ clock }: TaskInput): boolean => clock.head !== undefined;
 
 /**
  * Chooses the next record of a task. An input without a buffered record is skipped only if its end was listed
  * after the chosen record was written. The lag in the last Fetch response is not enough, because it stays 0
- * while the leader is unreachable.
+ * while the leader is unreachable. Global tables and wall-clock timers wait for listed ends too.
  */
 export class RecordOrder {
   readonly #context: RuntimeContext;
   readonly #inputs: readonly TaskInput[];
   readonly #closed: AbortSignal;
+  readonly #globals: readonly GlobalTable[];
+  /** Whether each global table has reached the ends of the last listing. It is emptied when all have. */
+  #globalChecks: readonly (() => boolean)[] = [];
+  /** The oldest listing that timers wait for. A busy task would never reach the newest one. */
+  #barrier: { readonly wallMs: number; readonly endOf: OffsetOf } | undefined;
   #isListing = false;
 
-  constructor(context: RuntimeContext, inputs: readonly TaskInput[], closed: AbortSignal) {
+  constructor(
+    context: RuntimeContext,
+    inputs: readonly TaskInput[],
+    globals: readonly GlobalTable[],
+    closed: AbortSignal,
+  ) {
+    this.#globals = globals;
     this.#context = context;
     this.#inputs = inputs;
     this.#closed = closed;
   }
 
   /** The input whose head record is next, or `undefined` to wait. */
-  next(processor: Pick<Processor, "timeOf">): TaskInput | undefined {
+  next(processor: Times): TaskInput | undefined {
+    if (this.#waitsForGlobals()) return undefined;
     const first = earliestInput(this.#inputs, processor);
     if (first === undefined || first.position < first.clearedOffset) return first;
-    if (this.#inputs.every(hasHead)) return first;
+    if (this.#globals.length === 0 && this.#inputs.every(hasHead)) return first;
     if (!this.#isListing) inBackground(this.#context, this.#closed, this.#listEnds());
     return undefined;
   }
 
+  /** Tells the processor when its due wall-clock timers can overtake no record. Returns whether it did. */
+  releaseTimers(processor: Processor): boolean {
+    const { nextWallMs } = processor;
+    if (nextWallMs > (this.#barrier?.wallMs ?? -1)) this.#barrier = undefined;
+    if (nextWallMs === Infinity || nextWallMs > processor.wallMs || this.#waitsForGlobals())
+      return false;
+    if (this.#barrier === undefined) {
+      if (!this.#isListing) inBackground(this.#context, this.#closed, this.#listEnds());
+      return false;
+    }
+    const { wallMs, endOf } = this.#barrier;
+    if (this.#inputs.some((input) => input.time.isSource && input.position < endOf(input)))
+      return false;
+    this.#barrier = undefined;
+    processor.readUpTo(wallMs);
+    return true;
+  }
+
+  #waitsForGlobals(): boolean {
+    if (this.#globalChecks.length > 0)
+      this.#globalChecks = this.#globalChecks.filter((isDone) => !isDone());
+    return this.#globalChecks.length > 0;
+  }
+
   async #listEnds(): Promise<void> {
+    const wallMs = this.#context.cluster.platform.clock.nowMs();
     this.#isListing = true;
     const known = this.#inputs.map((input) => ({
       input,
       end: Math.max(input.fetched.fetchOffset, input.fetched.lastStableOffset),
     }));
-    const endOf = await retry(this.#context, "listing offsets", this.#closed, () =>
-      highWatermarks(this.#context.cluster, this.#inputs, this.#closed),
+    const [endOf, ...checks] = await retry(this.#context, "listing offsets", this.#closed, () =>
+      Promise.all([
+        highWatermarks(this.#context.cluster, this.#inputs, this.#closed),
+        ...this.#globals.map((table) => table.catchUp(this.#closed)),
+      ]),
     );
+    this.#globalChecks = checks;
+    this.#barrier ??= { wallMs, endOf };
     for (const { input, end } of known) {
       input.clearedOffset = end;
       input.listedEnd = endOf(input);

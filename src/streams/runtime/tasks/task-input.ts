@@ -1,79 +1,82 @@
-import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { partitionOfHash } from "../../../client/producer/batches/partitioner.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import { murmur2At } from "../../../core/murmur2.ts";
+import type { Timer } from "../../../platform/clock.ts";
+import type { Processor } from "../../task/contract.ts";
+import type { RuntimeContext } from "../context.ts";
 import type { InputStart } from "../offsets/start-offsets.ts";
+import { FetchedInput } from "../reading/fetched-input.ts";
 import type { Reader } from "../reading/reader.ts";
 import type { SourceTombstones } from "../offsets/source-tombstones.ts";
 import { InputTime } from "../time/input-time.ts";
 
+/** How long a jump in imported history waits for the next record. */
+const WITNESS_WAIT_MS = 1_000;
+
 /** One partition that an active task reads. */
-export class TaskInput {
+export class TaskInput extends FetchedInput {
   readonly topic: string;
   readonly partition: number;
   readonly start: InputStart;
-  readonly fetched: AssignedPartition;
-  /** The next record, once {@link peek} has found it, and its time, once that is known. */
-  head: ConsumerRecord | undefined;
-  headTime: number | undefined;
+
   readonly time: InputTime;
   hasMisplacedKeys: boolean;
   /** The records before this offset existed before the task last listed the ends of its inputs. */
   clearedOffset = 0;
-  /** The end offset from that listing. */
-  listedEnd = 0;
+
   committedOffset: number;
   /** Present for a compacted source whose tombstones the task uses. */
   tombstones: SourceTombstones | undefined;
-  readonly #reader: Reader;
+  readonly #context: RuntimeContext;
+  #witnessWait: { readonly offset: number; timer: Timer | undefined } | undefined;
   #epochBeforeHead = -1;
 
-  constructor(reader: Reader, start: InputStart) {
+  constructor(context: RuntimeContext, reader: Reader, start: InputStart) {
+    super(reader, reader.open(start, start.offset, start.leaderEpoch), start.metadata);
     this.topic = start.topic;
     this.partition = start.partition;
     this.start = start;
     this.time = new InputTime(start.kind, start.metadata);
     this.hasMisplacedKeys = start.metadata?.misplaced ?? false;
     this.committedOffset = start.offset;
-    this.#reader = reader;
-    this.fetched = reader.open(start, start.offset, start.leaderEpoch);
-  }
-
-  /** All records before this offset were given to the processor. */
-  get position(): number {
-    return this.head?.offset ?? this.fetched.position;
+    this.#context = context;
   }
 
   get positionEpoch(): number {
-    return this.head === undefined ? this.fetched.positionEpoch : this.#epochBeforeHead;
+    return this.clock.head === undefined ? this.fetched.positionEpoch : this.#epochBeforeHead;
   }
 
-  /** Whether more records are known to exist. */
-  get isBehind(): boolean {
-    return this.position < Math.max(this.listedEnd, this.fetched.lastStableOffset);
+  override read(): ConsumerRecord | undefined {
+    if (this.clock.head === undefined) this.#epochBeforeHead = this.fetched.positionEpoch;
+    return this.time.isInformed ? super.read() : undefined;
   }
 
-  peek(): ConsumerRecord | undefined {
-    if (this.head !== undefined || !this.time.isInformed) return this.head;
-    this.#epochBeforeHead = this.fetched.positionEpoch;
-    this.head = this.#reader.next(this.fetched);
-    return this.head;
+  mayGrow(offset: number): boolean {
+    if (this.#witnessWait?.offset === offset) return this.#witnessWait.timer !== undefined;
+    this.#witnessWait?.timer?.cancel();
+    const timer = this.#context.cluster.platform.clock.setTimer(WITNESS_WAIT_MS, () => {
+      this.#witnessWait = { offset, timer: undefined };
+      this.#context.wake();
+    });
+    this.#witnessWait = { offset, timer };
+    return true;
   }
 
-  /** Called when the head record has been passed to the processor. */
-  taken(time: number): void {
-    this.time.records.observe(time);
+  /** Gives the head record to the processor. */
+  feed(processor: Pick<Processor, "process">): void {
+    const head = this.clock.head!;
+    this.clock.feed(processor);
+    this.#epochBeforeHead = this.clock.head?.leaderEpoch ?? -1;
     const { checkedPartitions = 1 } = this.start;
     if (checkedPartitions > 1 && !this.hasMisplacedKeys) {
-      const hash = this.head?.keyThrough(murmur2At);
+      const hash = head.keyThrough(murmur2At);
       this.hasMisplacedKeys =
         typeof hash === "number" && partitionOfHash(hash, checkedPartitions) !== this.partition;
     }
-    this.head = undefined;
-    this.headTime = undefined;
   }
 
-  close(): void {
-    this.#reader.remove([this.fetched]);
+  override close(): void {
+    this.#witnessWait?.timer?.cancel();
+    super.close();
   }
 }

@@ -1,3 +1,4 @@
+import { MoldauError } from "../../../core/errors.ts";
 import { smallest } from "../../../core/lists.ts";
 import type { Changelog } from "../../state/state.ts";
 import type { RuntimeContext } from "../context.ts";
@@ -44,6 +45,16 @@ export class TombstoneWatch {
     const wasTooSlow = this.#sinceMs - beforeMs > this.#behindMsMax;
     if (wasTooSlow && this.#isReadingAgain) {
       // If every reload takes this long, reloading would never end.
+      if (!this.#context.settings.acceptOffsets) {
+        throw new MoldauError(
+          `program ${this.#context.plan.name}: reading ${this.#topics} took more than half of delete.retention.ms twice, so deleted rows may remain`,
+          {
+            code: "RESTORE_TOO_SLOW",
+            remedy:
+              "Raise delete.retention.ms of these topics, and start the program again. To continue with such rows, start with acceptOffsets: true.",
+          },
+        );
+      }
       this.#context.cluster.logger.warn(
         "reading took more than half of delete.retention.ms again, so deleted rows may remain; raise that setting",
         { program: this.#context.plan.name, topics: this.#topics },

@@ -1,6 +1,5 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import { UNKNOWN_BOUNDS, withoutLimit } from "../../operators/stream-time.ts";
-import { TrustedTime } from "../../operators/trusted-time.ts";
 import type { TimeBounds } from "../../task/contract.ts";
 import type { InputPlan } from "../../topology/plan.ts";
 import type { TimeMetadata } from "../offsets/offset-metadata.ts";
@@ -18,8 +17,7 @@ export class InputTime {
   readonly isSource: boolean;
   /** The last commit of the task's former owner. */
   readonly committed: TimeMetadata | undefined;
-  /** The times of the processed records. */
-  readonly records: TrustedTime;
+
   /** Whether the time follows the wall clock. */
   isIdle: boolean;
   /** Whether it is known if the input has a limit. The records of a repartition topic wait until then. */
@@ -32,14 +30,19 @@ export class InputTime {
   constructor(kind: InputPlan["kind"], committed: TimeMetadata | undefined) {
     this.isSource = this.isInformed = kind === "source";
     this.committed = committed;
-    this.records = new TrustedTime(committed?.time);
+
     this.isIdle = committed?.idle ?? false;
     this.#bounds = this.isSource ? withoutLimit() : UNKNOWN_BOUNDS;
   }
 
   /** Notes bounds that hold once all records before an offset are processed. */
   expect(offset: number, bounds: InputBounds): void {
-    if (!this.isInformed && bounds.limit === Infinity) this.#bounds = withoutLimit();
+    if (!this.isInformed && bounds.limit === Infinity)
+      this.#bounds = {
+        ...bounds,
+        reached: -1,
+        drained: bounds.drained === Infinity ? Infinity : -1,
+      };
     this.isInformed = true;
     if (this.#pending.length >= PENDING_BOUNDS_MAX)
       this.#pending = this.#pending.filter((_, index) => index % 2 === 0);

@@ -12,7 +12,7 @@ export class ProgramTimes {
   }
 
   /** The repartition topics among the inputs and upstream of them, in topological order. */
-  topicsFor(inputs: readonly TimedInput[]): RepartitionTimes[] {
+  topicsFor(inputs: readonly Omit<TimedInput, "clock">[]): RepartitionTimes[] {
     const needed = new Set(inputs.map(({ topic }) => topic));
     for (const { plan } of this.#topics.toReversed())
       if (needed.has(plan.topic)) for (const topic of plan.upstream) needed.add(topic);
@@ -20,7 +20,7 @@ export class ProgramTimes {
   }
 
   /** Gives the inputs their new bounds. The ends must have been listed after the commits were fetched. */
-  inform(inputs: readonly TimedInput[], commitOf: CommitOf, endOf: OffsetOf): void {
+  inform(inputs: readonly Omit<TimedInput, "clock">[], commitOf: CommitOf, endOf: OffsetOf): void {
     const byTopic = new Map<string, InputBounds>();
     for (const times of this.topicsFor(inputs)) {
       const bounds = times.advance(commitOf, endOf, byTopic);

@@ -186,15 +186,26 @@ const details: [string, Sender[][], Partial<TimeMetadata>[], (number | undefined
     [7, 7, 7, undefined],
   ],
   [
-    "a jump of two senders spreads",
+    "a sender that drops all its input does not hold back an idle one",
     [
       [
-        { reached: 5, newest: 800 },
-        { reached: 7, newest: 900 },
+        { reached: 6, newest: 5 },
+        { reached: 900, newest: 7, idle: true },
       ],
     ],
     [],
-    [800, 800, 800, undefined],
+    [900, 900, 900, undefined],
+  ],
+  [
+    "an idle sender does not overtake the sender of the newest record",
+    [
+      [
+        { reached: 8, newest: 7 },
+        { reached: 900, newest: 5, idle: true },
+      ],
+    ],
+    [],
+    [8, 8, 8, undefined],
   ],
 ];
 

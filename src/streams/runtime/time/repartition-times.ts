@@ -51,6 +51,8 @@ export class RepartitionTimes {
   readonly #downstream: readonly InputSpec[];
   /** Whether the records come from one task, and never meet those of another topic. */
   readonly #isSingleSequence: boolean;
+  /** Whether a downstream step may have wall-clock timers, which wait for `drained`. */
+  readonly #feedsTimers: boolean;
 
   constructor(layout: TimeLayout, plan: RepartitionPlan) {
     this.plan = plan;
@@ -65,6 +67,9 @@ export class RepartitionTimes {
     }
     const tasks = layout.tasks.filter(({ stage }) => topics.some(({ to }) => to === stage.name));
     this.#downstream = tasks.flatMap(({ inputs }) => inputs);
+    this.#feedsTimers = tasks.some(({ stage }) =>
+      stage.steps.some(({ variant }) => variant?.hasOnTimer),
+    );
     this.#isSingleSequence =
       this.#senders.length === 1 && tasks.every(({ inputs }) => inputs.length === 1);
   }
@@ -99,7 +104,8 @@ export class RepartitionTimes {
     const reports = this.#senders.map((sender) => this.#lastReport(sender, commitOf));
     if (reports.every((report) => report === undefined)) return undefined;
     const reached = reachedBy(reports);
-    if (this.#isSingleSequence && reports[0]?.limit === Infinity) return withoutLimit(reached);
+    const isUnlimited = this.#isSingleSequence && reports[0]?.limit === Infinity;
+    if (isUnlimited && !this.#feedsTimers) return withoutLimit(reached);
     const awaited = this.#awaitedTime(commitOf, reached);
     let { limit, drained } = awaited;
     let heldBackBy: TopicPartition | undefined;
@@ -111,7 +117,7 @@ export class RepartitionTimes {
       const senderDrained = Math.min(report?.drained ?? -1, sender.passed.drained);
       if (senderLimit < limit || (heldBackBy === undefined && senderDrained < drained))
         heldBackBy = causeOfDelay(sender, unread, earlier);
-      limit = Math.min(limit, senderLimit);
+      limit = isUnlimited ? Infinity : Math.min(limit, senderLimit);
       drained = Math.min(drained, senderDrained);
     }
     return { limit, reached, drained, heldBackBy };
@@ -119,8 +125,7 @@ export class RepartitionTimes {
 
   /**
    * The times that receivers wait for. An idle topic must not hold back the records that it is joined with,
-   * so its bounds follow those records. The bounds decrease again once a record with a wrong clock no longer
-   * waits.
+   * so its bounds follow those records. The bounds decrease again when nothing waits.
    */
   #awaitedTime(commitOf: CommitOf, reached: number): AwaitedTime {
     let limit = reached;
@@ -152,13 +157,20 @@ export class RepartitionTimes {
 /** The time that is propagated to all partitions of the topic. */
 function reachedBy(reports: readonly (Report | undefined)[]): number {
   // The wall clock of an idle sender must not close the windows of one that has older records.
-  const areIdle = reports.every((report) => report?.isIdle === true);
-  const counted = reports.flatMap((report) => (report?.isIdle === areIdle ? [report] : []));
-  // A time jump that one sender does not trust alone counts if a second sender has made it too.
-  const [, confirmed = -1] = counted.map(({ newest }) => newest).sort((a, b) => b - a);
+  // A sender whose steps drop all its input has none, if an idle sender has sent the newest record.
+  const known = reports.filter((report) => report !== undefined);
+  const idle = known.filter(({ isIdle }) => isIdle);
+  const busy = known.filter(({ isIdle }) => !isIdle);
+  const newestOfIdle = largest(
+    idle.map(({ newest }) => newest),
+    -1,
+  );
+  const areQuiet =
+    known.length === reports.length &&
+    busy.every(({ newest, reached }) => newest < newestOfIdle && (newest < 0 || reached > newest));
   return largest(
-    counted.map(({ reached }) => reached),
-    confirmed,
+    (areQuiet ? known : busy).map(({ reached }) => reached),
+    -1,
   );
 }
 

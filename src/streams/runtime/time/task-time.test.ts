@@ -5,6 +5,7 @@ import { withoutLimit } from "../../operators/stream-time.ts";
 import { a, b, Task } from "../../task/task.fixture.ts";
 import { shortKey, type SentTime, type TimeMetadata } from "../offsets/offset-metadata.ts";
 import { InputTime } from "./input-time.ts";
+import { PartitionClock } from "./partition-clock.ts";
 import { TaskTime, timeMetadataOf } from "./task-time.ts";
 
 const SENT = shortKey("app-r-repartition");
@@ -23,7 +24,7 @@ function open(committed?: TimeMetadata) {
     topic,
     partition: 0,
     position: 0,
-    isBehind: false,
+    clock: new PartitionClock({ read: () => undefined, isFetching: false }, time.committed),
     time,
   });
   const source = input("a", new InputTime("source", committed));
@@ -35,8 +36,7 @@ function open(committed?: TimeMetadata) {
     [source, ...others],
     planOf(app).repartitions.slice(0, 1),
   );
-  const commit = () =>
-    time.report(task.clock.nowMs()).map((report) => timeMetadataOf(report, () => 7));
+  const commit = () => time.report().map((report) => timeMetadataOf(report, () => 7));
   return { task, source, others, time, commit };
 }
 
@@ -60,6 +60,7 @@ test("a task continues with the times of its former owner, also in the older for
     }).commit();
     assert.deepEqual(source, {
       time: 5,
+      clock: [0, -1, -1, -1],
       idle: true,
       awaited: undefined,
       changed: undefined,
@@ -103,20 +104,14 @@ test("the partition with the lowest limit is named while a record waits", () => 
   assert.deepEqual(time.heldBackBy, { topic: "b", partition: 0 });
 });
 
-test("a jump of time is reported only without lag, and never beyond the time of the senders", () => {
-  const { task, source, others, commit } = open();
-  task.clock.moveTo(900_000);
-  task.send("a", "k", "v", 900_000);
-  for (const { time } of [source, ...others]) time.records.observe(900_000);
+test("the reported time of a repartition topic is never beyond the time of its senders", () => {
+  const { source, others, commit } = open();
+  for (const { clock } of [source, ...others]) clock.time = 900_000;
   others[0]!.time.expect(0, upTo(8));
-  for (const [isBehind, expected] of [
-    [true, -1],
-    [false, 900_000],
-  ] as const) {
-    source.isBehind = isBehind;
-    const [own, other] = commit();
-    assert.deepEqual([own?.time, own?.sent[SENT]?.[1], other?.time], [expected, expected, 8]);
-  }
+  assert.deepEqual(
+    commit().map(({ time }) => time),
+    [900_000, 8, -1],
+  );
 });
 
 test("bounds hold from their offset on, and a long lag makes them coarser but never earlier", () => {

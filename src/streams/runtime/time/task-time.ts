@@ -4,13 +4,13 @@ import type { Processor, SenderTime, TimeBounds } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import { shortKey, type SentTime, type TimeMetadata } from "../offsets/offset-metadata.ts";
 import type { InputTime } from "./input-time.ts";
+import type { PartitionClock } from "./partition-clock.ts";
 
 export interface TimedInput extends TopicPartition {
   readonly time: InputTime;
   /** All records before this offset were given to the processor. */
   readonly position: number;
-  /** Whether further records are known to exist. */
-  readonly isBehind: boolean;
+  readonly clock: Pick<PartitionClock, "time" | "settled" | "state">;
 }
 
 /** The times that a task commits with the offset of one input. */
@@ -36,6 +36,7 @@ export class TaskTime {
     for (const { topic } of written) {
       const before = inputs.map(({ time }) => time.committed?.sent[shortKey(topic)]);
       processor.resumeSending(topic, {
+        lagMs: before.find((sent) => sent !== undefined)?.[5],
         reached: largest(
           before.map((sent) => sent?.[1] ?? -1),
           -1,
@@ -46,7 +47,10 @@ export class TaskTime {
         ),
       });
     }
-    for (const { time } of inputs) processor.resumeChangeTimes(time.committed?.changed ?? []);
+    for (const { topic, time, clock } of inputs) {
+      processor.resumeChangeTimes(time.committed?.changed ?? []);
+      processor.settleClock(topic, clock.settled);
+    }
     this.apply();
   }
 
@@ -76,25 +80,25 @@ export class TaskTime {
   }
 
   /** A report for each input. The processor must have been flushed. */
-  report(wallMs: number): TimeReport[] {
+  report(): TimeReport[] {
     const processor = this.#processor;
-    const lagging = this.inputs.filter(({ isBehind }) => isBehind).map(({ topic }) => topic);
-    return this.inputs.map(({ topic: input, time, position, isBehind }) => {
-      if (!isBehind) time.records.confirmAt(wallMs);
+    return this.inputs.map(({ topic: input, time, clock, position }) => {
       const sent = this.#written
         .filter(({ upstream }) => upstream.includes(input))
-        .map(({ topic, upstream }) => {
-          const hasLag = upstream.some((name) => lagging.includes(name));
-          return { topic, ...processor.sentTime(topic, hasLag) };
-        });
-      // Cap the time of a repartition topic, where several results of one record would confirm each other's
-      // time.
-      const trusted = Math.min(
-        time.records.time,
-        time.isSource ? Infinity : time.boundsAt(position).reached,
-      );
+        .map(({ topic }) => ({ topic, ...processor.sentTime(topic) }));
       const { awaitedTime: awaited, changeTimes: changed } = processor;
-      return { time: trusted, idle: time.isIdle, awaited, changed, sent };
+      // The senders know whether a time in a repartition topic is confirmed.
+      const confirmed = time.isSource
+        ? clock.time
+        : Math.min(clock.time, time.boundsAt(position).reached);
+      return {
+        time: confirmed,
+        ...(time.isSource && { clock: clock.state }),
+        idle: time.isIdle,
+        awaited,
+        changed,
+        sent,
+      };
     });
   }
 
@@ -104,8 +108,8 @@ export class TaskTime {
    */
   #timeOfLaggingSources(): number {
     let slowest = Infinity;
-    for (const { time, position } of this.inputs)
-      if (position < time.listedEnd) slowest = Math.min(slowest, time.records.time);
+    for (const { time, clock, position } of this.inputs)
+      if (position < time.listedEnd) slowest = Math.min(slowest, clock.time);
     return slowest;
   }
 }
@@ -117,13 +121,15 @@ export function timeMetadataOf(
 ): TimeMetadata {
   const finite = (time: number): number | null => (time === Infinity ? null : time);
   const sent: Record<string, SentTime> = {};
-  for (const { topic, limit, reached, drained, newest } of report.sent)
-    sent[shortKey(topic)] = [
+  for (const { topic, limit, reached, drained, newest, lagMs } of report.sent) {
+    const times = [
       finite(limit),
       reached,
       leaderEpochSumOf(topic),
       finite(drained),
       newest,
-    ];
+    ] as const;
+    sent[shortKey(topic)] = lagMs === undefined ? times : [...times, lagMs];
+  }
   return { ...report, sent };
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { streams, testStreams, tumbling, type App, type Table } from "../index.ts";
 import { InputTime } from "../runtime/time/input-time.ts";
+import { PartitionClock } from "../runtime/time/partition-clock.ts";
 import { TaskTime, timeMetadataOf } from "../runtime/time/task-time.ts";
 import type { TimeMetadata } from "../runtime/offsets/offset-metadata.ts";
 import { a, append, b, out, records, show, Task } from "../task/task.fixture.ts";
@@ -85,7 +86,7 @@ const rows: [name: string, build: (app: App) => void, values: string[], warnings
     "a fold gets unmatched records last",
     (app) => joined(app).aggregate("s", append).to(out),
     ["ywx"],
-    1,
+    2,
   ],
   [
     "a window fold gets unmatched records last",
@@ -114,7 +115,7 @@ const rows: [name: string, build: (app: App) => void, values: string[], warnings
     "a table keeps the newest result of a join",
     (app) => joined(app).toTable("s").to(out),
     ["y"],
-    0,
+    2,
   ],
 ];
 
@@ -167,11 +168,34 @@ for (const [name, build, values, warnings] of rows) {
     const app = streams("app");
     build(app);
     let count = 0;
-    const task = new Task(app, { warn: () => void count++ });
+    const task = new Task(app, { warn: () => void count++, dropped: () => void count++ });
     for (const { value, timestamp } of records("w@0 x@1 p@5 y@5 q@8"))
       task.send("pq".includes(value) ? "b" : "a", "k", value, timestamp);
     task.reach(100);
     assert.deepEqual([task.values(), count], [values, warnings]);
+  });
+}
+
+const exact = new Map([
+  ["a closed window misses a row that is gone", ["p"]],
+  ["a fold gets unmatched records last", ["wxy"]],
+  ["a window fold gets unmatched records last", ["wxy"]],
+  ...delayedTables.map(
+    ([name, , found]) => [`a lookup comes before the rows of ${name}`, found] as const,
+  ),
+]);
+
+for (const [name, build, early] of rows.filter((row) => exact.has(row[0]))) {
+  test(`with idleMs, ${name} only if inOrder is false`, () => {
+    for (const inOrder of [undefined, false]) {
+      const app = streams("app", { idleMs: 1_000, inOrder });
+      build(app);
+      const task = new Task(app);
+      for (const { value, timestamp } of records("w@0 x@1 p@5 y@5 q@8"))
+        task.send("pq".includes(value) ? "b" : "a", "k", value, timestamp);
+      task.reach(100);
+      assert.deepEqual(task.values(), inOrder === false ? early : exact.get(name));
+    }
   });
 }
 
@@ -194,10 +218,16 @@ for (const [deletedAt, warnings] of [
     const app = streams("app");
     closed(app).lookup(app.table(b)).map(show).to(out);
     let count = 0;
-    const task = new Task(app, { warn: () => void count++ });
+    const task = new Task(app, { warn: () => void count++, dropped: () => void count++ });
     const resume = (committed?: TimeMetadata): TaskTime => {
       const time = new InputTime("source", committed);
-      const input = { topic: "a", partition: 0, position: 0, isBehind: false, time };
+      const input = {
+        topic: "a",
+        partition: 0,
+        position: 0,
+        clock: new PartitionClock({ read: () => undefined, isFetching: false }, time.committed),
+        time,
+      };
       return new TaskTime(task.processor, [input], []);
     };
     let time = resume();
@@ -207,7 +237,7 @@ for (const [deletedAt, warnings] of [
     for (let restarts = 0; restarts < 2; restarts++) {
       task.processor.flush();
       task.processor = task.processorOf(app);
-      time = resume(timeMetadataOf(time.report(0)[0]!, () => 0));
+      time = resume(timeMetadataOf(time.report()[0]!, () => 0));
     }
     task.reach(100);
     assert.deepEqual([task.values().length, count], [1, warnings]);
@@ -219,7 +249,7 @@ test("a lookup without a repartition warns of a delayed record, unless its table
     const app = streams("app");
     app.stream(a).lookup(app.table(b, options)).map(String).to(out);
     let count = 0;
-    const task = new Task(app, { warn: () => void count++ });
+    const task = new Task(app, { warn: () => void count++, dropped: () => void count++ });
     task.send("b", "k", "p", 1);
     task.send("b", "k", "q", 8);
     task.send("a", "k", "x", 7);
@@ -231,7 +261,7 @@ test("a lookup without a repartition warns of a delayed record, unless its table
 for (const [deletedAt, marksRows, expected] of [
   [3, false, { row: "x", warnings: 0 }],
   [8, false, { row: "x", warnings: 1 }],
-  [8, true, { row: "null", warnings: 0 }],
+  [8, true, { row: "null", warnings: 1 }],
 ] as const) {
   test(`a record at 5 for a row that was ${marksRows ? "marked as " : ""}deleted at ${deletedAt} gives ${expected.warnings} warnings`, () => {
     const app = streams("app");
@@ -242,7 +272,7 @@ for (const [deletedAt, marksRows, expected] of [
       .updates()
       .to(out);
     let warnings = 0;
-    const task = new Task(app, { warn: () => void warnings++ });
+    const task = new Task(app, { dropped: () => void warnings++ });
     task.send("a", "k", "x", 5);
     task.send("a", "k", "gone", deletedAt);
     task.send("b", "k", "partner", deletedAt);

@@ -1,0 +1,115 @@
+import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
+import { STEP_MS_MAX } from "../../operators/item.ts";
+import type { Processor, RecordClock } from "../../task/contract.ts";
+import type { TimeMetadata } from "../offsets/offset-metadata.ts";
+
+/** The number of later records that decide on a jump. */
+const WITNESSES = 8;
+
+export type Times = Pick<Processor, "timeOf" | "checksJumps" | "wallMs">;
+
+interface PartitionLog {
+  read(): ConsumerRecord | undefined;
+  /** Whether `read` will soon return a record that is known to exist. */
+  readonly isFetching: boolean;
+  /** Whether to wait a moment for records to be written after this offset. */
+  mayGrow?(offset: number): boolean;
+}
+
+/** Reads an input partition, and derives its clock from the log. `docs/develop/stream-time.md` has the rules. */
+export class PartitionClock implements RecordClock {
+  /** The largest confirmed time of a processed record. */
+  time: number;
+  settled: number;
+  /** The next record, once {@link peek} has found it. */
+  head: ConsumerRecord | undefined;
+  headTime: number | undefined;
+  readonly #log: PartitionLog;
+  readonly #later: ConsumerRecord[] = [];
+  #isHeadConfirmed = true;
+  #unconfirmedInRow: number;
+  #last: number;
+  #beforeLast: number;
+
+  constructor(log: PartitionLog, committed?: Pick<TimeMetadata, "time" | "clock">) {
+    this.#log = log;
+    this.time = committed?.time ?? -1;
+    [this.#unconfirmedInRow, this.settled, this.#last, this.#beforeLast] = committed?.clock ?? [
+      0, -1, -1, -1,
+    ];
+  }
+
+  get state(): TimeMetadata["clock"] {
+    return [this.#unconfirmedInRow, this.settled, this.#last, this.#beforeLast];
+  }
+
+  /** Returns {@link headTime}, or `undefined` if there is no record or its time is not decided yet. */
+  peek(times: Times): number | undefined {
+    const head = (this.head ??= this.#log.read());
+    if (head === undefined || this.headTime !== undefined) return this.headTime;
+    const time = times.timeOf(head);
+    if (time === undefined) return undefined;
+    const isJump = time > Math.max(0, this.time) + STEP_MS_MAX && times.checksJumps(head.topic);
+    const isConfirmed = !isJump || this.#confirms(head, time, times);
+    if (isConfirmed === undefined) return undefined;
+    this.#isHeadConfirmed = isConfirmed;
+    return (this.headTime = isConfirmed ? time : Math.max(0, this.time));
+  }
+
+  /** Gives the head record to the processor. */
+  feed(processor: Pick<Processor, "process">): void {
+    const time = this.headTime!;
+    if (this.#isHeadConfirmed) this.time = Math.max(this.time, time);
+    this.#unconfirmedInRow = this.#isHeadConfirmed ? 0 : this.#unconfirmedInRow + 1;
+    this.settled = Math.max(this.settled, Math.min(time, this.#last, this.#beforeLast));
+    this.#beforeLast = this.#last;
+    this.#last = time;
+    processor.process(this.head!, this);
+    this.head = this.#later.shift();
+    this.headTime = undefined;
+  }
+
+  #confirms(head: ConsumerRecord, time: number, times: Times): boolean | undefined {
+    const later = this.#later;
+    for (let next; later.length < WITNESSES && (next = this.#log.read());) later.push(next);
+    const isAtEnd = later.length < WITNESSES;
+    if (isAtEnd && this.#log.isFetching) return undefined;
+    const oldest = Math.max(1, this.time - STEP_MS_MAX);
+    let [ahead, behind, endsBehind] = [1, 0, false];
+    for (const record of later) {
+      const next = times.timeOf(record);
+      if (next === undefined) return undefined;
+      // A record that is far behind the old time too is no witness. An invalid record has the time 0.
+      if (next < oldest) continue;
+      endsBehind = next < time - STEP_MS_MAX;
+      if (endsBehind) behind++;
+      else if (behind === 0) ahead++;
+    }
+    if (behind > ahead || (endsBehind && (isAtEnd || behind > 1))) return false;
+    const { wallMs } = times;
+    const hasUsableTimestamp = this.time >= 0 && head.timestamp >= oldest;
+    const latest = Math.min(wallMs, hasUsableTimestamp ? head.timestamp : Infinity) + STEP_MS_MAX;
+    if (time > latest && this.time <= latest) return this.#unconfirmedInRow + ahead > WITNESSES;
+    // The wall clock says nothing about history that is being imported.
+    const isImport = isAtEnd && this.time >= 0 && time < wallMs - STEP_MS_MAX;
+    return isImport && this.#log.mayGrow?.((later.at(-1) ?? head).offset) ? undefined : true;
+  }
+}
+
+/**
+ * The input whose next record has the smallest time. Tables come first in the list, and so win a
+ * tie. Returns `undefined` while an input has a next record whose time is not known yet.
+ */
+export function earliestInput<Input extends { clock: PartitionClock; isBehind: boolean }>(
+  inputs: readonly Input[],
+  times: Times,
+): Input | undefined {
+  let first: Input | undefined;
+  let mustWait = false;
+  for (const input of inputs) {
+    const time = input.clock.peek(times);
+    if (time === undefined) mustWait ||= input.clock.head !== undefined || input.isBehind;
+    else if (first === undefined || time < first.clock.headTime!) first = input;
+  }
+  return mustWait ? undefined : first;
+}
