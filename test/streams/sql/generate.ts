@@ -9,13 +9,16 @@ import {
   tableJoins,
 } from "./join-operations.ts";
 import type { KeyFormat } from "./keys.ts";
-import { Oracle } from "./oracle.ts";
+import { expectedResults, Oracle } from "./oracle.ts";
 import {
   DISORDER_MS,
   KEY_COUNT,
+  LATE_KEY,
+  NOISE,
   START_MS,
   TICK_MS,
   withOutputs,
+  WRONG_CLOCK_KEY,
   type InputEvent,
   type InputTopic,
   type Operation,
@@ -44,6 +47,8 @@ export const FAMILIES: readonly (readonly Operation[])[] = [
   otherLookups,
 ];
 
+const AHEAD_MS = 50 * 60_000;
+const LATE_MS = 3_000;
 const OTHER_PARTITIONERS = ["crc32", "crc32", "modulo"] as const;
 const ROLES = ["stream", "stream", "table", "table", "versioned table", "global table"] as const;
 
@@ -71,11 +76,12 @@ export function generateScenario(seed: number): Scenario {
     .filter((step) => random.chance(0.5) || !steps.some(({ inputs }) => inputs.includes(step)));
   const deployment = {
     instances: random.pick([1, 1, 2]),
-    liveEvents: random.pick([0, 0, 0, 10, 20, events.length]),
+    liveEvents: random.pick([0, 0, 10, 20, Infinity, Infinity]),
     callbackMs: random.pick([0, 0, 0, 5, 100]),
     latencyMs: random.pick([0, 2, 20]),
     commitMs: random.pick([100, 500]),
-    waitsFromStart: random.chance(0.5),
+    restartAfterMs: random.chance(0.35) ? random.below(2_000) : undefined,
+    staysBusy: random.chance(0.15),
   };
   // An output shows only the final rows of a table. A lookup also shows its history.
   const table = steps.findLast(({ shape, operation }) => shape === "table" && operation);
@@ -84,7 +90,42 @@ export function generateScenario(seed: number): Scenario {
     steps.push(probe);
     outputs.push(probe);
   }
-  return withOutputs({ seed, topics, events, steps, outputs, deployment }, outputs);
+  const scenario = withOutputs({ seed, topics, events, steps, outputs, deployment }, outputs);
+  const troubled = withTrouble(random, scenario);
+  return expectedResults(troubled) === undefined ? scenario : troubled;
+}
+
+/** Adds records with a wrong clock, late records and partitions. */
+function withTrouble(random: SimRandom, scenario: Scenario): Scenario {
+  const events = [...scenario.events];
+  // These operations would mix the keys of the added records with the others.
+  const mixesKeys = scenario.steps.some(({ operation }) =>
+    /regroup|foreign/.test(operation?.label ?? ""),
+  );
+  const topics = scenario.topics.map((input) => {
+    const isStream = input.role === "stream";
+    const insert = (key: number, value: number, shiftsMs: readonly number[]): void => {
+      const index = random.below(events.length);
+      const { writtenMs } = events[index]!;
+      for (const shiftMs of shiftsMs.toReversed())
+        events.splice(index, 0, {
+          topic: input.name,
+          key,
+          value,
+          time: writtenMs + shiftMs,
+          writtenMs,
+        });
+    };
+    if (isStream && random.chance(0.2)) insert(random.below(KEY_COUNT), NOISE, [AHEAD_MS]);
+    else if (!mixesKeys && random.chance(0.2)) insert(WRONG_CLOCK_KEY, 1, [AHEAD_MS]);
+    if (isStream && !mixesKeys && random.chance(0.15))
+      insert(LATE_KEY, 1, [-LATE_MS, TICK_MS - LATE_MS]);
+    return {
+      ...input,
+      grows: random.chance(isStream ? 0.1 : input.role === "global table" ? 0.5 : 0),
+    };
+  });
+  return { ...scenario, topics, events };
 }
 
 function drawTopics(random: SimRandom): InputTopic[] {
@@ -97,6 +138,7 @@ function drawTopics(random: SimRandom): InputTopic[] {
     partitioner: OTHER_PARTITIONERS[random.below(30)] ?? "murmur2",
     keyFormat,
     encoding: random.pick(["first", "first", "second", "both"] as const),
+    grows: false,
     hasTimeInValue: role === "stream" && random.chance(0.3),
     isOrdered: !((role === "stream" || role === "versioned table") && random.chance(0.15)),
   }));

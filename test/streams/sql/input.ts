@@ -3,15 +3,23 @@ import { crc32 } from "node:zlib";
 import type { Kafka } from "../../../src/client/index.ts";
 import type { KitScene } from "../../client/kit-scene.fixture.ts";
 import { keyEncoder } from "./keys.ts";
-import { START_MS, TICK_MS, type InputEvent, type InputTopic, type Scenario } from "./scenario.ts";
+import {
+  NOISE,
+  START_MS,
+  TICK_MS,
+  type InputEvent,
+  type InputTopic,
+  type Scenario,
+} from "./scenario.ts";
 
 type Writer = (event: InputEvent) => Promise<unknown>;
 
 /** Live events are written in bursts, each after the time of its last event. */
 const BURST_MS = 25 * TICK_MS;
-const BACKLOG_AGE_MS = 3_600_000;
+const BACKLOG_AGE_MS = 30 * 86_400_000;
+const GLOBAL_ROWS_AGE_MS = 10_000;
 
-/** A global table is not ordered by time with its stream, so it is complete before the start. */
+/** A global table has no history, so it is complete before the start. */
 function liveEvents({ topics, events, deployment }: Scenario): InputEvent[] {
   const global = topics.find(({ role }) => role === "global table");
   const first = events.length - deployment.liveEvents;
@@ -23,30 +31,58 @@ export function startTime(scenario: Scenario): number {
   return liveEvents(scenario)[0]?.writtenMs ?? START_MS + BACKLOG_AGE_MS;
 }
 
-/** Creates the topics with their backlog. Returns the function that writes the live events. */
+export interface LiveInput {
+  writeEvents(): Promise<void>;
+  /** Writes a record that a filter drops to each stream. */
+  writeNoise(): Promise<unknown>;
+}
+
+/** Creates the topics with their backlog. */
 export async function writeBacklog(
   kit: KitScene,
   kafka: Kafka,
   scenario: Scenario,
-): Promise<() => Promise<void>> {
+): Promise<LiveInput> {
   const writers = new Map<string, Writer>();
-  for (const input of scenario.topics)
-    writers.set(input.name, await createInput(kit, kafka, input));
-  const write: Writer = (event) => writers.get(event.topic)!(event);
   const live = liveEvents(scenario);
-  await Promise.all(scenario.events.filter((event) => !live.includes(event)).map(write));
-  return async () => {
+  for (const input of scenario.topics) {
+    const { name, partitions } = input;
+    const backlog = scenario.events.filter(
+      (event) => event.topic === name && !live.includes(event),
+    );
+    const grows = input.grows && partitions > 1;
+    await kafka.admin.createTopic({ name, partitions: grows ? 1 : partitions });
+    if (grows) {
+      const early = await createWriter(kit, kafka, { ...input, partitions: 1 });
+      await Promise.all(backlog.splice(0, backlog.length >> 1).map(early));
+      await kafka.admin.createPartitions(name, partitions);
+    }
+    writers.set(name, await createWriter(kit, grows ? await kit.connect() : kafka, input));
+    await Promise.all(backlog.map(writers.get(name)!));
+  }
+  const write: Writer = (event) => writers.get(event.topic)!(event);
+  const writeNoise = (): Promise<unknown> => {
+    const time = Math.floor(kit.broker.clock.nowMs());
+    const streams = scenario.topics.filter(({ role }) => role === "stream");
+    return Promise.all(
+      streams.map(({ name: topic }) =>
+        write({ topic, key: 0, value: NOISE, time, writtenMs: time }),
+      ),
+    );
+  };
+  const writeEvents = async (): Promise<void> => {
     for (const event of live) {
       const waitMs = event.writtenMs - kit.broker.clock.nowMs();
       if (waitMs >= 0) await kit.pause(waitMs + BURST_MS);
       await write(event);
     }
   };
+  return { writeEvents, writeNoise };
 }
 
-async function createInput(kit: KitScene, kafka: Kafka, input: InputTopic): Promise<Writer> {
+async function createWriter(kit: KitScene, kafka: Kafka, input: InputTopic): Promise<Writer> {
   const { name, partitions, encoding, hasTimeInValue } = input;
-  await kafka.admin.createTopic({ name, partitions });
+  const ageMs = input.role === "global table" ? GLOBAL_ROWS_AGE_MS : 0;
   const encodeKey = await keyEncoder(kit.broker, name, input.keyFormat);
   const producer = kafka.producer();
   return ({ key: id, value, time }) => {
@@ -55,7 +91,7 @@ async function createInput(kit: KitScene, kafka: Kafka, input: InputTopic): Prom
     return producer.send(name, {
       key,
       value: value === null ? null : JSON.stringify(hasTimeInValue ? { time, value } : value),
-      timestamp: hasTimeInValue ? kit.broker.clock.nowMs() : time,
+      timestamp: hasTimeInValue ? kit.broker.clock.nowMs() : time - ageMs,
       ...(input.partitioner === "crc32" && { partition: crc32(key) % partitions }),
       ...(input.partitioner === "modulo" && { partition: id % partitions }),
     });

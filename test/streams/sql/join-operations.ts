@@ -70,10 +70,7 @@ export const lookup: Operation = {
   accepts: areOrdered,
   ties: ({ left, right }) => `SELECT k FROM ${left} JOIN ${right} USING (k, t)`,
   sql: ({ left, right }) => `SELECT k, t, ${mixSql("v", valueAt(right, "a.k"))} FROM ${left} a`,
-  build: ({ stream, table, mustWait }) =>
-    stream(0)
-      .lookup(table(1), mustWait ? { inOrder: true } : undefined)
-      .map(mixPair),
+  build: ({ stream, table }) => stream(0).lookup(table(1)).map(mixPair),
 };
 
 export const otherLookups: readonly Operation[] = [

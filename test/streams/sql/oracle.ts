@@ -1,5 +1,13 @@
 import { DatabaseSync } from "node:sqlite";
-import { START_MS, stepParameters, type InputEvent, type Scenario, type Step } from "./scenario.ts";
+import {
+  NOISE,
+  START_MS,
+  WRONG_CLOCK_KEY,
+  stepParameters,
+  type InputEvent,
+  type Scenario,
+  type Step,
+} from "./scenario.ts";
 
 /** The sorted rows of each output: `key=value@time` for a stream, and `key=value` for a table. */
 export type Results = ReadonlyMap<string, readonly string[]>;
@@ -14,7 +22,8 @@ export class Oracle implements Disposable {
   constructor(events: readonly InputEvent[]) {
     this.#database.exec("CREATE TABLE events (topic TEXT, k INTEGER, t INTEGER, v INTEGER)");
     const insert = this.#database.prepare("INSERT INTO events VALUES (?, ?, ?, ?)");
-    for (const { topic, key, time, value } of events) insert.run(topic, key, time, value);
+    for (const { topic, key, time, value } of events)
+      if (key !== WRONG_CLOCK_KEY && value !== NOISE) insert.run(topic, key, time, value);
   }
 
   /** Computes a step. Returns false if it has several right results, or too many rows. */

@@ -2,12 +2,12 @@
 import { json, topic } from "../../../src/client/index.ts";
 import { sleep } from "../../../src/platform/waiting.ts";
 import { streams, type App, type GlobalTable } from "../../../src/streams/index.ts";
-import { StreamHandle } from "../../../src/streams/topology/dsl.ts";
 import type { BlockingClock } from "./blocking-clock.ts";
 import { keyCodec } from "./keys.ts";
 import type { Remedies } from "./remedies.ts";
 import {
   DISORDER_MS,
+  NOISE,
   stepParameters,
   type BuildContext,
   type InputTopic,
@@ -51,35 +51,22 @@ export function declareProgram(
   for (const step of steps) {
     if (step.operation === undefined) continue;
     const inputs = step.inputs.map(({ name }) => handles.get(name));
-    const mustWait = remedies.waitingSteps.has(step);
-    if (mustWait && step.operation.waitsInProcess) {
-      inputs[0] = (inputs[0] as Numbers).process<never, number>(`${step.name}-sorted`, {
-        onRecord: (value, cell) => cell.emit(value),
-      });
-    }
     const handle = step.operation.build({
       ...stepParameters(step),
       step,
       stream: (index) => inputs[index] as Numbers,
       table: (index) => inputs[index] as Rows,
       globalTable: (index) => inputs[index] as GlobalTable<unknown, number>,
-      mustWait,
-      mustMarkDeletions: remedies.markingSteps.has(step),
+
       slowly,
       pause: (durationMs) => sleep(clock, durationMs).then(() => clock.block(0)),
     });
     handles.set(step.name, handle);
-    remedies.stepsById.set(lookupId(handle) ?? step.name, step);
+
     if (outputs.includes(step))
       (handle as Numbers).to(resultTopic, { headers: () => ({ step: step.name }) });
   }
   return app;
-}
-
-/** A lookup has no name, and its operation ends with a `map`. */
-function lookupId(handle: unknown): string | undefined {
-  const before = handle instanceof StreamHandle ? handle.step.inputs[0] : undefined;
-  return before?.kind === "lookup" ? before.id : undefined;
 }
 
 function declareSource(app: App, input: InputTopic, repartition: boolean): Handle {
@@ -97,5 +84,6 @@ function declareSource(app: App, input: InputTopic, repartition: boolean): Handl
   const stream = input.hasTimeInValue
     ? app.stream(timed, { time: ({ time }) => time }).map(({ value }) => value)
     : app.stream(source);
-  return repartition ? stream.repartition(`${name}-by-key`) : stream;
+  const kept = stream.filter((value) => value !== NOISE);
+  return repartition || input.grows ? kept.repartition(`${name}-by-key`) : kept;
 }

@@ -1,8 +1,20 @@
 import { withOutputs, type Scenario } from "./scenario.ts";
 import { runScenario } from "./trial.ts";
 
-const PLAIN_DEPLOYMENT = { callbackMs: 0, instances: 1, liveEvents: 0, latencyMs: 0 } as const;
-const PLAIN_TOPIC = { partitioner: "murmur2", encoding: "first", partitions: 1 } as const;
+const PLAIN_DEPLOYMENT = {
+  callbackMs: 0,
+  instances: 1,
+  liveEvents: 0,
+  latencyMs: 0,
+  restartAfterMs: undefined,
+  staysBusy: false,
+} as const;
+const PLAIN_TOPIC = {
+  partitioner: "murmur2",
+  encoding: "first",
+  grows: false,
+  partitions: 1,
+} as const;
 
 /** Removes steps, settings and events from a failing scenario for as long as it still fails. */
 export async function reduceScenario(failing: Scenario): Promise<Scenario> {

@@ -2,7 +2,7 @@ import type { Kafka } from "../../../src/client/index.ts";
 import { keyId } from "./keys.ts";
 import type { Results } from "./oracle.ts";
 import { resultTopic } from "./program.ts";
-import { START_MS, type Step } from "./scenario.ts";
+import { LATE_KEY, START_MS, WRONG_CLOCK_KEY, type Step } from "./scenario.ts";
 
 const SHOWN_ROWS_MAX = 8;
 
@@ -30,10 +30,11 @@ export class CommittedResults {
     for await (const { key, value, timestamp, offset, headers } of consumer) {
       const { isStream, rows } = this.#outputs.get(headers.text("step")!)!;
       const id = keyId(key);
+      this.#nextOffset = offset + 1;
+      if (id === WRONG_CLOCK_KEY) continue;
       if (isStream) rows.set(offset, `${id}=${value}@${timestamp - START_MS}`);
       else if (value === null) rows.delete(id);
       else rows.set(id, `${id}=${value}`);
-      this.#nextOffset = offset + 1;
     }
     return this.#nextOffset > first;
   }
@@ -42,12 +43,13 @@ export class CommittedResults {
     for (const { rows } of this.#outputs.values()) rows.clear();
   }
 
-  /** One line for each output that differs from SQL. */
-  differences(expected: Results): string[] {
+  /** One line for each output that differs from SQL. Only reported late records may differ. */
+  differences(expected: Results, hasReportedLate: boolean): string[] {
+    const counts = (row: string): boolean => !hasReportedLate || !row.startsWith(`${LATE_KEY}=`);
     return [...this.#outputs].flatMap(([name, { rows }]) => {
-      const missing = [...expected.get(name)!];
+      const missing = expected.get(name)!.filter(counts);
       const surplus: string[] = [];
-      for (const row of rows.values()) {
+      for (const row of [...rows.values()].filter(counts)) {
         const index = missing.indexOf(row);
         if (index < 0) surplus.push(row);
         else missing.splice(index, 1);

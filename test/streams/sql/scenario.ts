@@ -9,6 +9,11 @@ export const TICK_MS = 10;
 /** The largest delay of an event in a topic that is out of order. */
 export const DISORDER_MS = 20 * TICK_MS;
 export const KEY_COUNT = 6;
+/** Troublesome records have keys of their own, so that the results of all other keys must stay exact. */
+export const LATE_KEY = KEY_COUNT;
+export const WRONG_CLOCK_KEY = KEY_COUNT + 1;
+/** A filter directly after the source drops the records with this value. */
+export const NOISE = -2;
 
 export interface InputTopic {
   readonly name: string;
@@ -20,6 +25,8 @@ export interface InputTopic {
   /** Which of the two encodings of a key its producers write. */
   readonly encoding: "first" | "second" | "both";
   readonly hasTimeInValue: boolean;
+  /** Whether it has only one partition during the first half of its backlog. */
+  readonly grows: boolean;
   readonly isOrdered: boolean;
 }
 
@@ -68,10 +75,7 @@ export interface BuildContext extends Parameters {
   readonly stream: (input: number) => Numbers;
   readonly table: (input: number) => Rows;
   readonly globalTable: (input: number) => GlobalTable<unknown, number>;
-  /** Whether the step must wait for the windows and timers upstream. */
-  readonly mustWait: boolean;
-  /** Whether the step must mark rows as deleted instead of deleting them. */
-  readonly mustMarkDeletions: boolean;
+
   /** Blocks the instance if its callbacks are slow, and returns the value. */
   readonly slowly: <T>(value: T) => T;
   readonly pause: (durationMs: number) => Promise<void>;
@@ -93,8 +97,7 @@ export interface Operation {
   readonly waitsForTime?: boolean;
   /** It leaves out some changes of a table, so SQL defines only the final rows. */
   readonly skipsChanges?: boolean;
-  /** It needs a `process` before it to wait for the windows and timers upstream. */
-  readonly waitsInProcess?: boolean;
+
   /** A further condition for its inputs. */
   readonly accepts?: (inputs: readonly Step[]) => boolean;
   /** Selects the records whose order would change the result although their times are equal. */
@@ -111,8 +114,10 @@ export interface Deployment {
   /** The network latency of the last instance. */
   readonly latencyMs: number;
   readonly commitMs: number;
-  /** Whether steps wait for windows and timers upstream before a warning has asked for it. */
-  readonly waitsFromStart: boolean;
+  /** The instances stop after this time, and start again after an outage. */
+  readonly restartAfterMs: number | undefined;
+  /** Whether records that a filter drops keep arriving after the last event. */
+  readonly staysBusy: boolean;
 }
 
 export interface Scenario {

@@ -15,6 +15,12 @@ export const statelessOperations: readonly Operation[] = [
   },
   {
     ...onStream,
+    label: "filter that drops nearly everything",
+    sql: ({ left }) => `SELECT * FROM ${left} WHERE v % 10 = 0`,
+    build: ({ stream }) => stream(0).filter((value) => value % 10 === 0),
+  },
+  {
+    ...onStream,
     label: "map",
     sql: ({ left }) => `SELECT k, t, ${mixSql("v", "k + t")} FROM ${left}`,
     build: ({ stream }) => stream(0).map((value, { key, time }) => mix(value, keyId(key) + time)),
@@ -48,10 +54,11 @@ export const keyBy: Operation = {
   ...onStream,
   label: "keyBy",
   keys: "any",
-  sql: ({ left, size }) => `SELECT (v + k * ${size}) % ${KEY_COUNT}, t, v FROM ${left}`,
+  sql: ({ left, size }) =>
+    `SELECT iif(k < ${KEY_COUNT}, (v + k * ${size}) % ${KEY_COUNT}, k), t, v FROM ${left}`,
   build({ stream, name, size, slowly, step: { keyFormat } }) {
     const newId = (value: number, key: unknown): number =>
-      slowly((value + keyId(key) * size) % KEY_COUNT);
+      slowly(keyId(key) < KEY_COUNT ? (value + keyId(key) * size) % KEY_COUNT : keyId(key));
     if (keyFormat === "string")
       return stream(0).keyBy(name, (value, { key }) => `${newId(value, key)}`);
     return stream(0).keyBy(name, (value, { key }) => makeKey(keyFormat, newId(value, key)), {
@@ -59,6 +66,9 @@ export const keyBy: Operation = {
     });
   },
 };
+
+/** Longer than all events together, and shorter than an outage. */
+const DEADLINE_MS = 9_000;
 
 const inOrder = { ...onStream, ...dependsOnOrder };
 
@@ -108,6 +118,20 @@ export const processOperations: readonly Operation[] = [
         },
         onTimer: (cell) => cell.emit(slowly(cell.get()!)),
       }),
+  },
+  {
+    ...inOrder,
+    label: "process with a wall-clock timer",
+    output: "table",
+    skipsChanges: true,
+    sql: ({ left }) => `SELECT k, max(t), 1 FROM ${left} GROUP BY k`,
+    build: ({ stream, name }) =>
+      stream(0)
+        .process<never, number>(name, {
+          onRecord: (_value, cell) => cell.wakeAt(cell.time + DEADLINE_MS, "wall"),
+          onTimer: (cell) => cell.emit(1),
+        })
+        .count(`${name}-fired`),
   },
   {
     ...inOrder,

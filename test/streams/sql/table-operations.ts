@@ -2,9 +2,6 @@
 import { areOrdered, dependsOnOrder, mix, mixSql } from "./expressions.ts";
 import { KEY_COUNT, type Operation } from "./scenario.ts";
 
-/** No step computes a negative value. */
-const DELETION_MARK = -1;
-
 const fromStream = { inputs: ["stream"], output: "table" } as const;
 const onTable = { inputs: ["table"], output: "table" } as const;
 
@@ -13,15 +10,12 @@ export const aggregations: readonly Operation[] = [
     ...fromStream,
     ...dependsOnOrder,
     label: "toTable",
-    waitsInProcess: true,
+
     sql: ({ left }) => `SELECT k, t, iif(v % 7 = 0, NULL, v) FROM ${left}`,
-    build({ stream, name, mustMarkDeletions }) {
-      const deletion = mustMarkDeletions ? DELETION_MARK : null;
-      const table = stream(0)
-        .map((value) => (value % 7 === 0 ? deletion : value))
-        .toTable(name);
-      return mustMarkDeletions ? table.filter((value) => value !== DELETION_MARK) : table;
-    },
+    build: ({ stream, name }) =>
+      stream(0)
+        .map((value) => (value % 7 === 0 ? null : value))
+        .toTable(name),
   },
   {
     ...fromStream,
@@ -33,7 +27,7 @@ export const aggregations: readonly Operation[] = [
     ...fromStream,
     ...dependsOnOrder,
     label: "aggregate",
-    waitsInProcess: true,
+
     sql: ({ left }) => `
       WITH RECURSIVE
         numbered AS (SELECT *, row_number() OVER (PARTITION BY k ORDER BY t) n FROM ${left}),

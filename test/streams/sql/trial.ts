@@ -6,22 +6,23 @@ import { MoldauError } from "../../../src/core/errors.ts";
 import type { Running } from "../../../src/streams/index.ts";
 import { KitScene, numbers } from "../../client/kit-scene.fixture.ts";
 import { BlockingClock } from "./blocking-clock.ts";
-import { startTime, writeBacklog } from "./input.ts";
+import { startTime, writeBacklog, type LiveInput } from "./input.ts";
 import { expectedResults, type Results } from "./oracle.ts";
 import { declareProgram, PROGRAM, resultTopic } from "./program.ts";
-import { Remedies, type Advice } from "./remedies.ts";
+import { Remedies } from "./remedies.ts";
 import { CommittedResults } from "./results.ts";
-import type { Scenario } from "./scenario.ts";
+import { KEY_COUNT, type Scenario } from "./scenario.ts";
 
 export interface Verdict {
   /** Empty if the results equal those of SQL. */
   readonly problems: readonly string[];
-  /** The errors and warnings whose remedies were followed. */
+  /** The errors whose remedies were followed. */
   readonly remedies: readonly string[];
   readonly warnings: readonly string[];
 }
 
 const POLL_MS = 1_000;
+const OUTAGE_MS = 12_000;
 /** A program that has neither called a callback nor committed a result for so long has finished. */
 const QUIET_MS = 15_000;
 const RUN_MS_MAX = 900_000;
@@ -37,8 +38,8 @@ export async function runScenario(scenario: Scenario): Promise<Verdict> {
   });
   const kafka = await kit.connect();
   await kafka.admin.ensure(resultTopic);
-  const writeLiveEvents = await writeBacklog(kit, kafka, scenario);
-  return await new Trial(kit, kafka, scenario).run(expected, writeLiveEvents());
+  const input = await writeBacklog(kit, kafka, scenario);
+  return await new Trial(kit, kafka, scenario, input).run(expected, input.writeEvents());
 }
 
 class Trial {
@@ -47,10 +48,12 @@ class Trial {
   readonly #scenario: Scenario;
   readonly #results: CommittedResults;
   readonly #remedies: Remedies;
-  readonly #warnings: Advice[] = [];
+  readonly #input: LiveInput;
+  readonly #warnings = new Set<string>();
   readonly #clocks: BlockingClock[] = [];
 
-  constructor(kit: KitScene, kafka: Kafka, scenario: Scenario) {
+  constructor(kit: KitScene, kafka: Kafka, scenario: Scenario, input: LiveInput) {
+    this.#input = input;
     this.#kit = kit;
     this.#kafka = kafka;
     this.#scenario = scenario;
@@ -64,46 +67,61 @@ class Trial {
       const [error] = await this.#deploy(expected, written);
       await this.#results.read();
       const problems =
-        error === undefined
-          ? this.#results.differences(expected)
-          : [`the program stopped: ${String(error)}`];
-      const stops = error instanceof MoldauError ? [error] : [];
-      const advice: readonly Advice[] = error === undefined ? this.#warnings : stops;
-      const followed = advice.filter((item) => problems.length > 0 && this.#remedies.follow(item));
-      if (followed.length === 0) {
-        const warnings = [...new Set(this.#warnings.map(({ message }) => message))];
-        return { problems, remedies, warnings };
-      }
-      // After a mere warning, only a reset replaces the results that were committed.
-      if (error === undefined || /reset/i.test(followed[0]!.remedy!)) await this.#reset();
-      for (const { code } of followed) remedies.push(code);
-      this.#warnings.length = 0;
+        error === undefined ? this.#problems(expected) : [`the program stopped: ${String(error)}`];
+      if (!(error instanceof MoldauError) || !this.#remedies.follow(error))
+        return { problems, remedies, warnings: [...this.#warnings] };
+      if (/reset/i.test(error.remedy!)) await this.#reset();
+      remedies.push(error.code);
+      this.#warnings.clear();
     }
+  }
+
+  #problems(expected: Results): string[] {
+    const hasReportedLate = [...this.#warnings].some((line) => line.includes("counted as late"));
+    const problems = this.#results.differences(expected, hasReportedLate);
+    const { events, steps } = this.#scenario;
+    const isInTime =
+      events.every(({ key }) => key < KEY_COUNT) && steps.every(({ isOrdered }) => isOrdered);
+    return hasReportedLate && isInTime ? [...problems, "a punctual record was late"] : problems;
   }
 
   /** Runs the instances until they have finished or one has failed. Returns their errors. */
   async #deploy(expected: Results, written: Promise<void>): Promise<unknown[]> {
     const errors: unknown[] = [];
     const noteError = (error: unknown): undefined => void errors.push(error);
-    const instances = await Promise.all(
-      numbers(this.#scenario.deployment.instances).map(async (index) => {
-        const running = await this.#startInstance(index).catch(noteError);
-        running?.ended.catch(noteError);
-        return running;
-      }),
-    );
+    const { restartAfterMs, staysBusy } = this.#scenario.deployment;
+    const start = () =>
+      Promise.all(
+        numbers(this.#scenario.deployment.instances).map(async (index) => {
+          const running = await this.#startInstance(index).catch(noteError);
+          running?.ended.catch(noteError);
+          return running;
+        }),
+      );
+    let instances = await start();
+    const close = () =>
+      Promise.all(instances.map(async (running) => running?.close().catch(noteError)));
+    if (restartAfterMs !== undefined) {
+      await this.#kit.pause(restartAfterMs);
+      await close();
+      await this.#kit.pause(OUTAGE_MS);
+      if (errors.length === 0) instances = await start();
+    }
     await written;
     const { clock } = this.#kit;
     const endMs = clock.monotonicMs() + RUN_MS_MAX;
     let activeMs = clock.monotonicMs();
     while (errors.length === 0 && clock.monotonicMs() < Math.min(activeMs + QUIET_MS, endMs)) {
-      await this.#kit.pause(POLL_MS);
+      for (let part = 0; part < 3; part++) {
+        if (staysBusy) await this.#input.writeNoise();
+        await this.#kit.pause(POLL_MS / 3);
+      }
       const hasNewResults = await this.#results.read();
       const isBusy = this.#clocks.some((own) => own.wasBlockedWithin(POLL_MS));
       if (hasNewResults || isBusy) activeMs = clock.monotonicMs();
-      else if (this.#results.differences(expected).length === 0) break;
+      else if (this.#problems(expected).length === 0) break;
     }
-    await Promise.all(instances.map(async (running) => running?.close().catch(noteError)));
+    await close();
     return errors;
   }
 
@@ -115,8 +133,8 @@ class Trial {
     this.#clocks.push(clock);
     if (index === instances - 1) this.#kit.broker.faults.delay({ client: clientId, ms: latencyMs });
     const ignore = (): void => undefined;
-    const warn = (message: string, fields?: object): void =>
-      void this.#warnings.push({ ...fields, code: `"${message}"`, message });
+    const warn = (message: string, fields?: { step?: unknown; reason?: unknown }): void =>
+      void this.#warnings.add([message, fields?.step, fields?.reason].join(" "));
     const logger = { debug: ignore, info: ignore, warn, error: ignore };
     const kafka = await this.#kit.connect({ clientId, logger, platform: { ...platform, clock } });
     return declareProgram(this.#scenario, this.#remedies, clock).start(kafka, { commitMs });

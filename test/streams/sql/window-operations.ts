@@ -87,7 +87,7 @@ export const windowOperations = windowKinds.flatMap((kind) =>
     inputs: ["stream"],
     output: "stream",
     waitsForTime: true,
-    waitsInProcess: aggregate.conditions !== undefined,
+
     sql: (context) => `
         WITH members(k, t, v, s, e) AS (${kind.members(context)})
         SELECT k, max(t), ${mixSql(aggregate.sql, mixSql("s", "e"))} FROM members GROUP BY k, s`,
