@@ -1,10 +1,12 @@
 /** Data for the page: figures from the topics, and the lag of each group. */
 import type { Kafka, TopicDescription } from "moldau/client";
+import type { WindowResult } from "moldau/streams";
 import type { Stage } from "./messages.ts";
 import { OrderSet } from "./order-set.ts";
 import { pause } from "./service.ts";
 import {
   allTopics,
+  dailyRevenue,
   driverLocations,
   fraudAlerts,
   inventory,
@@ -12,6 +14,7 @@ import {
   orders,
   payments,
   sales,
+  TIME_ZONE,
   unpaidOrders,
   unreadableOrders,
   unreadablePayments,
@@ -79,6 +82,8 @@ export interface View {
     readonly lags: Readonly<Record<string, number>>;
   }[];
   readonly sales: Sales | undefined;
+  /** The revenue since midnight, in cents. */
+  readonly today: { readonly revenue: number; readonly timeZone: string };
   readonly replays: readonly { readonly name: string; readonly sales: Sales }[];
   readonly feed: readonly FeedEntry[];
   /** The newest fraud alerts. */
@@ -101,6 +106,7 @@ export class ShopWindow {
   #brokers: readonly BrokerView[] = [];
   readonly #lagHistory: View["lagHistory"][number][] = [];
   readonly #sales = new Map<string, Sales>();
+  readonly #days = new Map<number, WindowResult<number | null>>();
   readonly #feed: FeedEntry[] = [];
   readonly #alerts: FraudAlert[] = [];
   readonly #unpaid = new OrderSet();
@@ -124,8 +130,10 @@ export class ShopWindow {
   }
 
   view(): View {
+    const atMs = Date.now();
+    const today = [...this.#days.values()].find(({ start, end }) => start <= atMs && atMs < end);
     return {
-      atMs: Date.now(),
+      atMs,
       stage: this.stage,
       check: {
         placed: this.#placed.size,
@@ -142,6 +150,7 @@ export class ShopWindow {
           : this.#brokers,
       lagHistory: this.#lagHistory,
       sales: this.#sales.get("live"),
+      today: { revenue: today?.value ?? 0, timeZone: TIME_ZONE },
       replays: [...this.#sales]
         .filter(([name]) => name !== "live")
         .map(([name, of]) => ({ name, sales: of })),
@@ -167,6 +176,7 @@ export class ShopWindow {
         unreadableOrders.name,
         unreadablePayments.name,
         sales,
+        dailyRevenue,
       ],
       { from: "earliest", onDecodeError: "skip", signal: this.#stopping },
     );
@@ -205,6 +215,9 @@ export class ShopWindow {
         case "shop.payments-unreadable":
           this.#unreadable++;
           this.#addToFeed(record, "stored an event that does not match its schema");
+          break;
+        case "shop.daily-revenue":
+          this.#days.set(record.value.start, record.value);
           break;
         case "shop.sales":
           if (record.value !== null) this.#sales.set(record.key ?? "", record.value);

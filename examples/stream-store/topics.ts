@@ -5,6 +5,7 @@
  * The names of topics, groups and transactional ids begin with `shop.`, so the shop can share a cluster with others.
  */
 import { json, topic } from "moldau/client";
+import type { WindowResult } from "moldau/streams";
 import { z } from "zod";
 
 export const regions = ["EU", "US", "Africa"] as const;
@@ -128,6 +129,16 @@ export const sales = topic("shop.sales", {
   partitions: 1,
 });
 
+/** The zone in which the shop's days begin and end. */
+export const TIME_ZONE = "Europe/Prague";
+
+/** Each change of the revenue of a day, in cents. */
+export const dailyRevenue = topic("shop.daily-revenue", {
+  key: "string",
+  value: json<WindowResult<number | null>>(),
+  partitions: 1,
+});
+
 /** Position of a driver on a map of 1000 by 400. */
 export interface Location {
   readonly driver: string;
@@ -153,5 +164,6 @@ export const allTopics = [
   unreadableOrders,
   unreadablePayments,
   sales,
+  dailyRevenue,
   driverLocations,
 ] as const;

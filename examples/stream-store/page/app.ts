@@ -40,6 +40,7 @@ interface View {
     readonly lags: Readonly<Record<string, number>>;
   }[];
   readonly sales?: Sales;
+  readonly today: { readonly revenue: number; readonly timeZone: string };
   readonly replays: readonly { readonly name: string; readonly sales: Sales }[];
   readonly feed: readonly {
     readonly atMs: number;
@@ -226,6 +227,8 @@ function show(view: View): void {
   showBrokers(view.brokers, stage?.broker === "up" && view.brokers.length > 1);
   showPartitions(groups.find(({ group }) => group === "payments"));
   drawLag(view.lagHistory);
+  byId("today").textContent = money.format(view.today.revenue / 100);
+  byId("time-zone").textContent = view.today.timeZone;
   if (view.sales !== undefined) showSales(view.sales, view.replays);
   byId("feed").replaceChildren(
     ...view.feed.map(({ topic, text }) =>

@@ -16,10 +16,12 @@ const WAIT_MS = 120_000;
 let store: ChildProcess;
 let browser: Browser;
 let page: Page;
+const dates = new Intl.DateTimeFormat("en", { timeZone: "Europe/Prague" });
+const firstDay = dates.format();
 const problems: string[] = [];
 
 /** Of all topics of the shop. */
-const PARTITIONS = 23;
+const PARTITIONS = 24;
 
 before(async () => {
   const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
@@ -86,6 +88,10 @@ test("an order is accepted, paid, shipped and counted, and a suspicious one is l
   );
   await eventually(nodeClock, "it is shipped", async () => (await numberOf("shipped")) > 0);
   await eventually(nodeClock, "it is counted", async () => (await numberOf("counted")) > 0);
+  await eventually(nodeClock, "all revenue is of today, unless midnight has passed", async () => {
+    const [all, today] = await page.locator("#revenue, #today").allInnerTexts();
+    return today === all || dates.format() !== firstDay;
+  });
 });
 
 test("without payments orders go on and only their lag grows; then it catches up", async () => {
