@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
 import { readManifest, writeManifest } from "../../../src/streams/manifest/manifest-topic.ts";
 import { prepareProgram } from "../../../src/streams/manifest/prepare.ts";
+import { SourceWatch } from "../../../src/streams/placement/source-watch.ts";
 import { SETTINGS } from "../../../src/streams/manifest/topic-settings.ts";
 import { startStreams } from "../../../src/streams/runtime/start.ts";
 import { counts, Parts, sharedKit, textTopic, type Build } from "./parts.fixture.ts";
@@ -260,4 +261,41 @@ test("a manifest is written only over its predecessor, and its loss is noticed",
   });
   const found = await findProgram(kafka.cluster, "lost");
   assert.deepEqual([found?.sources, found?.internalTopics], [["lost.in"], ["lost-n-changelog"]]);
+});
+
+test("no commit passes while another task has a misplaced key of a source that was empty", async () => {
+  await using parts = await Parts.open(kit, "gate", 2);
+  const declared = parts.plan((app, source) =>
+    app.stream(source).keyBy("by", String).lookup(app.table(source)),
+  );
+  const program = await prepareProgram(parts.kafka, declared);
+  const watch = new SourceWatch(parts.context(program.plan), () => 2);
+  const outdated = { name: "PlanOutdated", source: "gate.in" };
+  await watch.beforeCommit([]);
+  await assert.rejects(
+    watch.beforeCommit([{ topic: "gate.in", hasMisplacedKeys: true }]),
+    outdated,
+  );
+  await parts.write(["a", "b", "c", "d", "e"]);
+  await assert.rejects(watch.beforeCommit([]), outdated);
+  await prepareProgram(parts.kafka, declared);
+  await assert.rejects(program.check(), { name: "PlanOutdated", source: undefined });
+});
+
+test("a new join is refused if its table has rows that another partitioner has placed", async () => {
+  await using parts = await Parts.open(kit, "placed", 2);
+  await parts.write(["a", "b", "c", "d", "e"]);
+  const running = await startStreams(
+    parts.plan((app, source) => app.table(source)),
+    parts.kafka,
+  );
+  await kit.pause(1_000);
+  await running.close();
+  const joined = parts.plan((app, source) =>
+    app.stream(source).keyBy("by", String).lookup(app.table(source)),
+  );
+  await assert.rejects(
+    prepareProgram(parts.kafka, joined),
+    changed(/another partitioner/, /streams reset/),
+  );
 });

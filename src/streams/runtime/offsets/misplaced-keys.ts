@@ -9,7 +9,7 @@ import { decodeMetadata } from "./offset-metadata.ts";
 const REFRESH_MS = 1_000;
 
 /**
- * Tracks the sources with keys that murmur2 would put in another partition. A query would ask the wrong task
+ * Tracks the sources with keys that murmur2 would put in another partition. A query must ask all tasks
  * for such keys.
  */
 export class MisplacedKeys {

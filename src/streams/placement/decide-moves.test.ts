@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { topic } from "../../client/topics/topic.ts";
+import { planOf, streams } from "../app.ts";
+import { decideManifest } from "../manifest/decide-manifest.ts";
+import { a, b } from "../task/task.fixture.ts";
+import { testStreams } from "../testing/test-streams.ts";
+import type { Sources } from "../topology/api.ts";
+import { moveName, withMoves } from "../topology/moved-sources.ts";
+import type { Plan } from "../topology/plan.ts";
+import { decideMoves, type SourceFacts } from "./decide-moves.ts";
+import type { Partitioner } from "./partitioner-sample.ts";
+
+function plan(build: (app: Sources) => unknown): Plan {
+  const app = streams("app");
+  build(app);
+  return planOf(app);
+}
+
+function after(earlier: Plan, misplaced: string[] = []): Partial<SourceFacts> {
+  const topics = new Map(["a", "b"].map((name) => [name, { topic: name, partitions: 3 }]));
+  return {
+    previous: decideManifest(earlier, { previous: undefined, topics, nowMs: 0 }),
+    misplaced,
+  };
+}
+
+const withJsonKeys = (name: string) => topic(name, { key: "json", value: "string" });
+const table = plan((app) => app.table(b));
+const lookup = plan((app) => app.stream(a).lookup(app.table(b)));
+const rekeyed = plan((app) => app.stream(a).keyBy("k", String).lookup(app.table(b)));
+const json = plan((app) => app.table(withJsonKeys("a")).join("j", app.table(withJsonKeys("b"))));
+const moved = withMoves(lookup, [{ topic: "b", partitions: 3, isCanonical: false }]);
+const sixIn = (wide: string) => ({ partitionsOf: (name: string) => (name === wide ? 6 : 3) });
+
+const cases: [
+  string,
+  Plan,
+  a: Partitioner,
+  b: Partitioner,
+  Partial<SourceFacts>,
+  decision: string,
+][] = [
+  ["no join", table, "unknown", "crc32", {}, ""],
+  ["no sign of a difference", lookup, "murmur2", "unknown", {}, "watch a, watch b"],
+  ["producers that agree", lookup, "custom", "custom", {}, ""],
+  ["two producers of each topic", lookup, "mixed", "mixed", {}, "a.moved 3, b.moved 3"],
+  ["an empty partner", lookup, "unknown", "crc32", {}, "b.moved 3, watch a"],
+  ["a new key", rekeyed, "crc32", "crc32", {}, "b.moved 3"],
+  ["two counts", lookup, "murmur2", "murmur2", sixIn("a"), "b.moved 6, watch a"],
+  ["a wider topic that moves anyway", lookup, "crc32", "murmur2", sixIn("a"), "a.moved 3, watch b"],
+  [
+    "a table with rows",
+    lookup,
+    "murmur2",
+    "murmur2",
+    { ...after(table), ...sixIn("a") },
+    "a.moved 3, watch b",
+  ],
+  ["a table that has grown", lookup, "murmur2", "custom", { ...after(lookup), ...sixIn("b") }, ""],
+  ["rows that producers have placed", lookup, "unknown", "crc32", after(lookup, ["b"]), ""],
+  ["an earlier move", lookup, "murmur2", "murmur2", after(moved), "b.moved 3, watch a"],
+  ["an earlier move without its join", table, "unknown", "unknown", after(moved), "b.moved 3"],
+  ["new JSON keys", json, "murmur2", "crc32", {}, "a.moved-canonical 3, b.moved-canonical 3"],
+  ["stored JSON keys", json, "murmur2", "crc32", after(json), "b.moved 3, watch a"],
+];
+
+for (const [name, declared, first, second, facts, decision] of cases) {
+  test(`with ${name}, the decision is "${decision}"`, () => {
+    const partitioners = new Map(Object.entries({ a: first, b: second }));
+    const { moves, watched } = decideMoves(declared, {
+      partitionsOf: () => 3,
+      partitioners,
+      ...facts,
+    });
+    const parts = [
+      ...moves.map((move) => `${moveName(move)} ${move.partitions}`),
+      ...watched.map((source) => `watch ${source}`),
+    ];
+    assert.equal(parts.sort().join(", "), decision);
+  });
+}
+
+test("a reset still knows that a moved source is a table", () => {
+  assert.partialDeepStrictEqual(after(moved).previous, { tableSources: ["b"] });
+});
+
+test("a moved stream keeps the instances of its codec, and its other branches read the source", async () => {
+  const value = {
+    name: "url",
+    encode: (text: string) => Buffer.from(text),
+    decode: (bytes: Buffer) => Promise.resolve(new URL(String(bytes))),
+  };
+  const links = topic("links", { key: "string", value });
+  const app = streams("app");
+  const seen: unknown[] = [];
+  app.stream(links).forEach((_, meta) => seen.push(meta.topic));
+  app
+    .stream(links)
+    .map(({ pathname }) => pathname)
+    .lookup(app.table(b))
+    .forEach((pair) => seen.push(pair));
+  const driver = testStreams(app, { partitions: { links: 2, b: 3 } });
+  await driver.send(b, { key: "k", value: "row" });
+  await driver.send(links, { key: "k", value: "file:///path" });
+  assert.deepEqual(seen, ["links", ["/path", "row"]]);
+});
