@@ -115,6 +115,7 @@ export class Process extends TimedOperator {
     if (!this.place.order.feedsStrictSorter) return;
     const due = this.store.firstDue(Number.MAX_SAFE_INTEGER)?.due ?? Number.MAX_SAFE_INTEGER;
     this.bounds.limit = Math.min(this.bounds.limit, Math.floor(due / 2));
+    this.holdWallTimers(this.bounds, this.firstDueTime);
   }
 
   override firstDue(): Row | undefined {
@@ -127,7 +128,10 @@ export class Process extends TimedOperator {
   #firstDueUpTo(time: number): Row | undefined {
     const { task, store } = this;
     const row = store.firstDue(recordDue(time));
-    const readUpTo = Math.max(time, Math.min(task.readUpToWallMs, this.bounds.drained));
+    const readUpTo = Math.max(
+      time,
+      Math.min(task.readUpToWallMs, this.place.inputs[0]!.bounds.drained),
+    );
     const timer = this.#shared.wallTimers?.firstDue(readUpTo);
     if (timer === undefined || timer.due > task.clock.nowMs()) return row;
     if (row !== undefined && row.due < timerDue(timer.due)) return row;

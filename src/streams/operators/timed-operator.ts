@@ -3,7 +3,7 @@ import type { Row, Store } from "../state/state.ts";
 import { decodeItem, Item } from "./item.ts";
 import { Operator, type Job, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
-import { StreamTime } from "./stream-time.ts";
+import { StreamTime, type OutputBounds } from "./stream-time.ts";
 import { findBypassedTimers, type TimerStep } from "./upstream-timers.ts";
 
 /** The largest sequence number in a slot. */
@@ -89,13 +89,19 @@ export abstract class TimedOperator extends Operator {
     operator.sourceClock = -1;
     if (!place.feedsTime && !place.order.feedsSorter) return;
     const { closedUpTo, limit, graceMs } = this.time;
-    const isEmpty = this.store.firstDue(Number.MAX_SAFE_INTEGER) === undefined;
+    const due = this.store.firstDue(Number.MAX_SAFE_INTEGER)?.due ?? Infinity;
     const earliest = Math.max(-1, this.earliestResult(closedUpTo));
     // A finite limit tells the receivers of a repartition that results can be held back.
     const earliestNew = Math.min(this.earliestResult(limit - graceMs), Number.MAX_SAFE_INTEGER);
-    bounds.limit = isEmpty ? Math.max(earliest, earliestNew) : earliest;
+    bounds.limit = due === Infinity ? Math.max(earliest, earliestNew) : earliest;
     bounds.reached = earliest;
     bounds.drained = this.bounds.drained;
+    if (place.order.feedsStrictSorter) this.holdWallTimers(bounds, due + graceMs);
+  }
+
+  /** A live program emits a due result within `idleMs`, so later wall-clock timers must not overtake it. */
+  protected holdWallTimers(bounds: OutputBounds, dueTime: number): void {
+    bounds.drained = Math.min(bounds.drained, dueTime + this.task.idleMs);
   }
 
   /** The smallest time of a result that can be emitted once the step is closed up to this time. */

@@ -40,7 +40,8 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
       ? waitsForResults(step)
       : inOrder && step.traits.emits === "mixed" && step.feedsTime,
   );
-  const feedingStrict = reachable(waiting, allInputsOf);
+  const withTimers = steps.filter(({ variant }) => inOrder && variant?.hasOnTimer);
+  const feedingStrict = reachable([...waiting, ...withTimers].flatMap(allInputsOf), allInputsOf);
   // The lookups that `idleMs` makes wait must not rename the stores of the others.
   const isOptional = (step: Step): boolean => !waitsOnRequest(step) && !lacksOrder(step, unordered);
   return new Map(
@@ -74,7 +75,7 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
           step.inOrder === undefined &&
           !waitsForResults(step) &&
           step.inputs.slice(1).some(hasDelayedResults),
-        goesByTime: goesByTime(step, sorted.includes(step)),
+        goesByTime: goesByTime(step, sorted.includes(step) && !isOptional(step)),
       },
     ]),
   );
@@ -181,11 +182,8 @@ function planSortedSides(
     const isAwaited = waitsForResults && hasDelayedResults(input) && !(isStrict && side === 0);
     if (findBackingTable(input) !== undefined)
       return { kind: step.traits.usesTime ? "versioned" : "table", codec, isAwaited };
-    return {
-      kind: unordered.has(input) || isStrict || isAwaited ? "unordered" : "ordered",
-      codec,
-      isAwaited,
-    };
+    const isMixed = step.inOrder === true || (waitsForResults && hasDelayedResults(input));
+    return { kind: isMixed || unordered.has(input) ? "unordered" : "ordered", codec, isAwaited };
   });
 }
 

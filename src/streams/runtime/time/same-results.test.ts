@@ -165,3 +165,18 @@ test("a record that finds a newer row in a global table is counted as late", asy
     [1],
   );
 });
+
+test("on a backlog, a wall-clock timer waits for the windows that idleMs had closed before its time", async () => {
+  const app = streams("app", { idleMs: 1_000 });
+  const windows = orders(app)
+    .window(tumbling({ sizeMs: 1_000, graceMs: 0 }))
+    .count("w");
+  deadline(windows.final().map(({ start }) => (start === START_MS ? "x" : "paid"))).to(out);
+  const run = testStreams(app, { startMs: START_MS + MONTH_MS });
+  await run.send(
+    a,
+    ...[0, 1_000].map((ms) => ({ key: "k", value: "x", timestamp: START_MS + ms })),
+  );
+  await run.advance(1_000);
+  assert.deepEqual(await written(run), []);
+});
