@@ -25,6 +25,8 @@ const names = {
   cardPayments: payments,
   revenuePerMinute: results,
   unpaidOrders: results,
+  oldOrders: declare("old-orders"),
+  hourlyRevenue: results,
   scoredPayments: results,
   visits: orders,
   pageStatistics: results,
@@ -140,4 +142,43 @@ test("three lines load a compacted topic", async () => {
   );
   const code = `${markedBlock("streams-table")}\nreturn running.get(table, "Kettle").finally(() => running.close());`;
   assert.equal(await runWith({ streams, kafka, prices }, code), 12);
+});
+
+test("the recipe reports the same unpaid orders live and from a backlog", async () => {
+  for (const isLive of [true, false]) {
+    const driver = await driverOf("streams-not-paid");
+    const write = async (): Promise<void> => {
+      await driver.send(orders, order("paid", 0), order("overdue", 1), order("never", 2));
+      await driver.send(payments, order("paid", 900_000), order("overdue", 900_002));
+    };
+    await (isLive ? write() : driver.backlog(write));
+    await driver.advance(71_000);
+    assert.deepEqual(
+      (await driver.read(results)).map(({ key }) => key),
+      ["overdue", "never"],
+    );
+  }
+});
+
+test("imported history counts once, although newer orders were written before it", async () => {
+  const driver = await driverOf("streams-history");
+  const [first, second, both, live] = [1, 2, 30, 31].map((hour) =>
+    order(`o${hour}`, hour * 3_600_000, hour),
+  );
+  const history = [both!, first!, second!].map(({ value }) => value);
+  const sendAll = (to: typeof orders, records: { key: string; value: unknown }[]) =>
+    driver.send(to, ...records);
+  await driver.backlog(async () => {
+    await driver.send(orders, both!, live!);
+    await runWith(
+      { ...names, history, kafka: { producer: () => ({ sendAll }) } },
+      markedBlock("streams-history-import"),
+    );
+  });
+  await driver.advance(7_200_000);
+  const hours = [1, 2, 30, 31].map((hour) => [
+    "EU",
+    { start: hour * 3_600_000, end: (hour + 1) * 3_600_000, value: hour },
+  ]);
+  assert.deepEqual([await resultsOf(driver), driver.dropped], [hours, []]);
 });

@@ -206,7 +206,7 @@ export interface Stream<K, V> {
    * Pairs each record with the row of its key. A record can wait `graceMs` for the rows of a versioned table.
    * With `keepRows`, it finds its row even if the table's time gets more than `historyMs` ahead meanwhile.
    * With `inOrder`, results that come later, such as closed windows, find the row of their own time in any
-   * table.
+   * table. Its default is that of the program.
    */
   lookup<R>(
     table: Table<NonNullable<K>, R>,
