@@ -1,5 +1,6 @@
 import { command } from "./command-spec.ts";
 import { groupDelete, groupDescribe, groupList, groupReset } from "./group.ts";
+import { texts } from "./option.ts";
 
 // These commands have the arguments and options of those for groups of every type.
 
@@ -26,14 +27,23 @@ export const streamsDescribe = command({
 export const streamsReset = command({
   ...groupReset,
   name: "streams reset",
+  options: {
+    step: texts({
+      takes: "name",
+      about: "rebuild only this step of a moldau/streams program and the steps that depend on it",
+    }),
+    ...groupReset.options,
+  },
   about: "Move the committed offsets of a stream program, and delete its internal topics",
   details:
     "The program must be stopped. It starts without state: the topics that were created for it are deleted. " +
     "moldau group reset keeps them. A program of moldau/streams reads its tables from the beginning, unless --topic " +
-    "names them. If its reset is interrupted, it does not start until you have repeated the command.",
+    "names them. With --step, its other steps keep their state. The plan names each state that the remaining input " +
+    "cannot rebuild. If its reset is interrupted, it does not start until you have repeated the command.",
   examples: [
     ["moldau streams reset word-count --to earliest --dry-run", "show what is reset and deleted"],
     ["moldau streams reset word-count --to current", "only delete the internal topics"],
+    ["moldau streams reset shop --step revenue --to earliest", "compute one total again"],
   ],
 });
 

@@ -333,7 +333,7 @@ test("a manifest without the sides of a join gets them at the next start", () =>
 test("a manifest of a newer version, of another program or with damage is refused", () => {
   const text = encodeManifest(sales, start(sales));
   assert.throws(
-    () => decodeManifest("shop", Buffer.from(text.replace('"version":2', '"version":3'))),
+    () => decodeManifest("shop", Buffer.from(text.replace('"version":2', '"version":4'))),
     /newer version/,
   );
   for (const wrong of [

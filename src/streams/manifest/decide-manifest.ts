@@ -15,6 +15,7 @@ import { isSorterStore } from "./sorter-stores.ts";
 import { refuseChangedViews, refuseDetachedTables } from "./derived-tables.ts";
 import { withLineage } from "./lineage.ts";
 import { keepsKeyBytes } from "./moved-state.ts";
+import { REBUILDS_VERSION } from "../../client/admin/stream-programs/rebuild-format.ts";
 
 const FORMER_LAYOUTS_MAX = 20;
 
@@ -84,7 +85,7 @@ export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
   );
   const version = requiredVersion([...topics, ...suspended]);
   return {
-    version,
+    version: plan.rebuilt === undefined ? version : Math.max(version, REBUILDS_VERSION),
     revision,
     layout,
     formerLayouts,

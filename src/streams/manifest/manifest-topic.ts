@@ -2,6 +2,8 @@ import {
   LAST_RESET_KEY,
   MANIFEST_KEY,
   RESET_KEY,
+  resetCommand,
+  resettingStepsIn,
 } from "../../client/admin/stream-programs/find-programs.ts";
 import { latestValues } from "../../client/admin/stream-programs/latest-values.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
@@ -42,7 +44,7 @@ export async function readManifest({
     await deadline.wait(pauseMs);
   const values = await latestValues(kafka.cluster, topic, Infinity, callOptions(deadline));
   if (values.has(RESET_KEY)) {
-    const remedy = `Wait for it to end. If it was interrupted, run \`moldau streams reset ${plan.name}\` again with the same options.`;
+    const remedy = `Wait for it to end. If it was interrupted, run \`${resetCommand(plan.name, resettingStepsIn(values))}\` again with the same options.`;
     throw refusal("PROGRAM_RESET", `a reset of the program "${plan.name}" has not ended`, remedy);
   }
   const value = values.get(MANIFEST_KEY);

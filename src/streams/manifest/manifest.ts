@@ -7,6 +7,13 @@ import { declareData } from "../../client/options/options.ts";
 import type { StepSettings } from "../topology/description.ts";
 import type { Plan } from "../topology/plan.ts";
 import { refusal } from "./refusal.ts";
+import {
+  outlineStep,
+  REBUILDS_VERSION,
+  rebuildsField,
+  type OutlineStep,
+  type Rebuilds,
+} from "../../client/admin/stream-programs/rebuild-format.ts";
 
 /** Increment it when an older version of Moldau would misread the manifest or the topics that it lists. */
 const MANIFEST_VERSION = 2;
@@ -73,6 +80,10 @@ export interface Manifest {
   readonly topics: readonly InternalTopic[];
   readonly retired: readonly RetiredTopic[];
   readonly suspended: readonly SuspendedTopic[];
+  /** The steps of the version that has started last. Older manifests lack them. */
+  readonly steps?: readonly OutlineStep[] | undefined;
+  /** Present after a reset of single steps. */
+  readonly rebuilds?: Rebuilds | undefined;
 }
 
 export type ManifestChange = Readonly<Record<"previous" | "next", Manifest>>;
@@ -107,6 +118,8 @@ const body = declareData({
   topics: listOf(declareData(internal)).required(),
   retired: listOf(declareData({ ...internal, retiredMs: offset().required() })).required(),
   suspended: listOf(declareData({ ...internal, offsetSums })).or([]),
+  steps: listOf(outlineStep),
+  rebuilds: rebuildsField,
 });
 
 export function encodeManifest(plan: Plan, manifest: Manifest): string {
@@ -123,7 +136,7 @@ export function encodeManifest(plan: Plan, manifest: Manifest): string {
 
 export function decodeManifest(program: string, value: Buffer): Manifest {
   const found = dataIn(value, header);
-  if (found !== undefined && found.version > MANIFEST_VERSION) {
+  if (found !== undefined && found.version > Math.max(MANIFEST_VERSION, REBUILDS_VERSION)) {
     throw refusal(
       "MANIFEST_UNREADABLE",
       `a newer version of Moldau has written the state of "${program}"`,

@@ -8,6 +8,8 @@ export interface Preparation {
   readonly plan: Plan;
   readonly deadline: Deadline;
   readonly replicationFactor: number | undefined;
+  /** Whether the instance is already running. */
+  readonly isCheck?: boolean;
   readonly acceptOffsets?: boolean | undefined;
   /** A source in which a task has found a key that murmur2 puts into another partition. */
   readonly misplacedSource?: string | undefined;

@@ -32,6 +32,8 @@ import { deleteRetired, superseded, verifyFirstStart, verifyUpgrade } from "./up
 import { refuseLostManifest } from "./lost-manifest.ts";
 import { decideMessageLimits, raiseMessageLimits } from "./message-limits.ts";
 import { readGroup, sumOffsets } from "./program-group.ts";
+import { outlineOf } from "../rebuild/rebuilt-plan.ts";
+import { withoutPassedOffsets } from "../rebuild/skipped-input.ts";
 
 /** Long enough for the coordinator to abort the transaction of an instance that crashed. */
 const TIMEOUT_MS = 120_000;
@@ -81,7 +83,11 @@ export async function prepareProgram(
     // Validate the plan first, so that a program that can never start creates no topics.
     decideManifest(withMoves(declared, moves), { previous: undefined, topics, nowMs: 0 });
     const stored = await openOwnTopics(first);
-    const plan = await placeSources(first, stored, topics);
+    const plan = await placeSources(
+      first,
+      await withoutPassedOffsets(first, stored, topics),
+      topics,
+    );
     const preparation = { ...first, plan };
     await createDeadLetterTopics(preparation);
     const manifest = await agree(preparation, stored, topics);
@@ -202,7 +208,7 @@ export class PreparedProgram {
    * @throws ProgramRefused if this instance must stop
    */
   async check(): Promise<void> {
-    const preparation = this.#begin();
+    const preparation = { ...this.#begin(), isCheck: true };
     const { name } = this.#plan;
     const joinTopicIds = ({ topics }: Manifest): string =>
       topics.map(({ topicId }) => topicId).join();
@@ -314,12 +320,16 @@ async function recordPlan(
     ...retired,
     ...(await findExpectedTopics(preparation, listed)),
   ]);
-  const next = decideManifest(plan, {
+  const decided = decideManifest(plan, {
     previous,
     topics,
     nowMs: Math.floor(deadline.clock.nowMs()),
     offsetSums: sumOffsets(group?.offsets ?? []),
   });
+  // Only a start records these, or versions that run side by side would overwrite each other at each check.
+  const next = preparation.isCheck
+    ? { ...decided, steps: previous?.steps, rebuilds: previous?.rebuilds }
+    : { ...decided, steps: outlineOf(plan), rebuilds: plan.rebuilt?.rebuilds };
   if (previous !== undefined && isSameManifest(previous, next)) return previous;
   if (previous === undefined) await refuseLostManifest(preparation, next);
   await refuseTaken(

@@ -39,7 +39,8 @@ export function startOverRemedy(plan: Plan, step: string): string {
   const way = isFromTable
     ? "load the table again"
     : `give the step a new name and pass \`dropped: ["${step}"]\`, so that it starts empty`;
-  return `${way}. ${resetRemedy(plan.name)}`;
+  const declared = plan.rebuilt === undefined ? step : step.replace(/\.copy\d+$/, "");
+  return `${way}. ${resetRemedy(plan.name)} With \`--step ${declared}\`, the steps that do not depend on it keep their state.`;
 }
 
 export function changelogLoss(program: string, task: { readonly id: string }): MoldauError {

@@ -143,7 +143,13 @@ async function verifyNewTables(
     ...newTablesOf(next, [...previous.topics, ...resumed]),
   ])) {
     const isBeingRead = isRunning && previous.inputs.some((input) => input.topic === topic);
-    if (!isBeingRead && !(await hasPassedRecords(preparation, topic))) continue;
+    // A reset has chosen the offsets of a table that it rebuilds.
+    if (previous.rebuilds?.steps.some((step) => step.name === topic) === true) continue;
+    const isSkipped = next.rebuilds?.generations.some(({ from }) =>
+      from.some((place) => place.topic === topic),
+    );
+    if (!isBeingRead && isSkipped !== true && !(await hasPassedRecords(preparation, topic)))
+      continue;
     throw refusal(
       "TOPOLOGY_CHANGED",
       `the new table "${topic}" would lack the records that the program has already read from that topic`,

@@ -70,6 +70,8 @@ export interface Place {
   /** Whether a downstream step depends on stream time, in this stage or another. */
   readonly feedsTime: boolean;
   readonly order: StepOrder;
+  /** The topic of the step. The copy of a repartition has its own. */
+  readonly topic?: string | undefined;
 }
 
 /** Work that succeeds or is undone as a whole. */
@@ -91,6 +93,8 @@ export interface Edge {
   readonly operator: Operator;
   /** Which of the operator's inputs this is. */
   readonly side: number;
+  /** Whether the operator has processed the item before the program was rewound to rebuild other steps. */
+  readonly skips?: ((item: Item, side: number) => boolean) | undefined;
 }
 
 /** A step in one task. The base class passes records and time on unchanged. */
@@ -145,8 +149,8 @@ export class Operator {
   /** A callback may change its value in place, so each branch but the last gets a copy. */
   protected forward(item: Item, edges: readonly Edge[] = this.edges): void {
     for (let at = 0; at < edges.length; at++) {
-      const { operator, side } = edges[at]!;
-      if (operator.isBypassed) continue;
+      const { operator, side, skips } = edges[at]!;
+      if (operator.isBypassed || skips?.(item, side) === true) continue;
       operator.counters.records++;
       this.task.current = operator;
       operator.receive(at === edges.length - 1 ? item : this.#copyItem(item), side);

@@ -41,7 +41,7 @@ export function storedMoves(plan: Plan, manifest: SourceFacts["previous"]): Sour
     .flatMap(({ name: topic }) => {
       const found = manifest?.topics.find(({ format }) => format["moves"] === topic);
       if (found === undefined) return [];
-      const isCanonical = found.name === moveName({ topic, isCanonical: true });
+      const isCanonical = found.name.startsWith(moveName({ topic, isCanonical: true }));
       return { topic, isCanonical, partitions: found.partitions };
     });
 }

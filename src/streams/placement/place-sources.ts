@@ -7,6 +7,7 @@ import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
 import { decideMoves, joinedGroups, storedMoves } from "./decide-moves.ts";
 import { deviates, samplePartitioner, type Partitioner } from "./partitioner-sample.ts";
+import { withRebuilds } from "../rebuild/rebuilt-plan.ts";
 
 /** An unavailable partition must not fail the start. `SourceWatch` takes the sample later. */
 const SAMPLE_MS_MAX = 15_000;
@@ -39,7 +40,7 @@ export async function placeSources(
     misplaced: offsets.flatMap(({ topic, metadata }) => (metadata?.misplaced ? topic : [])),
   });
   return {
-    ...withMoves(declared, moves),
+    ...withRebuilds(withMoves(declared, moves), previous),
     watched: watched.map((topic) => ({
       topic,
       isConfirmed: partitioners.get(topic) === "murmur2",
@@ -81,5 +82,6 @@ export async function confirmMoves(
 /** Whether a manifest is that of the same program, apart from its moves. */
 export function isSameProgram(plan: Plan, manifest: Manifest): boolean {
   const declared = plan.moved?.declared ?? plan;
-  return layoutOf(withMoves(declared, storedMoves(declared, manifest))) === manifest.layout;
+  const moved = withMoves(declared, storedMoves(declared, manifest));
+  return layoutOf(withRebuilds(moved, manifest)) === manifest.layout;
 }

@@ -9,6 +9,7 @@ import type { InstanceView, TaskView } from "../runtime/view.ts";
 import type { StepDescription } from "../topology/description.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import { StepError } from "../task/failure.ts";
+import { rebuildEndOf } from "../rebuild/skipped-input.ts";
 
 const MESSAGE_LENGTH_MAX = 2_000;
 const UNCOUNTED = { records: 0, late: 0, skipped: 0, failed: 0 } as const;
@@ -70,13 +71,14 @@ export function buildInstanceStatus(
     atMs: nowMs,
     phase,
     endpoint: active && view.ownerOf(active.stage, active.partition)?.endpoint,
-    tasks: tasks.map(({ stage, partition, role, restoreLag, streamTime, heldBackBy }) => ({
+    tasks: tasks.map(({ stage, partition, role, restoreLag, streamTime, heldBackBy, inputs }) => ({
       stage,
       partition,
       role,
       restoreLag,
       ...(streamTime !== undefined && streamTime >= 0 && { streamTime }),
       ...(heldBackBy && { heldBackBy }),
+      ...rebuildLagOf(plan, inputs),
     })),
     programTasks: plan.stages.reduce((sum, { name }) => sum + view.tasksOf(name), 0),
     steps,
@@ -91,6 +93,17 @@ export function describeFailure(error: unknown, nowMs: number): StreamFailure {
     ...(error instanceof MoldauError && { code: error.code, remedy: error.remedy }),
     ...(error instanceof StepError && { step: error.step, recordId: error.recordId }),
   };
+}
+
+function rebuildLagOf(
+  plan: StatusView["plan"],
+  inputs: TaskView["inputs"],
+): { rebuildLag?: number } {
+  const rebuildLag = inputs.reduce(
+    (sum, input) => sum + Math.max(0, rebuildEndOf(plan, input) - (input.committedOffset ?? 0)),
+    0,
+  );
+  return rebuildLag === 0 ? {} : { rebuildLag };
 }
 
 function topicLag(tasks: readonly TaskView[], topic: string): number | undefined {

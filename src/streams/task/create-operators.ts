@@ -15,18 +15,21 @@ export function createOperators(
 ): Map<Step, StepOperators> {
   const created = new Map<Step, StepOperators>();
   for (const step of steps) {
-    const { id, key: keyCodec, feedsTime, order } = step;
+    const { id, key: keyCodec, feedsTime, order, topic, skips } = step;
     const inputs = step.inputs.flatMap((input) => created.get(input)?.operator ?? []);
-    const place: Place = { task, id, inputs, keyCodec, feedsTime, order };
-    const sorter = order.sorter && connected(new Sorter(place, order.sorter));
-    const operator = connected(step.create({ ...place, inputs: sorter?.outputs ?? inputs }));
+    const place: Place = { task, id, inputs, keyCodec, feedsTime, order, topic };
+    const sorter = order.sorter && connected(new Sorter(place, order.sorter), skips);
+    const operator = connected(
+      step.create({ ...place, inputs: sorter?.outputs ?? inputs }),
+      sorter ? undefined : skips,
+    );
     created.set(step, { operator, sorting: sorter ? [sorter, ...sorter.outputs] : [] });
   }
   return created;
 }
 
-function connected<T extends Operator>(operator: T): T {
-  operator.place.inputs.forEach((input, side) => input.connect({ operator, side }));
+function connected<T extends Operator>(operator: T, skips: Step["skips"]): T {
+  operator.place.inputs.forEach((input, side) => input.connect({ operator, side, skips }));
   return operator;
 }
 

@@ -1,5 +1,5 @@
 import { checkTopicName, type AnyTopic } from "../../client/topics/topic.ts";
-import type { Operator, Place } from "../operators/operator.ts";
+import type { Edge, Operator, Place } from "../operators/operator.ts";
 import type { Route } from "../operators/repartition.ts";
 import type { AnyCodec, RowCodec } from "../operators/row-codec.ts";
 import { Receiver } from "../operators/source.ts";
@@ -59,6 +59,7 @@ export interface NewStep {
 export interface Step extends NewStep {
   readonly id: string;
   readonly traits: StepTraits;
+  readonly skips?: Edge["skips"];
   feedsTime: boolean;
   /** The step's role in ordering. It is set when the program is compiled. */
   order: StepOrder;
@@ -113,7 +114,7 @@ export class Graph {
     const remote = this.add({
       ...sender,
       topic,
-      create: (place) => create(place, { topic, key, codec: value }),
+      create: (place) => create(place, { topic: place.topic ?? topic, key, codec: value }),
     });
     const format = { value: value.name };
     return this.add({

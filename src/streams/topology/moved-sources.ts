@@ -67,7 +67,7 @@ function addMove(
     key,
     topic: route.topic,
     partitions: move.partitions,
-    create: (place) => new MovedSender(place, route, move.isCanonical),
+    create: (place) => new MovedSender(place, { ...route, topic: place.topic! }, move.isCanonical),
   });
   const all = graph.add({
     kind: "receive",

@@ -5,6 +5,7 @@ import type { RowAddress, StoreSpec } from "../state/state.ts";
 import type { StepKind, StepSettings, TopologyDescription } from "./description.ts";
 import type { Step } from "./graph.ts";
 import type { StreamsOptions } from "./options.ts";
+import type { OutlineStep, Rebuilds } from "../../client/admin/stream-programs/rebuild-format.ts";
 
 /** A store of each task of a stage. */
 export interface StorePlan {
@@ -97,6 +98,8 @@ export interface Plan {
   readonly moved?: { readonly declared: Plan; readonly moves: readonly SourceMove[] } | undefined;
   /** The joined sources that must move if murmur2 does not place a key, and whether a sample has shown murmur2. */
   readonly watched?: readonly { readonly topic: string; readonly isConfirmed: boolean }[];
+  /** Present after a reset of single steps. `outline` has the steps without their copies. */
+  readonly rebuilt?: { readonly outline: readonly OutlineStep[]; readonly rebuilds: Rebuilds };
   readonly stages: readonly StagePlan[];
   /** A stage with one input and one store for each global table. One task of each instance reads all its partitions. */
   readonly globals: readonly StagePlan[];

@@ -2,7 +2,7 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { carryOut, type Change } from "../change-plan.ts";
 import { topicDeletion } from "./internal-topics.ts";
 import type { Options } from "../../specs/command-spec.ts";
-import type { groupReset } from "../../specs/group.ts";
+import type { streamsReset } from "../../specs/streams.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { readInput } from "../../files/read-file.ts";
@@ -28,16 +28,26 @@ import {
   targetOf,
   wantedIn,
 } from "./group-reset.ts";
+import { findLosses } from "../../../client/admin/stream-programs/reset-losses.ts";
+import { planStepReset, resetSteps } from "../../../client/admin/stream-programs/reset-steps.ts";
+import { readStoredManifest } from "../../../client/admin/stream-programs/stored-manifest.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { describeStates } from "./reset-states.ts";
 
 /** `moldau streams reset`. */
 export function run(
   terminal: Terminal,
   [group = ""]: readonly string[],
-  options: Options<typeof groupReset>,
+  options: Options<typeof streamsReset>,
 ): Promise<ExitCode> {
   const target = targetOf(options, terminal.platform.clock.nowMs());
   return withCluster(terminal, options, async (cluster) => {
     const program = (await programsAmong(cluster, [group])).get(group);
+    if (program === undefined && options.step.length > 0)
+      throw usageProblem(
+        `${group} is not a program of moldau/streams, so --step does not apply`,
+        "moldau streams list shows the programs",
+      );
     return program === undefined
       ? resetGroup(terminal, options, cluster, group, target, "Streams")
       : moveProgram(terminal, options, cluster, program, target);
@@ -47,12 +57,12 @@ export function run(
 /** Resets a program of `moldau/streams`. */
 async function moveProgram(
   terminal: Terminal,
-  options: Options<typeof groupReset>,
+  options: Options<typeof streamsReset>,
   cluster: Cluster,
   program: FoundProgram,
   target: OffsetTarget | undefined,
 ): Promise<ExitCode> {
-  const { name, internalTopics } = program;
+  const { name } = program;
   const file = options["from-file"];
   const named = file === undefined ? [] : wantedIn(await readInput(terminal, file), file, name);
   if (file !== undefined && named.length === 0) throw noOffsets(file, name);
@@ -60,26 +70,39 @@ async function moveProgram(
     for (const place of await partitionsOf(cluster, options.topic))
       named.push({ ...place, target });
   }
-  const committed = await offsetsBeforeReset(cluster, program);
+  const part =
+    options.step.length === 0 ? undefined : await planStepReset(cluster, program, options.step);
+  const committed = part?.offsets ?? (await offsetsBeforeReset(cluster, program));
   const wishes = { committed, named, target: named.length === 0 ? target : undefined };
+  const sources = [...(part ?? program).sources, ...named.map(({ topic }) => topic)];
+  const wanted = await programTargets(cluster, program, wishes);
   const moves = await planOffsetMoves(
     cluster,
     committed,
-    await programTargets(cluster, program, wishes),
+    wanted.filter(({ topic }) => sources.includes(topic)),
   );
   if (!(await saveMoves(terminal, options, moves))) return ExitCode.failed;
   if (!options["dry-run"]) await refuseMembers(cluster, name);
+  const manifest = part?.manifest ?? (await readStoredManifest(cluster, name));
+  const states = describeStates(await findLosses(cluster, program, manifest, moves), part);
+  const topics = part?.deletedTopics ?? program.internalTopics;
+  const what =
+    part === undefined
+      ? `${name}, and delete its`
+      : `${part.rebuilt.join(", ")} of ${name}, and delete that`;
   return carryOut<Change>(terminal, options, {
     changes: [
       ...changesOf(name, moves, "reset"),
-      ...internalTopics.map(topicDeletion),
-      { kind: "group", name, action: "reset", differences: [] },
+      ...topics.map(topicDeletion),
+      ...states.changes,
+      { kind: "group", name, action: "reset", differences: [], note: states.note },
     ],
-    question: `Reset ${name}, and delete its state with ${countText(internalTopics.length, "internal topic")}?`,
+    question: `Reset ${what} state with ${countText(topics.length, "internal topic")}${states.although}?`,
     countsOffsets: true,
-    view: (wide) => movesTable(terminal, moves, wide) + deletionsText(internalTopics),
+    view: (wide) => movesTable(terminal, moves, wide) + deletionsText(topics) + states.plan,
     apply: async (open) => {
-      await resetProgram(cluster, program, moves);
+      if (part === undefined) await resetProgram(cluster, program, moves);
+      else await resetSteps(cluster, program, part, moves);
       return open.map(() => ({}));
     },
   });

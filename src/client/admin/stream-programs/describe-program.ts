@@ -35,7 +35,7 @@ export async function describeStreamProgram(
 
 export async function describeFound(
   cluster: Cluster,
-  { name, isResetting }: FoundProgram,
+  { name, isResetting, resettingSteps }: FoundProgram,
   call: CallOptions = {},
 ): Promise<StreamProgram> {
   const group = await groupOfProgram(cluster, name, call);
@@ -69,7 +69,7 @@ export async function describeFound(
     steps,
     figures: figuresOfAll(counted.map((status) => status?.figures ?? {})),
   };
-  return { ...program, health: decideHealth(program, newest) };
+  return { ...program, health: decideHealth(program, newest, resettingSteps) };
 }
 
 /** For lists, which one unreadable program must not break. Returns `undefined` if there is no such program. */

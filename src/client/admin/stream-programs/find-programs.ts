@@ -1,11 +1,12 @@
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { AuthorizationError } from "../../errors.ts";
-import { listOf, offset, oneOf, text, whole } from "../../options/kinds.ts";
+import { listOf, oneOf, text } from "../../options/kinds.ts";
 import { declareData } from "../../options/options.ts";
 import { listTopics } from "../describe-topics.ts";
 import type { PartitionOffset } from "../log-positions.ts";
 import { dataIn, latestValues } from "./latest-values.ts";
 import { manifestTopicOf, possiblePrograms } from "./program-names.ts";
+import { partitionOffset } from "./rebuild-format.ts";
 
 export const MANIFEST_FORMAT = "moldau-streams";
 export const MANIFEST_KEY = "manifest";
@@ -23,12 +24,7 @@ const manifest = declareData({
   tableSources: listOf(text()).or([]),
   internalTopics: listOf(text()).or([]),
 });
-const position = declareData({
-  topic: text().required(),
-  partition: whole().required(),
-  offset: offset().required(),
-});
-const reset = declareData({ before: listOf(position).required() });
+const reset = declareData({ before: listOf(partitionOffset).required(), steps: listOf(text()) });
 
 /** What the manifest topic says about a program. */
 export interface FoundProgram {
@@ -42,6 +38,8 @@ export interface FoundProgram {
   readonly isResetting: boolean;
   /** The group's offsets before a reset that was interrupted. */
   readonly offsetsBeforeReset: readonly PartitionOffset[] | undefined;
+  /** The steps of an unfinished reset, unless it is one of the whole program. */
+  readonly resettingSteps: readonly string[] | undefined;
   /** The keys in its manifest topic. */
   readonly keys: readonly string[];
 }
@@ -67,8 +65,20 @@ export async function findProgram(
     internalTopics: found.internalTopics.filter(isOwn),
     isResetting: values.has(RESET_KEY),
     offsetsBeforeReset: dataIn(values.get(RESET_KEY), reset)?.before,
+    resettingSteps: resettingStepsIn(values),
     keys: [...values.keys()],
   };
+}
+
+export function resettingStepsIn(
+  values: ReadonlyMap<string, Buffer>,
+): readonly string[] | undefined {
+  return dataIn(values.get(RESET_KEY), reset)?.steps;
+}
+
+/** The start of the command that finishes a reset. Without its `--step`, it would delete the other states too. */
+export function resetCommand(program: string, steps: readonly string[] = []): string {
+  return [`moldau streams reset ${program}`, ...steps].join(" --step ");
 }
 
 export interface FoundPrograms {

@@ -8,19 +8,24 @@ import type {
   StreamTask,
 } from "./program-types.ts";
 import { formatStreamTime } from "./stream-times.ts";
+import { resetCommand } from "./find-programs.ts";
 
 type Program = Omit<StreamProgram, "health" | "steps">;
 type LastStatus = Pick<InstanceStatus, "phase" | "atMs">;
 
 /** Decides the state of a program. A cause comes before its effects: a task without commits also stalls time. */
-export function decideHealth(program: Program, last: LastStatus | undefined): StreamHealth {
+export function decideHealth(
+  program: Program,
+  last: LastStatus | undefined,
+  resettingSteps?: readonly string[],
+): StreamHealth {
   const { name, state, instances } = program;
   if (state === "stopped") return healthOfStopped(program, last);
   if (state === "resetting") {
     return {
       state,
       reason: "A reset has begun but has not finished, so no instance can start.",
-      remedy: `If it was interrupted, repeat moldau streams reset ${name} with the same options.`,
+      remedy: `If it was interrupted, repeat ${resetCommand(name, resettingSteps)} with the same options.`,
     };
   }
   const tasks = instances.flatMap((instance) => instance.tasks ?? []);

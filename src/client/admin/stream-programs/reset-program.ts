@@ -3,10 +3,9 @@ import { kafkaError, type KafkaError, type KafkaErrorCode } from "../../errors.t
 import { WRITE_LARGE_RECORDS } from "../../options/topic-limits.ts";
 import { Producer } from "../../producer/producer.ts";
 import { describeTopics } from "../describe-topics.ts";
-import { alterGroupOffsets, deleteGroupOffsets, listGroupOffsets } from "../group-offsets.ts";
+import { alterGroupOffsets, deleteGroupOffsets } from "../group-offsets.ts";
 import { deleteGroups } from "../groups.ts";
 import type { PartitionOffset } from "../log-positions.ts";
-import { only } from "../outcome.ts";
 import { deleteTopics } from "../topics.ts";
 import { groupOfProgram } from "./describe-program.ts";
 import {
@@ -18,8 +17,11 @@ import {
 } from "./find-programs.ts";
 import { manifestTopicOf, statusTopicOf } from "./program-names.ts";
 import { LIMITS_KEY, readMessageLimits, readSavedLimits } from "./saved-limits.ts";
+import { furthestOffsets } from "./decide-rebuild.ts";
+import { readGroupOffsets } from "./rebuild-offsets.ts";
+import { readStoredManifest } from "./stored-manifest.ts";
 
-const ALREADY_GONE: readonly KafkaErrorCode[] = [
+export const ALREADY_GONE: readonly KafkaErrorCode[] = [
   "UNKNOWN_TOPIC_OR_PARTITION",
   "GROUP_ID_NOT_FOUND",
 ];
@@ -29,7 +31,9 @@ export async function offsetsBeforeReset(
   cluster: Cluster,
   program: FoundProgram,
 ): Promise<readonly PartitionOffset[]> {
-  return program.offsetsBeforeReset ?? (await committedOffsets(cluster, program.name));
+  if (program.offsetsBeforeReset !== undefined) return program.offsetsBeforeReset;
+  const manifest = await readStoredManifest(cluster, program.name);
+  return furthestOffsets(await committedOffsets(cluster, program.name), manifest?.rebuilds);
 }
 
 /**
@@ -49,17 +53,13 @@ export async function resetProgram(
   if (others.length > 0) check(await deleteGroupOffsets(cluster, name, others), ALREADY_GONE);
   // Offsets that stay are committed too: their metadata has the stream time of the old state.
   if (offsets.length > 0) check(await alterGroupOffsets(cluster, name, offsets.map(positionOf)));
-  await saveLimits(cluster, program);
+  await saveLimits(cluster, name, internalTopics);
   await deleteIfThere(cluster, internalTopics);
   await noteForReset(cluster, { name, sources, tableSources, internalTopics: [] });
   const keys = (await findProgram(cluster, name))?.keys ?? [];
-  await write(
-    cluster,
-    name,
-    keys.filter((key) => ![RESET_KEY, LAST_RESET_KEY, LIMITS_KEY].includes(key)),
-    null,
-  );
-  await write(cluster, name, [RESET_KEY], null);
+  const obsolete = keys.filter((key) => ![RESET_KEY, LAST_RESET_KEY, LIMITS_KEY].includes(key));
+  await writeKeys(cluster, name, Object.fromEntries(obsolete.map((key) => [key, null])));
+  await writeKeys(cluster, name, { [RESET_KEY]: null });
 }
 
 /** Records what a reset needs to know about a program that has no manifest. */
@@ -67,15 +67,17 @@ export function noteForReset(
   cluster: Cluster,
   { name, ...topics }: Pick<FoundProgram, "name" | "sources" | "tableSources" | "internalTopics">,
 ): Promise<void> {
-  return write(cluster, name, [LAST_RESET_KEY], {
-    format: MANIFEST_FORMAT,
-    program: name,
-    ...topics,
+  return writeKeys(cluster, name, {
+    [LAST_RESET_KEY]: { format: MANIFEST_FORMAT, program: name, ...topics },
   });
 }
 
 /** A topic that an earlier reset has deleted keeps the limit that was saved then. */
-async function saveLimits(cluster: Cluster, { name, internalTopics }: FoundProgram): Promise<void> {
+export async function saveLimits(
+  cluster: Cluster,
+  name: string,
+  internalTopics: readonly string[],
+): Promise<void> {
   const limits = await readSavedLimits(cluster, name);
   const hadLimits = limits.size > 0;
   for (const { topic, bytes, isSetForTopic } of await readMessageLimits(cluster, internalTopics)) {
@@ -83,7 +85,7 @@ async function saveLimits(cluster: Cluster, { name, internalTopics }: FoundProgr
     else limits.delete(topic);
   }
   const topics = [...limits].map(([topic, bytes]) => ({ topic, bytes }));
-  if (hadLimits || topics.length > 0) await write(cluster, name, [LIMITS_KEY], { topics });
+  if (hadLimits || topics.length > 0) await writeKeys(cluster, name, { [LIMITS_KEY]: { topics } });
 }
 
 /** The topics that {@link deleteProgram} deletes. The manifest is last, so that an interrupted deletion can be repeated. */
@@ -99,28 +101,38 @@ export async function deleteProgram(cluster: Cluster, program: FoundProgram): Pr
 }
 
 /** Instances read the manifest after they join. So an instance either sees the mark, or is seen by the second check. */
-async function lockOut(cluster: Cluster, program: FoundProgram): Promise<void> {
-  await refuseRunning(cluster, program);
-  if (program.isResetting) return;
-  await refuseUndeletable(cluster, program.internalTopics);
-  await write(cluster, program.name, [RESET_KEY], {
-    before: await committedOffsets(cluster, program.name),
-  });
+export async function lockOut(
+  cluster: Cluster,
+  program: FoundProgram,
+  part?: Readonly<Record<"steps" | "topics", readonly string[]>>,
+): Promise<void> {
+  const now = await refuseRunning(cluster, program);
+  if (now.isResetting && now.resettingSteps === undefined) {
+    if (part === undefined) return;
+    throw kafkaError(`a reset of all steps of ${program.name} has begun in the meantime`, {
+      code: "NON_EMPTY_GROUP",
+      remedy: "Repeat that reset if it was interrupted.",
+    });
+  }
+  await refuseUndeletable(cluster, part?.topics ?? program.internalTopics);
+  const before = await offsetsBeforeReset(cluster, program);
+  await writeKeys(cluster, program.name, { [RESET_KEY]: { before, steps: part?.steps } });
+  if (now.isResetting) return;
   try {
     await refuseRunning(cluster, program);
   } catch (thrown) {
-    await write(cluster, program.name, [RESET_KEY], null);
+    await writeKeys(cluster, program.name, { [RESET_KEY]: null });
     throw thrown;
   }
 }
 
-async function refuseRunning(cluster: Cluster, planned: FoundProgram): Promise<void> {
+async function refuseRunning(cluster: Cluster, planned: FoundProgram): Promise<FoundProgram> {
   const { name } = planned;
   const members = (await groupOfProgram(cluster, name))?.members ?? [];
   const now = await findProgram(cluster, name);
   const topicsOf = (program?: FoundProgram): string =>
     JSON.stringify([program?.sources, program?.internalTopics]);
-  if (members.length === 0 && topicsOf(now) === topicsOf(planned)) return;
+  if (members.length === 0 && now !== undefined && topicsOf(now) === topicsOf(planned)) return now;
   throw kafkaError(`${name} ${members.length > 0 ? "is running" : "has changed in the meantime"}`, {
     code: "NON_EMPTY_GROUP",
     remedy: "Stop all its instances, and try again.",
@@ -142,26 +154,29 @@ async function refuseUndeletable(cluster: Cluster, topics: readonly string[]): P
 }
 
 async function committedOffsets(cluster: Cluster, group: string): Promise<PartitionOffset[]> {
-  const found = await listGroupOffsets(cluster, [group]);
-  return found[0]?.error?.code === "GROUP_ID_NOT_FOUND" ? [] : only(found).map(positionOf);
+  return (await readGroupOffsets(cluster, group, false)).map(positionOf);
 }
 
 function positionOf({ topic, partition, offset }: PartitionOffset): PartitionOffset {
   return { topic, partition, offset };
 }
 
-async function deleteIfThere(cluster: Cluster, topics: readonly string[]): Promise<void> {
+export async function deleteIfThere(cluster: Cluster, topics: readonly string[]): Promise<void> {
   if (topics.length > 0) check(await deleteTopics(cluster, topics), ALREADY_GONE);
 }
 
-async function write(
+/** Writes to the manifest topic. Null deletes a key. */
+export async function writeKeys(
   cluster: Cluster,
   program: string,
-  keys: readonly string[],
-  value: object | null,
+  values: Readonly<Record<string, object | null>>,
 ): Promise<void> {
   const producer = new Producer(cluster, WRITE_LARGE_RECORDS);
-  const records = keys.map((key) => ({ key, value: value && JSON.stringify(value), partition: 0 }));
+  const records = Object.entries(values).map(([key, value]) => ({
+    key,
+    value: value && JSON.stringify(value),
+    partition: 0,
+  }));
   try {
     await producer.sendAll(manifestTopicOf(program), records);
   } finally {
@@ -169,7 +184,7 @@ async function write(
   }
 }
 
-function check(
+export function check(
   outcomes: readonly { readonly error?: KafkaError | undefined }[],
   harmless: readonly KafkaErrorCode[] = [],
 ): void {

@@ -1,8 +1,10 @@
 import { dataIn, latestValues } from "../../../client/admin/stream-programs/latest-values.ts";
 import { manifestTopicOf } from "../../../client/admin/stream-programs/program-names.ts";
 import type { TypeOf } from "../../../client/options/kind.ts";
-import { flag, offset, text } from "../../../client/options/kinds.ts";
-import { declareData } from "../../../client/options/options.ts";
+import {
+  offsetCopy,
+  offsetCopyKey,
+} from "../../../client/admin/stream-programs/stored-manifest.ts";
 import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
@@ -14,13 +16,6 @@ import type { TaskSpec } from "../layout.ts";
 const ALL_RECORDS = 2 ** 31 - 1;
 /** How long a failed instance waits until its losses are recorded. */
 const LOSS_WRITE_MS = 10_000;
-
-const offsetCopy = declareData({
-  offset: offset().required(),
-  topicId: text().required(),
-  /** Whether the task was closed at this offset, and has not been started since. */
-  isFinal: flag().required(),
-});
 
 export type OffsetCopy = TypeOf<typeof offsetCopy>;
 
@@ -100,10 +95,6 @@ export class OffsetCopies {
       await waitBestEffort(this.#context.cluster, LOSS_WRITE_MS, this.#losses);
     return this.#producer.close({ drainMs: 0 });
   }
-}
-
-function offsetCopyKey({ topic, partition }: TopicPartition): string {
-  return `offset:${topic}:${partition}`;
 }
 
 function lossKey(topicId: string, partition: number): string {

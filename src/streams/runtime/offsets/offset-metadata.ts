@@ -1,7 +1,7 @@
-import { murmur2OfText } from "../../../core/murmur2.ts";
+import { METADATA_PREFIX as PREFIX } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import type { AwaitedTime } from "../../task/contract.ts";
 
-const PREFIX = "moldau-streams-1 ";
+export { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 
 /** A `SenderTime` for the receivers of a repartition topic. Null stands for `Infinity`. */
 export type SentTime = readonly [
@@ -51,10 +51,6 @@ export interface OffsetMetadata {
    * applies to all.
    */
   readonly inexact?: readonly string[] | undefined;
-}
-
-export function shortKey(name: string): string {
-  return (murmur2OfText(name) >>> 0).toString(36);
 }
 
 export function encodeMetadata(metadata: OffsetMetadata): string {

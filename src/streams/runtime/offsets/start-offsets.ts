@@ -11,6 +11,7 @@ import { pause, retry } from "../retries.ts";
 import { decideStart, type StartDecision } from "./decide-start.ts";
 import type { InputOffset, OffsetCopies } from "./offset-copies.ts";
 import { decodeMetadata, type OffsetMetadata } from "./offset-metadata.ts";
+import { rebuildRemedy } from "../../rebuild/skipped-input.ts";
 
 /**
  * A former coordinator or leader may briefly return stale offsets, so a suspicious start is checked this many
@@ -56,7 +57,9 @@ export async function startOffsets(
     const { doubt, offset, committed, isNew } = start;
     const where = `program ${plan.name}, partition ${formatPartitionName(start)}`;
     if (doubt !== undefined && !settings.acceptOffsets) {
-      const remedy = `Compute all results again with: moldau streams reset ${plan.name} --to earliest. To keep the state and continue at offset ${offset}, start once with acceptOffsets: true.`;
+      const remedy =
+        rebuildRemedy(plan, start) ??
+        `Compute all results again with: moldau streams reset ${plan.name} --to earliest. To keep the state and continue at offset ${offset}, start once with acceptOffsets: true.`;
       throw new MoldauError(`${where}: ${doubt.reason}`, { code: doubt.code, remedy });
     }
     if (doubt !== undefined) cluster.logger.warn(`${where}: ${doubt.reason}`, { goesOnAt: offset });

@@ -1,0 +1,49 @@
+/** The manifest as a reset sees it. `src/streams/manifest` has the whole format. */
+import type { Cluster } from "../../cluster/cluster.ts";
+import { count, flag, listOf, offset, text } from "../../options/kinds.ts";
+import { declareData } from "../../options/options.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
+import { MANIFEST_KEY } from "./find-programs.ts";
+import { dataIn, latestValues } from "./latest-values.ts";
+import { manifestTopicOf } from "./program-names.ts";
+import { outlineStep, rebuildsField } from "./rebuild-format.ts";
+
+const internalTopic = declareData({
+  topic: text().required(),
+  name: text().required(),
+  step: text().required(),
+});
+const manifest = declareData({
+  version: count(1).required(),
+  revision: count(1).required(),
+  inputs: listOf(declareData({ topic: text().required(), topicId: text() })).required(),
+  topics: listOf(internalTopic).required(),
+  suspended: listOf(internalTopic).or([]),
+  steps: listOf(outlineStep),
+  rebuilds: rebuildsField,
+});
+
+export const offsetCopy = declareData({
+  offset: offset().required(),
+  topicId: text().required(),
+  /** Whether the task was closed at this offset, and has not been started since. */
+  isFinal: flag().required(),
+});
+
+export function offsetCopyKey({ topic, partition }: TopicPartition): string {
+  return `offset:${topic}:${partition}`;
+}
+
+export type StoredManifest = ReturnType<typeof manifest.read> & {
+  /** All keys of the manifest topic. */
+  readonly values: ReadonlyMap<string, Buffer>;
+};
+
+export async function readStoredManifest(
+  cluster: Cluster,
+  program: string,
+): Promise<StoredManifest | undefined> {
+  const values = await latestValues(cluster, manifestTopicOf(program), Infinity, {});
+  const found = dataIn(values.get(MANIFEST_KEY), manifest);
+  return found && { ...found, values };
+}
