@@ -8,7 +8,7 @@ import type { Manifest } from "../manifest/manifest.ts";
 import { topicsBefore } from "../topology/compile.ts";
 import { allInputsOf, Graph, type Step } from "../topology/graph.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
-import { skipperOf } from "./skipped-input.ts";
+import { firstOffsetsOf, skipperOf } from "./skipped-input.ts";
 import {
   followRenames,
   nextRecords,
@@ -43,7 +43,11 @@ export function withRebuilds(plan: Plan, previous: Manifest | undefined): Plan {
     ...new PlanCopier(plan, generations, stored).plan(),
     moved: plan.moved ?? { declared: plan, moves: [] },
     options: optionsWithCopies(plan, generations, stored),
-    rebuilt: { outline, rebuilds: nextRecords(plan, generations, stored, previous) },
+    rebuilt: {
+      outline,
+      ends: firstOffsetsOf(stored.generations.slice(0, 1)),
+      rebuilds: nextRecords(plan, generations, stored, previous),
+    },
   };
 }
 

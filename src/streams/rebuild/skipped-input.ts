@@ -15,15 +15,20 @@ import type { Plan } from "../topology/plan.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { resetCommand } from "../../client/admin/stream-programs/find-programs.ts";
 
-/** Only the inputs that generations share need the check, and their items still have the offset of their record. */
-export function skipperOf({ serves, inputs }: StepRun, { generations }: Rebuilds): Step["skips"] {
-  const served = generations.filter(({ id }) => serves.has(id));
+/** The first offset that any of these generations needs, by topic and partition. */
+export function firstOffsetsOf(generations: Rebuilds["generations"]): Map<string, number[]> {
   const firstOffsets = new Map<string, number[]>();
-  for (const place of served[0]?.from ?? []) {
+  for (const place of generations[0]?.from ?? []) {
     const offsets = firstOffsets.get(place.topic) ?? [];
-    offsets[place.partition] = smallest(served.map(({ from }) => offsetIn(from, place) ?? 0));
+    offsets[place.partition] = smallest(generations.map(({ from }) => offsetIn(from, place) ?? 0));
     firstOffsets.set(place.topic, offsets);
   }
+  return firstOffsets;
+}
+
+/** Only the inputs that generations share need the check, and their items still have the offset of their record. */
+export function skipperOf({ serves, inputs }: StepRun, { generations }: Rebuilds): Step["skips"] {
+  const firstOffsets = firstOffsetsOf(generations.filter(({ id }) => serves.has(id)));
   const isShared = inputs.map(({ generation }) => generation === undefined);
   if (firstOffsets.size === 0 || !isShared.includes(true)) return undefined;
   return ({ origin }, side) =>
@@ -83,7 +88,7 @@ async function withinLogs(
 
 /** The offset up to which a partition is read a second time, or 0. */
 export function rebuildEndOf({ rebuilt }: Plan, place: TopicPartition): number {
-  return offsetIn(rebuilt?.rebuilds.generations[0]?.from ?? [], place) ?? 0;
+  return rebuilt?.ends.get(place.topic)?.[place.partition] ?? 0;
 }
 
 /** The remedy for a gap in the input that only rebuilt steps would miss. A reset of all steps would lose more. */

@@ -31,6 +31,7 @@ import { canOvertakeDeferred } from "./deferred-topics.ts";
 import { InputReader, RecordJob } from "./input-reader.ts";
 import { JobRunner, KeyPending, type ProcessorOptions } from "./job-runner.ts";
 import { awaitedTimeOf, slowestStreamTime } from "./task-progress.ts";
+import { rebuildEndOf } from "../rebuild/skipped-input.ts";
 
 /** Ends a slice even if no time passes, as on a virtual clock. */
 const JOBS_PER_SLICE = 1_000;
@@ -42,6 +43,7 @@ export class TaskProcessor implements Processor {
   readonly counters = new Map<string, StepCounters>();
   hasWork = false;
   readonly tableTimes: TableTimes | undefined;
+  readonly #plan: ProcessorOptions["plan"];
   readonly #runner: JobRunner;
   readonly #readers = new Map<string, InputReader>();
   readonly #operators: readonly Operator[];
@@ -72,6 +74,7 @@ export class TaskProcessor implements Processor {
   #isStale = true;
 
   constructor(options: ProcessorOptions) {
+    this.#plan = options.plan;
     this.#runner = new JobRunner(options);
     this.#deferredMax = canOvertakeDeferred(options.stage.steps) ? 1 : DEFERRED_MAX;
     this.#budget = options.host.budget;
@@ -171,7 +174,9 @@ export class TaskProcessor implements Processor {
 
   process(record: ConsumerRecord, clock?: RecordClock): void {
     if (this.#isBusy) assert(false, "a processor must be ready when it gets a record");
-    this.settleClock(record.topic, clock?.settled ?? -1);
+    // Kept steps would take records that are read again for dropped ones, and advance their time.
+    if (record.offset >= rebuildEndOf(this.#plan, record))
+      this.settleClock(record.topic, clock?.settled ?? -1);
     this.#accept(record, clock?.headTime ?? Infinity);
     // A record that has no job yet has still taken time, and it may have a dead letter.
     if (this.#next === undefined) this.#spend();

@@ -99,7 +99,12 @@ export interface Plan {
   /** The joined sources that must move if murmur2 does not place a key, and whether a sample has shown murmur2. */
   readonly watched?: readonly { readonly topic: string; readonly isConfirmed: boolean }[];
   /** Present after a reset of single steps. `outline` has the steps without their copies. */
-  readonly rebuilt?: { readonly outline: readonly OutlineStep[]; readonly rebuilds: Rebuilds };
+  readonly rebuilt?: {
+    readonly outline: readonly OutlineStep[];
+    readonly rebuilds: Rebuilds;
+    /** The offsets up to which sources are read again, by topic and partition. */
+    readonly ends: ReadonlyMap<string, readonly number[]>;
+  };
   readonly stages: readonly StagePlan[];
   /** A stage with one input and one store for each global table. One task of each instance reads all its partitions. */
   readonly globals: readonly StagePlan[];
