@@ -80,3 +80,20 @@ test("the stores of sorters keep their names, because running programs have reco
     ["t", "t-order-ub7bh7", "t-lookup-142puwc"],
   );
 });
+
+test("a lookup that waits because of idleMs does not rename the store of another lookup", () => {
+  const [plain, waiting] = [{}, { idleMs: 1 }].map((options) => {
+    const app = streams("app", options);
+    const table = app.table(b);
+    app
+      .stream(a)
+      .window(tumbling({ sizeMs: 10, graceMs: 0 }))
+      .count("w")
+      .final()
+      .lookup(table);
+    rekeyed(app).lookup(table);
+    return app.describe().steps.flatMap(({ kind, stores }) => (kind === "lookup" ? stores : []));
+  });
+  assert.equal(new Set(waiting).size, 2);
+  assert.deepEqual(waiting!.slice(1), plain);
+});

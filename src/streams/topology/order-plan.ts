@@ -44,24 +44,17 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
   const feedingStrict = reachable([...waiting, ...withTimers].flatMap(allInputsOf), allInputsOf);
   // The lookups that `idleMs` makes wait must not rename the stores of the others.
   const isOptional = (step: Step): boolean => !waitsOnRequest(step) && !lacksOrder(step, unordered);
+  const planSorter = (step: Step): SorterPlan => {
+    const peers = sorted.filter((other) => isOptional(other) === isOptional(step));
+    const waits = { waitsForResults: waitsForResults(step), isStrict: isStrict(step) };
+    const sides = planSortedSides(step, unordered, waits);
+    return { ...sorterName(step, peers, isOptional(step)), sides, isStrict: waits.isStrict };
+  };
   return new Map(
     steps.map((step) => [
       step,
       {
-        sorter: sorted.includes(step)
-          ? {
-              ...sorterName(
-                step,
-                sorted.filter((other) => isOptional(other) === isOptional(step)),
-                isOptional(step),
-              ),
-              sides: planSortedSides(step, unordered, {
-                waitsForResults: waitsForResults(step),
-                isStrict: isStrict(step),
-              }),
-              isStrict: isStrict(step),
-            }
-          : undefined,
+        sorter: sorted.includes(step) ? planSorter(step) : undefined,
         feedsSorter: feeding.has(step),
         feedsStrictSorter: feedingStrict.has(step),
         followsRepartition: followsRepartition([step]),
