@@ -4,8 +4,10 @@ import { headersToWrite, type Headers, type HeadersInput } from "../../client/to
 import { stringifyJson } from "../../client/topics/json-writer.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import type { NewField, NewHeader } from "../../records/build.ts";
+import { keyText } from "../keys/key-text.ts";
 import { bytesOf } from "../state/byte-string.ts";
 import type { Output } from "../task/contract.ts";
+import { toMilliseconds } from "../topology/event-time.ts";
 import { TIME_MS_MAX } from "../topology/windows.ts";
 import { sync } from "./callback.ts";
 import { isMissing, type Item } from "./item.ts";
@@ -46,6 +48,7 @@ export class Sink extends Operator {
   readonly #isCompacted: boolean;
   /** Whether string keys go to the producer unchanged, which encodes them directly into its batch. */
   readonly #keepsTextKeys: boolean;
+  readonly #hasTextKeys: boolean;
   readonly #keepsKeyBytes: boolean;
   readonly #isPlainJson: boolean;
 
@@ -55,7 +58,8 @@ export class Sink extends Operator {
     this.#settings = settings;
     this.#key = place.task.codecAt(key);
     this.#value = place.task.codecAt(value);
-    this.#keepsTextKeys = this.#key === place.keyCodec && this.#key === codecOf("string");
+    this.#hasTextKeys = this.#key === codecOf("string");
+    this.#keepsTextKeys = this.#key === place.keyCodec && this.#hasTextKeys;
     // A key with a schema may have the id of another topic, or none after a repartition.
     this.#keepsKeyBytes = this.#key === place.keyCodec && key.schemaHeader === undefined;
     this.#isPlainJson = this.#value.encode === codecOf("json").encode;
@@ -96,7 +100,7 @@ export class Sink extends Operator {
 
   #timestamp(item: Item): number {
     if (this.#settings.time === undefined) return item.time;
-    const time = sync(this.#settings.time(item.value, item));
+    const time = toMilliseconds(this.#settings.time(item.value, item));
     if (typeof time === "number" && time >= 0 && time <= TIME_MS_MAX) return Math.floor(time);
     throw new RangeError(`time must return milliseconds since 1970, not ${String(time)}`);
   }
@@ -104,7 +108,10 @@ export class Sink extends Operator {
   #encodeKey(item: Item): NewField | Promise<Uint8Array> {
     if (this.#settings.key !== undefined) {
       const changed = sync(this.#settings.key(item.value, item));
-      return isMissing(changed) ? null : this.#key.encode(changed);
+      if (isMissing(changed)) return null;
+      return this.#hasTextKeys && !(changed instanceof Uint8Array)
+        ? keyText(changed)
+        : this.#key.encode(changed);
     }
     const { rawKey, key } = item;
     if (rawKey === null) return null;

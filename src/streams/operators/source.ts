@@ -4,8 +4,8 @@ import { codecOf } from "../../client/topics/codec.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { byteStringAt, type ByteString } from "../state/byte-string.ts";
+import { toMilliseconds, type TimeCallback } from "../topology/event-time.ts";
 import { TIME_MS_MAX } from "../topology/windows.ts";
-import { sync } from "./callback.ts";
 import { isMissing, Item, STEP_MS_MAX } from "./item.ts";
 import { Operator, type Edge, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
@@ -72,7 +72,7 @@ export class WithTombstones extends Operator {}
 
 export interface SourceSettings {
   readonly topic: AnyTopic;
-  readonly time: ((value: unknown) => number) | undefined;
+  readonly time: TimeCallback | undefined;
 }
 
 /** Reads a topic of the program. */
@@ -166,7 +166,7 @@ export class Source extends Input {
     const { time } = this.#settings;
     if (time === undefined)
       return this.place.feedsTime ? timestamp : Math.min(Math.max(0, timestamp), TIME_MS_MAX);
-    if (!isMissing(value)) return sync(time(value));
+    if (!isMissing(value)) return toMilliseconds(time(value));
     // The timestamp may be far from the times in the values, so a tombstone that is skipped must not advance time.
     return this.#tombstoneEdges.length === 0 ? 0 : timestamp;
   }

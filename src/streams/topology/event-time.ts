@@ -1,6 +1,6 @@
 import { isDate } from "node:util/types";
 import { MoldauError } from "../../core/errors.ts";
-import { UsageError } from "../operators/callback.ts";
+import { sync, UsageError } from "../operators/callback.ts";
 
 /** `Date.parse` accepts much more, and reads a time without an offset in the zone of the machine. */
 const ISO_TIME =
@@ -12,7 +12,7 @@ export type TimeCallback = (value: unknown) => unknown;
 export function toMilliseconds(time: unknown): number {
   if (typeof time === "number") return time;
   if (typeof time === "string") return parseTime(time);
-  return isDate(time) || typeof time === "bigint" ? Number(time) : (time as number);
+  return isDate(time) || typeof time === "bigint" ? Number(time) : (sync(time) as number);
 }
 
 function parseTime(text: string): number {
@@ -42,8 +42,12 @@ export class SourceTime {
     return true;
   }
 
+  get callback(): TimeCallback {
+    return this.#callbacks.length === 1 ? this.#callbacks[0]! : this.#compared;
+  }
+
   /** Calls all callbacks, because equal code can use different variables. */
-  readonly of = (value: unknown): number => {
+  readonly #compared = (value: unknown): number => {
     const callbacks = this.#callbacks;
     const time = toMilliseconds(callbacks[0]!(value));
     for (let at = 1; at < callbacks.length; at++) {

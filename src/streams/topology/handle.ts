@@ -3,15 +3,11 @@ import { callback, unchecked } from "../../client/options/kinds.ts";
 import { checkArgument, declareOptions } from "../../client/options/options.ts";
 import { codecOf } from "../../client/topics/codec.ts";
 import { isTypedTopic, type AnyTopic } from "../../client/topics/topic.ts";
-import { keyText } from "../keys/key-text.ts";
-import { sync } from "../operators/callback.ts";
-import { isMissing } from "../operators/item.ts";
 import { countCodec, rowCodec, type AnyCodec, type RowCodec } from "../operators/row-codec.ts";
 import { Sink, type SinkSettings } from "../operators/sink.ts";
 import type { Callback } from "../operators/stateless.ts";
 import type { Folding, FoldStep, View } from "../operators/table.ts";
 import type { FoldMeta } from "./api.ts";
-import { toMilliseconds } from "./event-time.ts";
 import { reachable, recordInputsOf, type Graph, type NewStep, type Step } from "./graph.ts";
 import { invalidTopology } from "./topology-error.ts";
 import type { Windows } from "./windows.ts";
@@ -57,13 +53,8 @@ export class Handle {
 
   protected addSink(topic: AnyTopic, options: object | undefined, coalesces: boolean): void {
     checkTopic(topic);
-    const { headers, key, time } = checkSync(sinkOptions.read(options));
-    if (key === undefined) checkSinkKeys(this.step, topic);
-    const callbacks: Omit<SinkSettings, "topic" | "coalesces"> = {
-      headers,
-      key: key && topic.key === codecOf("string") ? asStringKey(key) : key,
-      time: time && ((value, meta) => toMilliseconds(time(value, meta))),
-    };
+    const callbacks = checkSync(sinkOptions.read(options));
+    if (callbacks.key === undefined) checkSinkKeys(this.step, topic);
     this.add({
       kind: "sink",
       topic: topic.name,
@@ -105,13 +96,6 @@ function checkSinkKeys(step: Step, { name, key }: AnyTopic): void {
     `the keys for "${name}" are strings, but the topic has keys of the codec ${key.name}`,
     `Give keyBy or regroup the option { key: "${key.name}" }.`,
   );
-}
-
-function asStringKey(select: Callback): Callback {
-  return (value, meta) => {
-    const key = sync(select(value, meta));
-    return isMissing(key) || key instanceof Uint8Array ? key : keyText(key);
-  };
 }
 
 function keyFormatOf({ name }: AnyCodec): string {

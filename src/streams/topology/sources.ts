@@ -2,7 +2,7 @@ import { callback, flag } from "../../client/options/kinds.ts";
 import { declareOptions } from "../../client/options/options.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import { rowCodec, rowCodecOfSource } from "../operators/row-codec.ts";
-import { Source, WithTombstones, type SourceSettings } from "../operators/source.ts";
+import { Source, WithTombstones } from "../operators/source.ts";
 import { StoredTable } from "../operators/table.ts";
 import { HISTORY_STORE, VersionedTable } from "../operators/versioned-table.ts";
 import { StreamHandle, TableHandle, tableStore } from "./dsl.ts";
@@ -105,7 +105,7 @@ export class SourceSteps {
     const step = this.graph.add({
       kind: "globalTable",
       name: `global-${topic.name}`,
-      inputs: [this.#add({ topic, time: undefined })],
+      inputs: [this.#add(topic)],
       key: topic.key,
       ...tableStore(codec),
       create: (place) => new StoredTable(place, codec),
@@ -123,7 +123,7 @@ export class SourceSteps {
     const known = this.#byTopic.get(topic.name);
     if (known === undefined) {
       const time = given && new SourceTime(given);
-      const step = this.#add({ topic, time: time?.of });
+      const step = this.#add(topic, time);
       this.#byTopic.set(topic.name, { step, time });
       return step;
     }
@@ -135,15 +135,14 @@ export class SourceSteps {
     );
   }
 
-  #add(settings: SourceSettings): Step {
-    const { topic } = settings;
+  #add(topic: AnyTopic, time?: SourceTime): Step {
     return this.graph.add({
       kind: "source",
       inputs: [],
       key: topic.key,
       topic: topic.name,
       declared: topic,
-      create: (place) => new Source(place, settings),
+      create: (place) => new Source(place, { topic, time: time?.callback }),
     });
   }
 }
