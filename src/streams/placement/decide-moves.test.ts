@@ -42,6 +42,9 @@ const cases: [
   decision: string,
 ][] = [
   ["no join", table, "unknown", "crc32", {}, ""],
+  ["a table of one producer", table, "unknown", "murmur2", {}, "watch b"],
+  ["a table of two producers", table, "unknown", "mixed", after(table), "b.moved 3"],
+  ["a table that two producers have placed", table, "unknown", "mixed", after(table, ["b"]), ""],
   ["no sign of a difference", lookup, "murmur2", "unknown", {}, "watch a, watch b"],
   ["producers that agree", lookup, "custom", "custom", {}, ""],
   ["two producers of each topic", lookup, "mixed", "mixed", {}, "a.moved 3, b.moved 3"],

@@ -16,22 +16,35 @@ export interface SourceFacts {
 
 export interface Placement {
   readonly moves: readonly SourceMove[];
-  /** The joined sources that are read directly, on the condition that murmur2 places all their keys. */
+  /** The sources that are read directly, on the condition that murmur2 places all their keys. */
   readonly watched: readonly string[];
 }
 
 /** Decides which sources of a declared plan pass a repartition, so that equal keys reach the same task. */
 export function decideMoves(plan: Plan, facts: SourceFacts): Placement {
   const stored = storedMoves(plan, facts.previous);
-  const groups = joinedGroups(plan).map((group) => decideGroup(plan, group, facts, stored));
+  const groups = checkedGroups(plan)
+    .filter((group) => mayMove(group, facts))
+    .map((group) => decideGroup(plan, group, facts, stored));
   return {
     moves: [...stored, ...groups.flatMap(({ moves }) => moves)],
     watched: groups.flatMap(({ watched }) => watched),
   };
 }
 
-export function joinedGroups({ keyGroups }: Plan): KeyGroup[] {
-  return keyGroups.filter(({ topics, sources }) => topics.length > 1 && sources.length > 0);
+/** Joins and tables. The producer of a single stream may spread a key on purpose, for an aggregation in two stages. */
+export function checkedGroups({ keyGroups, stages }: Plan): KeyGroup[] {
+  const tables = stages.flatMap(({ inputs }) => inputs.filter(({ isTable }) => isTable));
+  return keyGroups.filter(
+    ({ topics, sources }) =>
+      sources.length > 0 && (topics.length > 1 || tables.some(({ topic }) => topic === topics[0])),
+  );
+}
+
+/** A table without a join works with any one partitioner, so it moves only if librdkafka adds to keys of murmur2. */
+function mayMove({ topics }: KeyGroup, { partitioners }: SourceFacts): boolean {
+  const partitioner = partitioners?.get(topics[0]!);
+  return topics.length > 1 || partitioner === "murmur2" || partitioner === "mixed";
 }
 
 /** A move stays for as long as its source has state, because it has placed that state. */

@@ -51,7 +51,11 @@ export async function samplePartitioner(
         if (++records === RECORDS_MAX || bytes >= BYTES_MAX) return;
       }
     };
-    await deadline.within(classify()).finally(() => consumer.close());
+    try {
+      await deadline.within(classify());
+    } finally {
+      await consumer.close();
+    }
   };
   await read({ last: NEWEST_PER_PARTITION });
   if (ends === "both") await read("earliest");

@@ -5,7 +5,7 @@ import type { Preparation } from "../manifest/preparation.ts";
 import { readGroup } from "../manifest/program-group.ts";
 import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
-import { decideMoves, joinedGroups, storedMoves } from "./decide-moves.ts";
+import { checkedGroups, decideMoves, storedMoves } from "./decide-moves.ts";
 import { deviates, samplePartitioner, type Partitioner } from "./partitioner-sample.ts";
 import { withRebuilds } from "../rebuild/rebuilt-plan.ts";
 
@@ -20,18 +20,25 @@ export async function placeSources(
 ): Promise<Plan> {
   const declared = preparation.plan.moved?.declared ?? preparation.plan;
   const stored = storedMoves(declared, previous);
-  const sampled = joinedGroups(declared)
+  const sampled = checkedGroups(declared)
     .flatMap(({ sources }) => sources.map(({ name }) => topics.get(name)!))
     .filter(
       ({ topic, partitions }) => partitions > 1 && !stored.some((move) => move.topic === topic),
     );
   const offsets = sampled.length === 0 ? [] : (await readGroup(preparation)).offsets;
-  const samples = sampled.map(async (source) => {
-    const isRead = offsets.some(
-      ({ topic, offset, metadata }) => topic === source.topic && offset > 0 && metadata,
-    );
-    return [source.topic, await sample(preparation, source, isRead ? "newest" : "both")] as const;
-  });
+  // Without the metadata of its offsets, nothing says where the rows of an existing table are.
+  const mustStay = ({ topic }: KnownTopic): boolean =>
+    !declared.copartitions.flat().includes(topic) &&
+    previous?.inputs.some((input) => input.topic === topic) === true &&
+    !offsets.some((committed) => committed.topic === topic && committed.metadata);
+  const samples = sampled
+    .filter((source) => !mustStay(source))
+    .map(async (source) => {
+      const isRead = offsets.some(
+        ({ topic, offset, metadata }) => topic === source.topic && offset > 0 && metadata,
+      );
+      return [source.topic, await sample(preparation, source, isRead ? "newest" : "both")] as const;
+    });
   const partitioners = new Map(await Promise.all(samples));
   const { moves, watched } = decideMoves(declared, {
     previous,

@@ -96,7 +96,7 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** Present if sources were moved. `declared` is the plan without the moves. */
   readonly moved?: { readonly declared: Plan; readonly moves: readonly SourceMove[] } | undefined;
-  /** The joined sources that must move if murmur2 does not place a key, and whether a sample has shown murmur2. */
+  /** The sources that must move if murmur2 does not place a key, and whether a sample has shown murmur2. */
   readonly watched?: readonly { readonly topic: string; readonly isConfirmed: boolean }[];
   /** Present after a reset of single steps. `outline` has the steps without their copies. */
   readonly rebuilt?: {

@@ -174,7 +174,7 @@ test("a signal cancels a start that waits, and releases the folder", async () =>
   folder.open();
 });
 
-test("every instance refuses to query a key of a source with another partitioner", async () => {
+test("every instance refuses to query a key that has rows in two partitions", async () => {
   await using scene = await Scene.open(2);
   const app = streams("app");
   const table = app.table(input);
@@ -188,9 +188,14 @@ test("every instance refuses to query a key of a source with another partitioner
   );
   await scene.untilRead();
   await first.close();
-  const both = [await scene.start("a", app), await scene.start("b", app)];
+  const start = (host: string) =>
+    scene.start(host, app, { endpoint: { host, secret: "0123456789abcdef" } });
+  const both = [await start("a"), await start("b")];
   await scene.until("each has a task", () => both.every((one) => rolesOf(one).join() === "active"));
-  for (const one of both) await assert.rejects(one.get(table, "k0"), /murmur2/);
+  for (const one of both) {
+    await assert.rejects(one.get(table, "k0"), { code: "KEYS_MISPLACED", remedy: /Use all/ });
+    assert.equal(await one.get(table, "k1"), 1);
+  }
 });
 
 test("a commit with more records than a batch of its topic may hold is written whole", async () => {

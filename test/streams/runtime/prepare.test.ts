@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { crc32 } from "node:zlib";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
 import { readManifest, writeManifest } from "../../../src/streams/manifest/manifest-topic.ts";
+import { streams } from "../../../src/streams/app.ts";
 import { prepareProgram } from "../../../src/streams/manifest/prepare.ts";
 import { SourceWatch } from "../../../src/streams/placement/source-watch.ts";
 import { SETTINGS } from "../../../src/streams/manifest/topic-settings.ts";
@@ -284,7 +286,10 @@ test("no commit passes while another task has a misplaced key of a source that w
 
 test("a new join is refused if its table has rows that another partitioner has placed", async () => {
   await using parts = await Parts.open(kit, "placed", 2);
-  await parts.write(["a", "b", "c", "d", "e"]);
+  await parts.kafka.producer().sendAll(
+    parts.source,
+    ["a", "b", "c", "d", "e"].map((key) => ({ key, value: "v", partition: crc32(key) % 2 })),
+  );
   const running = await startStreams(
     parts.plan((app, source) => app.table(source)),
     parts.kafka,
@@ -298,4 +303,30 @@ test("a new join is refused if its table has rows that another partitioner has p
     prepareProgram(parts.kafka, joined),
     changed(/another partitioner/, /streams reset/),
   );
+});
+
+test("a table keeps one row for each key when librdkafka takes over its topic", async () => {
+  await using parts = await Parts.open(kit, "taken", 3);
+  const keys = ["a", "b", "c", "d", "e"];
+  const producer = parts.kafka.producer();
+  await producer.sendAll(
+    parts.source,
+    keys.map((key) => ({ key, value: "old" })),
+  );
+  const app = streams("taken");
+  const table = app.table(parts.source);
+  await using running = await app.start(parts.kafka);
+  await kit.pause(1_000);
+  await producer.sendAll(
+    parts.source,
+    keys.slice(1).map((key) => ({ key, value: "new", partition: crc32(key) % 3 })),
+  );
+  await kit.pause(2_000);
+  assert.deepEqual(await Promise.all(keys.map((key) => running.get(table, key))), [
+    "old",
+    "new",
+    "new",
+    "new",
+    "new",
+  ]);
 });
