@@ -1,6 +1,7 @@
 // The API of kafkajs 2.2.4 on Moldau's client: the package's `moldau/kafkajs`.
 
 import "../core/node-version.ts";
+import "../client/shared-network-errors.ts";
 import * as constants from "./constants.ts";
 import { AssignerProtocol } from "./consumer/assigners/assigner-protocol.ts";
 import { PartitionAssigners } from "./consumer/assigners/round-robin.ts";
@@ -18,6 +19,7 @@ export type * from "./producer/types.ts";
 export * from "./errors/errors.ts";
 export type * from "./admin/types.ts";
 export type * from "./connection/kafka-config.ts";
+export type * from "./helper-types.ts";
 export type { RetryOptions } from "./connection/retry.ts";
 export type { logCreator, LogEntry, Logger, LoggerEntryContent } from "./logger.ts";
 export type {

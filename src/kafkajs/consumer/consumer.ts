@@ -1,10 +1,12 @@
 import { OffsetSpec } from "../../client/consumer/positions/list-offsets.ts";
-import { FormerReads } from "../../client/consumer/state/former-reads.ts";
+import { ReadHistory } from "../../client/consumer/state/read-history.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { ClientContext } from "../connection/client-context.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
+import { mergeRetry } from "../connection/retry.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
+import { warnOfNumbers } from "../number-option.ts";
 import {
   readChoices,
   readConfig,
@@ -39,6 +41,14 @@ export function createConsumer(
 ): Consumer {
   const life = new ConsumerLife(context, config);
   const { owner } = life;
+  // Taking "0" for 0 would skip or hold back records that kafkajs delivers.
+  const isFound = (method: string, partition: unknown): boolean => {
+    if (typeof partition === "number") return true;
+    owner.logger.error(
+      `As in kafkajs, ${method} has no effect on a partition that is given as a ${typeof partition}; pass a number`,
+    );
+    return false;
+  };
   return {
     connect: async () => void (await owner.connect()),
     disconnect: () => life.disconnect(),
@@ -47,22 +57,26 @@ export function createConsumer(
     run: (runConfig = {}) => life.run(runConfig),
     commitOffsets: async (given?: TopicPartitionOffsetAndMetadata[]) => {
       const offsets = (given ?? []).map((offset) => readPosition(offset));
-      await life.running("commitOffsets").commit(offsets);
+      await life.running().commit(offsets);
     },
     seek: ({ topic, partition, offset }) => {
       const position = readPosition({ topic, partition, offset }, OffsetSpec.earliest);
-      life.running("seek").seek(position);
+      const run = life.running();
+      if (isFound("seek", partition)) run.seek(position);
     },
     describeGroup: async () =>
       (await life.cluster.describeGroups([life.settings.groupId])).groups[0]!,
     pause: (topics) => {
-      const choices = readChoices(topics);
-      life.running("pause").pause(choices);
+      const choices = readChoices("pause", topics).map(({ topic }, index) => ({
+        topic,
+        partitions: topics[index]!.partitions?.filter((one) => isFound("pause", one)),
+      }));
+      life.running().pause(choices);
     },
     paused: () => life.current?.paused() ?? [],
     resume: (topics) => {
-      const choices = readChoices(topics);
-      life.running("resume").resume(choices);
+      const choices = readChoices("resume", topics);
+      life.running().resume(choices);
     },
     on: owner.instrumentation.on,
     events,
@@ -85,7 +99,7 @@ class ConsumerLife {
   #subscribing: Promise<unknown> = Promise.resolve();
   #stopping: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
-  readonly #formerReads = new FormerReads();
+  readonly #history = new ReadHistory();
   #ignoreSentOffsets: (() => void) | undefined;
   /** Counts the calls of `run`, `stop` and `disconnect`. Each of them cancels a restart. */
   #commands = 0;
@@ -106,10 +120,12 @@ class ConsumerLife {
     this.#assigners = partitionAssigners.map((create) => create({ groupId, logger, cluster }));
   }
 
-  /** The current run, which `method` needs. */
-  running(method: string): ConsumerRun {
+  /** The current run, for a method that needs one. */
+  running(): ConsumerRun {
     if (this.current !== undefined) return this.current;
-    throw new KafkaJSNonRetriableError(`The consumer is not running; call run before ${method}`);
+    throw new KafkaJSNonRetriableError(
+      "Consumer group was not initialized, consumer#run must be called first",
+    );
   }
 
   subscribe(subscription: Parameters<Consumer["subscribe"]>[0]): Promise<void> {
@@ -121,7 +137,7 @@ class ConsumerLife {
 
   async #subscribe(subscription: Parameters<Consumer["subscribe"]>[0]): Promise<void> {
     if (this.current !== undefined) {
-      throw new KafkaJSNonRetriableError("The consumer is running; call stop before subscribe");
+      throw new KafkaJSNonRetriableError("Cannot subscribe to topic while consumer is running");
     }
     const wanted = readSubscription(subscription);
     const hasPattern = wanted.some((topic) => typeof topic !== "string");
@@ -143,8 +159,10 @@ class ConsumerLife {
       });
       return;
     }
+    warnOfNumbers(this.#context.logger, config);
     const settings = readRunConfig(config);
     this.#cancelRestart();
+    this.#history.forgetCommits();
     await this.#start(settings);
   }
 
@@ -169,7 +187,8 @@ class ConsumerLife {
       assigners: this.#assigners,
       topics: this.#topics,
       targetTopics: this.cluster.targetTopics,
-      formerReads: this.#formerReads,
+      history: this.#history,
+      connectRetry: mergeRetry(this.#context.config.retry),
       prepare: async () => {
         await this.#subscribing;
         await this.cluster.refreshMetadataIfNecessary();
@@ -178,8 +197,8 @@ class ConsumerLife {
     });
     this.#ignoreSentOffsets = this.#context.sentOffsets.subscribe({
       groupId: this.settings.groupId,
-      withTopicIds: (offsets) => this.current?.ledger?.withTopicIds(offsets) ?? offsets,
-      onSent: (offsets) => this.current?.ledger?.stored(offsets),
+      withTopicIds: (offsets) => this.current?.ledger?.identify(offsets) ?? offsets,
+      onSent: (offsets) => this.current?.ledger?.queue.storedByTransaction(offsets),
     });
     return this.current.start();
   }

@@ -127,7 +127,7 @@ test("an assigner can look up leaders, log ends and committed offsets", async ()
     { topic: TOPIC, partitions: [{ partition: 0, offset: "2" }] },
   ]);
   const coordinator = (await cluster.findGroupCoordinator({ groupId: GROUP })) as Record<
-    "offsetFetch" | "produce",
+    "offsetFetch" | "offsetCommit" | "listOffsets" | "apiVersions" | "produce",
     (request: object) => Promise<unknown>
   >;
   assert.partialDeepStrictEqual(
@@ -136,6 +136,14 @@ test("an assigner can look up leaders, log ends and committed offsets", async ()
       responses: [{ topic: TOPIC, partitions: [{ partition: 0, offset: "1", metadata: "m" }] }],
     },
   );
+  const ends = [{ topic: TOPIC, partitions: [{ partition: 0, offset: "2" }] }];
+  assert.partialDeepStrictEqual(await coordinator.listOffsets({ topics: [query] }), {
+    responses: ends,
+  });
+  const other = { groupId: "other", groupGenerationId: -1, memberId: "", topics: ends };
+  await coordinator.offsetCommit(other);
+  assert.partialDeepStrictEqual(await coordinator.offsetFetch(other), { responses: ends });
+  assert.partialDeepStrictEqual(await coordinator.apiVersions({}), { 18: { minVersion: 0 } });
   await assert.rejects(coordinator.produce({}), { name: "KafkaJSNotImplemented" });
 });
 
@@ -238,4 +246,26 @@ test("records that arrive during a rebalance are not skipped by a group that sta
     seen.sort((a, b) => a - b),
     [0, 1],
   );
+});
+
+test("a new group that stops at once keeps its start", async () => {
+  await using scene = await startScene();
+  await scene.produce(2);
+  const consumer = scene.consumer();
+  await consumer.subscribe({ topic: TOPIC });
+  await consumer.run({ eachMessage: handler(() => undefined) });
+  await consumer.disconnect();
+  assert.deepEqual(await scene.committed(), [2]);
+});
+
+test("a rebalance waits for a handler for the whole rebalanceTimeout", async () => {
+  await using scene = await startScene();
+  await scene.produce(1);
+  let calls = 0;
+  const eachMessage = handler(() => calls++ === 0 && scene.pass(57_000));
+  await scene.run(scene.consumer(), { eachMessage });
+  await scene.until("the handler runs", () => calls === 1);
+  await scene.run(scene.consumer(), { eachMessage });
+  await scene.until("the record is committed", async () => (await scene.committed())[0] === 1);
+  assert.equal(calls, 1);
 });

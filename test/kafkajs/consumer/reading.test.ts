@@ -208,7 +208,7 @@ test("offsets are committed at the threshold, at the interval, or not at all", a
   }
 });
 
-test("seek moves a paused partition and commits, and -2 and -1 are its beginning and its end", async () => {
+test("seek moves a paused partition and commits, and both -2 and -1 go to where the subscription begins", async () => {
   await using scene = await startScene();
   await scene.produce(3);
   const consumer = scene.consumer();
@@ -222,7 +222,8 @@ test("seek moves a paused partition and commits, and -2 and -1 are its beginning
   assert.deepEqual(consumer.paused(), [{ topic: TOPIC, partitions: [0] }]);
   for (const [offset, committed] of [
     ["-1", 3],
-    ["-2", 0],
+    ["0", 0],
+    ["-2", 3],
     ["1", 1],
   ] as const) {
     consumer.seek({ topic: TOPIC, partition: 0, offset });
@@ -243,7 +244,7 @@ test("invalid arguments are refused with an error that is not retriable", async 
   assert.throws(() => scene.consumer({ heartbeatInterval: 30_000 }), refused);
   const consumer = scene.consumer();
   const position = { topic: TOPIC, partition: 0, offset: "0" };
-  assert.throws(() => consumer.seek(position), /call run before seek/);
+  assert.throws(() => consumer.seek(position), /run must be called first/);
   await assert.rejects(consumer.run({ partitionsConsumedConcurrently: 0 }), refused);
   await scene.run(consumer, {});
   await assert.rejects(consumer.subscribe({ topic: TOPIC }), refused);

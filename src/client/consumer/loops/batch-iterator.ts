@@ -9,9 +9,11 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
   readonly #undone = new Map<AssignedPartition, number>();
   /** `seeks` of these partitions when their first record was taken. */
   readonly #seeks = new Map<AssignedPartition, number>();
+  readonly #byName = new Map<string, AssignedPartition>();
   /** Where the last record came from: consecutive records mostly come from the same partition. */
   #last: AssignedPartition | undefined;
   #lastSeeks = -1;
+  #lastOffset = -1;
 
   get isAtWork(): boolean {
     return this.isOpen && this.#undone.size > 0;
@@ -24,7 +26,10 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
   protected add(record: ConsumerRecord): void {
     const partition = this.owner.core.buffer.takenFrom;
     const isSame = partition === this.#last && partition?.seeks === this.#lastSeeks;
-    if (partition !== undefined && !isSame) this.#begin(partition, record.offset);
+    const { offset } = record;
+    if (partition !== undefined && (!isSame || offset <= this.#lastOffset))
+      this.#begin(partition, offset);
+    this.#lastOffset = offset;
     this.#batch.push(record);
   }
 
@@ -33,7 +38,12 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
     const { seeks } = partition;
     this.#last = partition;
     this.#lastSeeks = seeks;
-    if (this.#seeks.get(partition) === seeks) return;
+    if (this.#seeks.get(partition) === seeks) {
+      // After a truncation, the batch continues at a lower offset.
+      this.#undone.set(partition, Math.min(offset, this.#undone.get(partition) ?? offset));
+      return;
+    }
+    this.#forgetFormer(partition);
     if (this.#undone.has(partition)) this.#leaveOut(partition);
     this.#undone.set(partition, offset);
     this.#seeks.set(partition, seeks);
@@ -50,6 +60,15 @@ export class BatchIterator extends BatchLoop<AssignedPartition, ConsumerRecord> 
     this.#last = undefined;
     if (batch.length === 0) this.#seeks.clear();
     return batch;
+  }
+
+  /** The partition may have been revoked and assigned again. Later, its former records could not be told from the new ones. */
+  #forgetFormer(partition: AssignedPartition): void {
+    const former = this.#byName.get(partition.name);
+    this.#byName.set(partition.name, partition);
+    if (former === undefined || former === partition || !this.#seeks.delete(former)) return;
+    this.#undone.delete(former);
+    this.#leaveOut(former);
   }
 
   #leaveOut({ topic, partition }: AssignedPartition): void {

@@ -1,5 +1,6 @@
 import { messageOf } from "../../../core/errors.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { ZERO_UUID } from "../../../core/uuid.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { isRetriableError, kafkaError, KafkaError } from "../../errors.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
@@ -7,6 +8,7 @@ import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { StartPlace } from "../consumer-options.ts";
 import { leaderEpochOf, leaderOf } from "../../reading/leaders.ts";
 import { askOffsets, OffsetSpec, type PartitionOffset } from "./list-offsets.ts";
+import { findAdded, readStartNotes } from "./added-partitions.ts";
 import { askEpochEnds, type EpochEnd } from "./epoch-ends.ts";
 import { withFormerLeaders } from "./former-leaders.ts";
 import { retryPauseMs } from "../../reading/partition-retry.ts";
@@ -128,18 +130,59 @@ export class Positioner {
       partition.untilOffset = until === Infinity ? offset : until;
     }
     const left = await this.#startAtCommitted(ready, committed);
-    const byPlace = Map.groupBy(
-      left,
-      ({ startsAt, startsWithoutCommit }) => startsAt ?? startsWithoutCommit ?? options.from,
+    await this.#startWithoutCommit(left.filter((one) => !this.#startAtLostCommit(one)));
+    if (left.some(({ start }) => start !== undefined)) this.#context.onStartToSave?.();
+    return ready.some(({ wanted }) => wanted === undefined);
+  }
+
+  /** Whether the next owner would begin at a later place, as long as the partition has no commit. */
+  #needsSavedStart({ resetsTo }: AssignedPartition): boolean {
+    const { group, from } = this.#context.options;
+    return group !== undefined && movesWithTime(resetsTo ?? from);
+  }
+
+  /** The coordinator can lose an offset in a power failure, or let it expire during an outage. Returns whether that has happened. */
+  #startAtLostCommit(partition: AssignedPartition): boolean {
+    const { topic, partition: index, reads, topicId, startsAt, resetsTo } = partition;
+    const lost = reads.lastCommit;
+    if (lost?.topicId !== topicId || topicId === ZERO_UUID || startsAt !== undefined) return false;
+    // kafkajs reads such a topic from its beginning again.
+    if (resetsTo === "earliest" || this.#context.options.from === "none") return false;
+    const details = { topic, partition: index, offset: lost.offset };
+    this.#context.cluster.logger.warn(
+      "the group has lost a committed offset, so the consumer continues at the last one that it knows",
+      details,
     );
-    for (const [place, group] of byPlace) {
-      for (const [partition, found] of await this.#find(group, place)) {
+    this.#begin(partition, lost.offset, lost.leaderEpoch);
+    partition.start = partition.offsetToCommit(lost.offset);
+    return true;
+  }
+
+  async #startWithoutCommit(partitions: readonly AssignedPartition[]): Promise<void> {
+    const context = this.#context;
+    const placeOf = ({ startsAt, startsWithoutCommit }: AssignedPartition): StartPlace =>
+      startsAt ?? startsWithoutCommit ?? context.options.from;
+    const added = new Set(
+      await findAdded(
+        context,
+        this.#membership(),
+        partitions.filter((one) => placeOf(one) === "latest"),
+      ),
+    );
+    for (const [place, group] of Map.groupBy(partitions, (one) =>
+      added.has(one) ? "earliest" : placeOf(one),
+    )) {
+      for (const [partition, { offset, leaderEpoch = NO_EPOCH }] of await this.#find(
+        group,
+        place,
+      )) {
         if (!isStill(partition, "start")) continue;
-        this.#begin(partition, found.offset, NO_EPOCH);
-        if (partition.isRecreated) this.#context.rules?.onReset?.(partition);
+        const isToSave = this.#needsSavedStart(partition);
+        this.#begin(partition, offset, isToSave && place === "latest" ? leaderEpoch : NO_EPOCH);
+        if (isToSave) partition.start = partition.offsetToCommit(offset);
+        if (partition.isRecreated) context.rules?.onReset?.(partition);
       }
     }
-    return ready.some(({ wanted }) => wanted === undefined);
   }
 
   /** The partitions that start at the offsets of the group, each with its offset if it has one. */
@@ -149,6 +192,7 @@ export class Positioner {
     if (membership === undefined || asked.length === 0) return new Map();
     const { cluster, closing } = this.#context;
     const offsets = await membership.fetchCommitted(asked, cluster.deadline({ signal: closing }));
+    readStartNotes(this.#context, offsets);
     // kafkajs resets a group by committing -2, which it reads as no offset.
     const real = offsets.filter(({ offset }) => offset >= 0);
     const byName = new Map(real.map((one) => [topicPartitionName(one.topic, one.partition), one]));
@@ -174,6 +218,8 @@ export class Positioner {
       // The end is requested again in the next round.
       if (logEnd === undefined) continue;
       partition.committedOffset = offset;
+      partition.committedEpoch = leaderEpoch;
+      partition.reads.lastCommit = { offset, leaderEpoch, topicId: partition.topicId };
       if (offset <= logEnd) this.#begin(partition, offset, leaderEpoch);
       else {
         partition.fetchOffset = offset;
@@ -210,6 +256,7 @@ export class Positioner {
     if (before === undefined || before.wanted?.kind === "start" || partition.isGone) return;
     if (before.committedOffset !== committedOffset && !before.isMovedAway) return;
     this.#begin(partition, before.position, before.positionEpoch);
+    partition.start = before.start;
     partition.mayCommitBack = before.mayCommitBack || before.isMovedAway;
   }
 
@@ -217,7 +264,7 @@ export class Positioner {
   async #find(
     partitions: readonly AssignedPartition[],
     place: StartPlace,
-  ): Promise<Map<AssignedPartition, { readonly offset: number }>> {
+  ): Promise<Map<AssignedPartition, { readonly offset: number; readonly leaderEpoch?: number }>> {
     if (place === "none") {
       for (const partition of partitions) this.#context.buffer.fail(partition, noOffset(partition));
       return new Map();
@@ -302,6 +349,10 @@ export class Positioner {
       logger.warn("offset is not in the log", details);
       this.#begin(partition, offset, NO_EPOCH);
       this.#context.rules?.onReset?.(partition);
+      if (!movesWithTime(place) || partition.committedOffset !== fetchOffset) continue;
+      partition.start = partition.offsetToCommit(offset);
+      partition.replacedOffset = fetchOffset;
+      this.#context.onStartToSave?.();
     }
     return found.size > 0;
   }
@@ -365,6 +416,7 @@ export class Positioner {
       return true;
     }
     buffer.drop(partition);
+    if (isKnown) partition.reads.truncate(answer.endOffset, partition.fetchEpoch);
     if (isKnown && answer.endOffset >= partition.position) {
       // Only records that were fetched ahead are lost.
       partition.moveTo(partition.position, answer.epoch);
@@ -397,6 +449,7 @@ export class Positioner {
     const { cluster, buffer } = this.#context;
     buffer.drop(partition);
     partition.moveTo(offset, epoch);
+    if (epoch >= 0) partition.onBatch(epoch, offset);
     // The committed offset is no longer in the log.
     if (offset < partition.committedOffset) partition.mayCommitBack = true;
     // An offset that the leader sent needs no validation. A committed offset has an epoch to validate.
@@ -443,6 +496,13 @@ export class Positioner {
     }
     return Map.groupBy(led, (partition) => leaderOf(cluster, partition)?.leaderId ?? -1);
   }
+}
+
+/** A time counts too, because programs compute it at their start. */
+function movesWithTime(place: StartPlace): boolean {
+  return typeof place === "string"
+    ? place === "latest"
+    : !("offset" in place || "offsets" in place);
 }
 
 function at(partitions: readonly AssignedPartition[], timestamp: number): Lookup[] {

@@ -157,7 +157,8 @@ export class PartitionQueue implements PartitionLoad {
     // After a long pause brokers may have forgotten the producer (`producer.id.expiration.ms`).
     if (nowMs - this.#launchedMs > FORGOTTEN_AFTER_MS) this.isCareful = true;
     this.#launchedMs = nowMs;
-    const first = this.pending.shift();
+    // `shift` leaves the compiled code, which is noticeable when records are sent one at a time.
+    const first = this.pending.length === 1 ? this.pending.pop() : this.pending.shift();
     assert(first === batch, "the oldest batch must be sent first");
     this.inFlight.push(batch);
     this.inFlightNodeId = nodeId;
@@ -205,6 +206,23 @@ export class PartitionQueue implements PartitionLoad {
   loseSequence(): void {
     this.#hasGap = true;
     this.isCareful = true;
+  }
+
+  /**
+   * Lets the later batches move up to the place of a removed one, under the same identity. Returns false if that is not
+   * safe: a broker that got one of them with its former sequence would take another batch for a duplicate.
+   */
+  leaveOut(batch: QueuedBatch): boolean {
+    if (batch.identity === undefined) return true;
+    const later = this.pending.filter(({ order }) => order > batch.order);
+    const wasSent = this.inFlight.length > 0 || later.some(({ attempts }) => attempts > 0);
+    if (this.#hasGap || batch.mayBeWritten || wasSent) return false;
+    this.#nextSequence = batch.baseSequence;
+    for (const one of later) {
+      one.identity = undefined;
+      one.baseSequence = -1;
+    }
+    return true;
   }
 
   /** A removed batch will not be sent again, so its place in the sequence stays empty. */
@@ -275,5 +293,6 @@ export class ProducerTopic {
 function remove(batches: QueuedBatch[], batch: QueuedBatch): void {
   const at = batches.indexOf(batch);
   assert(at >= 0, "a batch must be in the queue from which it is removed");
-  batches.splice(at, 1);
+  if (at === batches.length - 1) batches.pop();
+  else batches.splice(at, 1);
 }

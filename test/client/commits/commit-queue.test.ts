@@ -1,0 +1,293 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ConsumeOptions } from "../../../src/client/consumer/consumer-options.ts";
+import { commitOffsets, fetchOffsets } from "../../../src/client/group/group-offsets.ts";
+import { testBroker } from "../../../src/testing/index.ts";
+
+const RETENTION_MS = 60_000;
+const at = (offset: number) => ({ topic: "t", partition: 0, offset });
+
+/** The group survives a power failure, and the records of the topic do not. */
+async function startScene() {
+  const settings = {
+    "log.flush.interval.messages": "1",
+    "offsets.retention.minutes": "1",
+    "offsets.retention.check.interval.ms": "2000",
+  };
+  const broker = await testBroker({ clock: "virtual", seed: 1, settings });
+  const kafka = await broker.connect();
+  await broker.topic("t").create({ partitions: 1, config: { "flush.messages": "1000000" } });
+  const consume = (options: ConsumeOptions = {}) =>
+    kafka.consume("t", { group: "g", fetchWaitMs: 5_000, ...options });
+  return {
+    broker,
+    kafka,
+    consume,
+    produce: (length: number, partition = 0) =>
+      kafka.producer().sendAll(
+        "t",
+        Array.from({ length }, () => ({ partition, value: "v" })),
+      ),
+    committed: () =>
+      fetchOffsets(
+        kafka.cluster,
+        { group: "g", partitions: null, requireStable: true },
+        kafka.cluster.deadline(),
+      ),
+    async recreate(): Promise<void> {
+      await kafka.admin.deleteTopic("t");
+      await kafka.admin.createTopic({ name: "t", partitions: 1 });
+    },
+    /** The records that the next member gets. */
+    async rest(options: ConsumeOptions = {}): Promise<string[]> {
+      await using consumer = consume(options);
+      const records = [...(await consumer.poll(6_000)), ...(await consumer.poll(6_000))];
+      return records.map(({ partition, offset }) => `${partition}:${offset}`);
+    },
+    [Symbol.asyncDispose]: () => broker.close(),
+  };
+}
+
+for (const what of ["records", "a position"]) {
+  for (const notices of [true, false]) {
+    test(`a commit of ${what} skips nothing after a truncation that was ${notices ? "" : "not "}noticed`, async () => {
+      await using scene = await startScene();
+      const consumer = scene.consume({ commit: "manual" });
+      await consumer.ready();
+      await scene.produce(2);
+      const old = await consumer.poll(6_000);
+      if (!notices) consumer.pause();
+      await scene.broker.faults.losePower();
+      await scene.broker.faults.start();
+      const written = await scene.produce(3);
+      assert.equal(written[0]?.offset, 0);
+      await consumer.poll(6_000);
+      await consumer.commit(what === "records" ? old : [at(2)]);
+      await consumer.close();
+      assert.deepEqual(await scene.rest(), ["0:0", "0:1", "0:2"]);
+    });
+  }
+}
+
+for (const commit of ["processed", "manual"] as const) {
+  test(`with commits of the kind ${commit}, an old offset and its metadata survive a short restart`, async () => {
+    await using scene = await startScene();
+    await scene.produce(2);
+    const consumer = scene.consume({ commit });
+    await consumer.poll(6_000);
+    await consumer.commit([{ ...at(2), leaderEpoch: -1, metadata: "mine" }]);
+    await consumer.poll(RETENTION_MS);
+    await consumer.close();
+    await scene.broker.clock.advance(5_000);
+    assert.deepEqual(
+      (await scene.committed()).map(({ offset, metadata }) => [offset, metadata]),
+      [[2, "mine"]],
+    );
+  });
+}
+
+test("a renewal does not undo a transaction that the consumer does not know of", async () => {
+  await using scene = await startScene();
+  await scene.produce(2);
+  const consumer = scene.consume({ commit: "manual" });
+  await consumer.poll(6_000);
+  await consumer.commit([at(1)]);
+  const offsets = { metadata: consumer.groupMetadata(), offsets: [{ ...at(2), leaderEpoch: -1 }] };
+  await scene.kafka.transaction("x", (transaction) => transaction.commitOffsets(offsets));
+  await consumer.poll(20_000);
+  await consumer.close();
+  assert.deepEqual(await scene.rest(), []);
+});
+
+test("a new member of a group that began at the end reads an added partition from its beginning", async () => {
+  await using scene = await startScene();
+  await scene.produce(1);
+  assert.deepEqual(await scene.rest({ from: "latest" }), []);
+  await scene.kafka.admin.createPartitions("t", 2);
+  await scene.produce(1, 1);
+  assert.deepEqual(await scene.rest({ from: "latest" }), ["1:0"]);
+  assert.deepEqual(await scene.rest({ from: "latest", group: "later" }), []);
+  const { cluster } = scene.kafka;
+  const reset = [{ ...at(-1), partition: 1, leaderEpoch: -1 }];
+  await commitOffsets(cluster, "g", reset, { memberId: "", generationId: -1 }, cluster.deadline());
+  assert.deepEqual(await scene.rest({ from: "latest" }), []);
+});
+
+test("a running member that began at the end reads a later topic from its beginning", async () => {
+  await using scene = await startScene();
+  await using consumer = scene.kafka.consume(/t.*/, { group: "g", from: "latest" });
+  await consumer.ready();
+  await scene.broker.topic("t2").create({ partitions: 1 });
+  await scene.broker.topic("t2").produce({ value: "v" });
+  assert.deepEqual(
+    (await consumer.poll(30_000)).map(({ topic }) => topic),
+    ["t2"],
+  );
+});
+
+test("a program that never commits begins at the end each time", async () => {
+  await using scene = await startScene();
+  for (let run = 0; run < 2; run++) {
+    await scene.produce(1);
+    assert.deepEqual(await scene.rest({ from: "latest", commit: "manual" }), []);
+  }
+});
+
+for (const from of ["latest", { durationMs: 1_000 }] as const) {
+  test(`a manual commit saves the start from ${JSON.stringify(from)} only of partitions that have no commit`, async () => {
+    await using scene = await startScene();
+    await scene.kafka.admin.createPartitions("t", 3);
+    await using consumer = scene.consume({ from, commit: "manual" });
+    await consumer.ready();
+    await scene.produce(2);
+    await consumer.poll(6_000);
+    const offsets = {
+      metadata: consumer.groupMetadata(),
+      offsets: [{ ...at(2), leaderEpoch: -1 }],
+    };
+    await scene.kafka.transaction("x", (transaction) => transaction.commitOffsets(offsets));
+    await consumer.commit([{ ...at(0), partition: 1 }]);
+    await consumer.poll(1_000);
+    assert.deepEqual(
+      (await scene.committed()).map(({ partition, offset }) => `${partition}:${offset}`).toSorted(),
+      ["0:2", "1:0", "2:0"],
+    );
+  });
+}
+
+test("a commit leaves out a batch that is still being collected", async () => {
+  await using scene = await startScene();
+  await scene.produce(2);
+  const consumer = scene.consume({ commit: "manual" });
+  await consumer.ready();
+  const batch = consumer.batches({ max: 100, withinMs: 4_000 }).next();
+  await scene.broker.clock.advance(2_000);
+  await consumer.commit();
+  assert.equal((await scene.committed())[0]?.offset, 0);
+  await batch;
+  await consumer.close({ drainMs: 0 });
+});
+
+for (const concurrency of [1, "partition"] as const) {
+  test(`with the concurrency ${concurrency}, only a commit from the function of forEach includes its record`, async () => {
+    await using scene = await startScene();
+    await scene.produce(1);
+    await using consumer = scene.consume({ commit: "manual", until: "end" });
+    const begun = Promise.withResolvers<void>();
+    const fromOutside = begun.promise.then(() => consumer.positionsToCommit());
+    const work = async (): Promise<void> => {
+      begun.resolve();
+      assert.equal((await fromOutside)[0]?.offset, 0);
+      await scene.kafka.transaction("x", (transaction) => transaction.commitOffsets(consumer));
+    };
+    await consumer.forEach(work, { concurrency });
+    assert.equal((await scene.committed())[0]?.offset, 1);
+  });
+}
+
+test("records that a transaction has committed are not delivered again after a break", async () => {
+  await using scene = await startScene();
+  await scene.produce(3);
+  await using consumer = scene.consume({ commit: "manual" });
+  const seen: number[] = [];
+  for (let count = 0; count < 3; count++) {
+    await scene.kafka.transaction("x", async (transaction) => {
+      for await (const { offset } of consumer) {
+        seen.push(offset);
+        await transaction.commitOffsets(consumer);
+        break;
+      }
+    });
+  }
+  assert.deepEqual(seen, [0, 1, 2]);
+});
+
+test("a transaction refuses the positions of a stream", async () => {
+  await using scene = await startScene();
+  await scene.produce(1);
+  await using consumer = scene.consume({ commit: "manual" });
+  const stream = consumer.readableStream().getReader();
+  await stream.read();
+  assert.throws(() => consumer.positionsToCommit(), /a stream is being read/);
+  await stream.cancel();
+});
+
+for (const repeats of [false, true]) {
+  test(`the last offset of a deleted topic ${repeats ? "is left out if the program repeats commits" : "is committed when its new record is read"}`, async () => {
+    await using scene = await startScene();
+    await scene.produce(2);
+    await using consumer = scene.consume({ commit: "manual" });
+    await consumer.poll(6_000);
+    await consumer.commit([at(2)]);
+    if (repeats) await consumer.commit([at(2)]);
+    await scene.recreate();
+    await scene.produce(2);
+    await consumer.poll(30_000);
+    await consumer.commit([at(2)]);
+    assert.deepEqual(
+      (await scene.committed()).map(({ offset }) => offset),
+      repeats ? [] : [2],
+    );
+  });
+}
+
+const manualFromEnd = { from: "latest", commit: "manual", groupProtocol: "classic" } as const;
+
+for (const event of ["is re-created", "loses the committed offset", "grows before a transaction"]) {
+  test(`manual commits from the end save a new start at once after the topic ${event}`, async () => {
+    await using scene = await startScene();
+    const grows = event.startsWith("grows");
+    if (grows) await scene.kafka.admin.createPartitions("t", 2);
+    const consumer = scene.consume(manualFromEnd);
+    await consumer.ready();
+    if (grows) consumer.committed([{ ...at(0), leaderEpoch: -1 }]);
+    else await consumer.commit();
+    if (event === "is re-created") await scene.recreate();
+    else if (!grows) {
+      consumer.pause();
+      await scene.broker.clock.advance(6_000);
+      await scene.produce(2);
+      await scene.kafka.admin.deleteRecords([{ topic: "t", partition: 0, before: 1 }]);
+      consumer.resume();
+    }
+    await consumer.poll(15_000);
+    const { partition, offset } = (await scene.produce(1, grows ? 1 : 0))[0]!;
+    assert.equal(
+      (await scene.committed()).find((one) => one.partition === partition)?.offset,
+      offset,
+    );
+    await consumer.close();
+  });
+}
+
+for (const from of ["earliest", "latest"] as const) {
+  test(`a running consumer from the ${from} offset continues at its commit after that has expired`, async () => {
+    await using scene = await startScene();
+    await using consumer = scene.consume({ from, commit: "manual", maxPollIntervalMs: 5_000 });
+    await consumer.ready();
+    await scene.produce(1);
+    await consumer.commit(await consumer.poll(6_000));
+    await scene.broker.clock.advance(RETENTION_MS + 15_000);
+    assert.deepEqual(await scene.committed(), []);
+    await scene.produce(1);
+    assert.deepEqual(
+      (await consumer.poll(15_000)).map(({ offset }) => offset),
+      [1],
+    );
+  });
+}
+
+test("a batch keeps the records of a partition that is replaced while the batch is collected", async () => {
+  await using scene = await startScene();
+  await scene.produce(1);
+  const consumer = scene.consume({ groupProtocol: "classic" });
+  await consumer.ready();
+  const batch = consumer.batches({ max: 3, withinMs: 20_000 }).next();
+  await scene.broker.clock.advance(1_000);
+  await scene.recreate();
+  await scene.produce(2);
+  await scene.broker.clock.advance(25_000);
+  await consumer.close({ drainMs: 0 });
+  const result = await batch;
+  assert.equal(result.done !== true && result.value.length, 2);
+});
