@@ -34,6 +34,7 @@ import { decideMessageLimits, raiseMessageLimits } from "./message-limits.ts";
 import { readGroup, sumOffsets } from "./program-group.ts";
 import { outlineOf } from "../rebuild/rebuilt-plan.ts";
 import { withoutPassedOffsets } from "../rebuild/skipped-input.ts";
+import { reportRefusal } from "../status/refused-start.ts";
 
 /** Long enough for the coordinator to abort the transaction of an instance that crashed. */
 const TIMEOUT_MS = 120_000;
@@ -75,7 +76,7 @@ export async function prepareProgram(
     deadline: kafka.cluster.deadline({ signal, timeoutMs: TIMEOUT_MS }),
   });
   const first = begin(declared);
-  return await first.deadline.retry(async () => {
+  const prepared = first.deadline.retry(async () => {
     const topics = await findNamedTopics(first);
     const { moves } = decideMoves(declared, {
       partitionsOf: (topic) => topics.get(topic)!.partitions,
@@ -103,6 +104,8 @@ export async function prepareProgram(
     await deleteRetired(preparation, manifest);
     return new PreparedProgram(plan, { manifest, topics }, limits, () => begin(plan));
   });
+  await prepared.catch((error: unknown) => reportRefusal(kafka.cluster, declared.name, error));
+  return prepared;
 }
 
 /** The topics of a program that may run. */

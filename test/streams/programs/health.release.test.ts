@@ -5,10 +5,12 @@ import type { ProgramRow } from "../../../src/console/shared/streams-api.ts";
 import { commandsOf } from "../../cli/pairs/commands.fixture.ts";
 import { Features } from "../../console/pairs/features.fixture.ts";
 import { block, startWindows } from "./trouble.fixture.ts";
+import { streams } from "../../../src/streams/index.ts";
 
 const EXPECTED = {
   blocked: ["stalled", /^Records wait in blocked\.in-0, .* for 1 min/],
   busy: ["running", /^All tasks are active\.$/],
+  changed: ["failed", /TOPOLOGY_CHANGED/],
   closed: ["stopped", /^No instance/],
   frozen: ["stalled", /^Results of seconds wait .* although records arrive/],
   idle: ["running", /^All tasks/],
@@ -29,6 +31,11 @@ test("each kind of trouble has one state and reason in the client, the commands,
     await start("killed"),
   ];
   await (await start("closed")).running.close();
+  const changed = await start("changed");
+  await changed.running.close();
+  const next = streams("changed");
+  next.stream(changed.input).count("other");
+  await assert.rejects(next.start(kafka));
   await (await start("poisoned")).send("poison");
   for (const name of ["idle", "quiet"] as const) await (await start(name)).send(1);
   const transaction = await block(cluster, (await start("blocked")).input.name);
