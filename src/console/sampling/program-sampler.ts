@@ -4,9 +4,12 @@ import type { StreamHealth } from "../../client/admin/stream-programs/program-ty
 import type { Cluster } from "../../client/cluster/cluster.ts";
 
 const UNWATCHED_EVERY_MS = 15_000;
-/** Brokers log each denial, so a program that cannot be read is tried less often. */
+/** Brokers log each denial, so a program that the user may not read is tried less often. */
 const UNREADABLE_EVERY_MS = 40_000;
-const CALL = { timeoutMs: 3_000 };
+const CALL = { timeoutMs: 10_000 };
+/** A scrape waits three seconds for its sample, and would otherwise lack all metrics. */
+const FIRST_READ = { timeoutMs: 1_000 };
+const UNREAD: StreamHealth = { state: "unknown", reason: "Its status has not been read yet." };
 
 interface Reading {
   health: StreamHealth | undefined;
@@ -23,18 +26,22 @@ export class ProgramSampler {
     this.#cluster = cluster;
   }
 
-  /** Waits only for new programs, so that a status topic without a leader does not delay every sample. */
+  /** Waits only briefly and only for new programs, so that a slow status topic does not delay the sample. */
   async sample(names: ReadonlySet<string>, isWatched: boolean): Promise<Map<string, StreamHealth>> {
     const nowMs = this.#cluster.platform.clock.monotonicMs();
     const everyMs = isWatched ? STATUS_EVERY_MS : UNWATCHED_EVERY_MS;
     for (const [name, { health, atMs }] of this.#readings) {
-      const isUnreadable = health?.state === "unknown" && health.remedy === undefined;
+      const isUnreadable =
+        health?.state === "unknown" && health.reason.includes("AUTHORIZATION_FAILED");
       if (!names.has(name)) this.#readings.delete(name);
       else if (nowMs - atMs >= (isUnreadable ? UNREADABLE_EVERY_MS : everyMs))
         void this.#read(name);
     }
     const added = [...names].filter((name) => !this.#readings.has(name));
-    await Promise.all(added.map((name) => this.#read(name)));
+    if (added.length > 0) {
+      const reads = Promise.all(added.map((name) => this.#read(name)));
+      await Promise.allSettled([this.#cluster.deadline(FIRST_READ).within(reads)]);
+    }
     return new Map(
       [...this.#readings].flatMap(([name, { health }]) =>
         health ? [[name, health] as const] : [],
@@ -43,7 +50,7 @@ export class ProgramSampler {
   }
 
   async #read(name: string): Promise<void> {
-    const reading = { health: this.#readings.get(name)?.health, atMs: Infinity };
+    const reading: Reading = { health: UNREAD, ...this.#readings.get(name), atMs: Infinity };
     this.#readings.set(name, reading);
     const health = await readHealth(this.#cluster, name, CALL).catch(() => undefined);
     // The same object tells the view that the row of the group has not changed.

@@ -69,7 +69,8 @@ function takesGroupAdvice({ program, members, isStuck }: KnownGroup): boolean {
   if (program === undefined) return true;
   if (members === 0) return false;
   return (
-    program.state === "unknown" || (!isStuck && ["running", "waiting"].includes(program.state))
+    program.state === "unknown" ||
+    (!isStuck && ["running", "waiting", "degraded"].includes(program.state))
   );
 }
 

@@ -13,6 +13,8 @@ import { KeyPlacement, type KeyPlacements } from "./key-placement.ts";
 const FIRST_RECORDS = 1_000;
 const SAMPLE_EVERY = 101;
 
+export const SPLIT_KEYS_WARNING = "equal keys may not meet";
+
 /** The task whose keys are handled. */
 export interface KeyedTask {
   readonly plan: Plan;
@@ -80,7 +82,7 @@ export class PlacementGuard {
     if (found === undefined) return;
     if (record !== undefined && this.#isWatched) this.#checkMurmur2(record);
     if (found.isCertain) throw this.#error(found.message);
-    host.warn?.("equal keys may not meet", {
+    host.warn?.(SPLIT_KEYS_WARNING, {
       topic,
       reason: found.message,
       remedy: this.#remedy(),

@@ -197,6 +197,10 @@ export class Instance implements InstanceView {
     return this.#globals.map((table) => table.view());
   }
 
+  get splitTopics(): string[] {
+    return [...this.#processors.splitTopics];
+  }
+
   counters(): ReturnType<InstanceView["counters"]> {
     return this.#processors.counters();
   }

@@ -41,6 +41,8 @@ export interface InstanceView {
   /** The member id, or an empty string while the instance is not in the group. */
   readonly memberId: string;
   readonly phase: Phase;
+  /** The topics in which the instance has seen signs of equal keys in different partitions. */
+  readonly splitTopics?: readonly string[];
   /** The number of tasks of a stage. */
   tasksOf(stage: string): number;
   /** The partition count of a source or repartition topic, by its name in the plan. */

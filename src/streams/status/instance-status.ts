@@ -31,7 +31,7 @@ export function buildInstanceStatus(
   rates: ReadonlyMap<string, number> | undefined,
   nowMs: number,
 ): InstanceStatus {
-  const { plan, memberId, phase } = view;
+  const { plan, memberId, phase, splitTopics = [] } = view;
   const tasks = view.tasks();
   const owned = [...tasks.filter(({ role }) => role !== "standby"), ...view.globals()];
   const counters = view.counters();
@@ -80,6 +80,7 @@ export function buildInstanceStatus(
       ...(heldBackBy && { heldBackBy }),
       ...rebuildLagOf(plan, inputs),
     })),
+    ...(splitTopics.length > 0 && { splitTopics }),
     programTasks: plan.stages.reduce((sum, { name }) => sum + view.tasksOf(name), 0),
     steps,
     figures: sumStepMetrics(steps),

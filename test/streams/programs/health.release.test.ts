@@ -6,6 +6,7 @@ import { commandsOf } from "../../cli/pairs/commands.fixture.ts";
 import { Features } from "../../console/pairs/features.fixture.ts";
 import { block, startWindows } from "./trouble.fixture.ts";
 import { streams } from "../../../src/streams/index.ts";
+import { clicks } from "./deployment.fixture.ts";
 
 const EXPECTED = {
   blocked: ["stalled", /^Records wait in blocked\.in-0, .* for 1 min/],
@@ -18,6 +19,7 @@ const EXPECTED = {
   poisoned: ["failed", /^Its last instance stopped with STEP_FAILED .* at poisoned\.in-0@0\.$/],
   quiet: ["waiting", /because no records arrive/],
   refused: ["stalled", /^Records wait in refused\.in-0/],
+  split: ["degraded", /^Equal keys of clicks/],
 } as const;
 
 test("each kind of trouble has one state and reason in the client, the commands, the console and the metrics", async () => {
@@ -45,6 +47,14 @@ test("each kind of trouble has one state and reason in the client, the commands,
     times: Infinity,
   });
   await refused.send(1);
+  const split = streams("split");
+  split.stream(clicks).count("n");
+  await kafka.admin.ensure(clicks);
+  await kafka.producer().sendAll(
+    clicks,
+    [0, 1].map((partition) => ({ key: "k", value: 1, partition })),
+  );
+  await using _running = await split.start(kafka);
   const frozenMs = cluster.clock.nowMs();
   for (let round = 0; round < 8; round++) {
     await busy.send(1);
@@ -77,4 +87,15 @@ test("each kind of trouble has one state and reason in the client, the commands,
   await cluster.broker.clock.advance(7_000);
   for (const name of ["blocked", "frozen"])
     assert.equal((await kafka.admin.describeStreamProgram(name)).health.state, "running", name);
+});
+
+test("the first scrape lists a program whose state is slow to read", async () => {
+  await using features = await Features.start();
+  await (await startWindows(features.cluster, "slow")).running.close();
+  await features.kafka.admin.deleteGroups(["slow"]);
+  features.cluster.broker.faults.answer("FindCoordinator", "COORDINATOR_NOT_AVAILABLE", {
+    times: Infinity,
+  });
+  const metrics = await (await features.console()).text("/metrics");
+  assert.match(metrics, /program="slow",state="unknown"} 1/);
 });

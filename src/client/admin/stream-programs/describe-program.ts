@@ -69,7 +69,11 @@ export async function describeFound(
     steps,
     figures: figuresOfAll(counted.map((status) => status?.figures ?? {})),
   };
-  return { ...program, health: decideHealth(program, newest, resettingSteps) };
+  const splitTopics = [...new Set(statuses.flatMap((status) => status?.splitTopics ?? []))];
+  return {
+    ...program,
+    health: decideHealth(program, { last: newest, resettingSteps, splitTopics }),
+  };
 }
 
 /** For lists, which one unreadable program must not break. Returns `undefined` if there is no such program. */

@@ -4,6 +4,7 @@ import type { StreamHealth } from "./program-types.ts";
 export const HEALTH_LEVELS = {
   failed: "error",
   stalled: "error",
+  degraded: "warning",
   resetting: "warning",
   unknown: "warning",
   stopped: "info",

@@ -13,11 +13,16 @@ import { resetCommand } from "./find-programs.ts";
 type Program = Omit<StreamProgram, "health" | "steps">;
 type LastStatus = Pick<InstanceStatus, "phase" | "atMs">;
 
+interface Evidence {
+  readonly last: LastStatus | undefined;
+  readonly resettingSteps: readonly string[] | undefined;
+  readonly splitTopics: readonly string[];
+}
+
 /** Decides the state of a program. A cause comes before its effects: a task without commits also stalls time. */
 export function decideHealth(
   program: Program,
-  last: LastStatus | undefined,
-  resettingSteps?: readonly string[],
+  { last, resettingSteps, splitTopics }: Evidence,
 ): StreamHealth {
   const { name, state, instances } = program;
   if (state === "stopped") return healthOfStopped(program, last);
@@ -34,6 +39,7 @@ export function decideHealth(
     findStall(tasks, "input") ??
     findTransition(program, tasks) ??
     findStall(tasks, "time") ??
+    describeSplitKeys(splitTopics) ??
     findStall(tasks, "quiet") ??
     healthOfRunning(program)
   );
@@ -133,6 +139,16 @@ function describeStall(
         reason: `${waits}${holder ?? ", although records arrive"}.`,
         remedy: "Check the times of the input records. If an input is quiet, set idleMs.",
       };
+}
+
+function describeSplitKeys(topics: readonly string[]): StreamHealth | undefined {
+  if (topics.length === 0) return undefined;
+  return {
+    state: "degraded",
+    reason: `Equal keys of ${topics.join(", ")} may lie in different partitions, so results may be wrong.`,
+    remedy:
+      "Unless the keys are spread on purpose, add a repartition after that source, and reset the program.",
+  };
 }
 
 function healthOfRunning({ figures }: Program): StreamHealth {

@@ -47,6 +47,7 @@ const status = declareData({
   endpoint: text(),
   tasks: listOf(task).required(),
   programTasks: count(0).required(),
+  splitTopics: listOf(text()),
   failure,
   steps: listOf(step).required(),
   figures,

@@ -76,6 +76,7 @@ export interface StreamHealth {
   readonly state:
     | "failed"
     | "stalled"
+    | "degraded"
     | "resetting"
     | "unknown"
     | "stopped"
@@ -113,6 +114,8 @@ export interface InstanceStatus {
   readonly tasks: readonly StreamTask[];
   /** The number of tasks in the whole program. */
   readonly programTasks: number;
+  /** The topics in which the instance has seen signs of equal keys in different partitions. */
+  readonly splitTopics?: readonly string[] | undefined;
   /** The error that has stopped the instance, if there is one. */
   readonly failure?: StreamFailure | undefined;
   readonly steps: readonly StreamStep[];

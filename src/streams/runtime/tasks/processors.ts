@@ -7,6 +7,7 @@ import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { RefusedResults } from "../refused-results.ts";
 import type { GlobalTable } from "./global-table.ts";
+import { SPLIT_KEYS_WARNING } from "../../keys/placement-guard.ts";
 
 /** Minimum time between two warnings of one kind for one step. */
 const WARN_EVERY_MS = 10_000;
@@ -14,6 +15,7 @@ const WARN_EVERY_MS = 10_000;
 /** Creates the processors of an instance, logs the records that they drop, and sums their counters. */
 export class Processors {
   readonly refusedResults: RefusedResults;
+  readonly splitTopics = new Set<string>();
   readonly #context: RuntimeContext;
   readonly #program: PreparedProgram | undefined;
   readonly #globalTable: (stage: string) => GlobalTable;
@@ -102,6 +104,7 @@ export class Processors {
   }
 
   #warn(key: string, message: string, details: Record<string, string | number | undefined>): void {
+    if (message === SPLIT_KEYS_WARNING) this.splitTopics.add(String(details["topic"]));
     const { cluster, plan } = this.#context;
     const nowMs = cluster.platform.clock.monotonicMs();
     if (nowMs - (this.#warnedAtMs.get(key) ?? -Infinity) < WARN_EVERY_MS) return;
