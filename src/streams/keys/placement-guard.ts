@@ -104,6 +104,6 @@ export class PlacementGuard {
 
   #remedy(): string {
     const sources = this.#input.group.sources.map(({ name }) => `"${name}"`).join(" and ");
-    return `Repartition ${sources}: add .repartition("NAME") or keyBy after app.stream, and pass { repartition: true } to app.table. Or write all keys in one encoding with Kafka's default partitioner (librdkafka: partitioner=murmur2_random). Then reset the program. ${resetRemedy(this.#task.plan.name)}`;
+    return `Repartition ${sources}: add .repartition("NAME") or keyBy after app.stream, and pass { repartition: true } to app.table. Or write all keys in one encoding with Kafka's default partitioner (librdkafka: partitioner=murmur2_random). Then reset the program. If a topic has keys from both librdkafka and another client, the reset alone is enough. ${resetRemedy(this.#task.plan.name)}`;
   }
 }

@@ -27,6 +27,7 @@ function after(earlier: Plan, misplaced: string[] = []): Partial<SourceFacts> {
 
 const withJsonKeys = (name: string) => topic(name, { key: "json", value: "string" });
 const table = plan((app) => app.table(b));
+const count = plan((app) => app.stream(b).count("n"));
 const lookup = plan((app) => app.stream(a).lookup(app.table(b)));
 const rekeyed = plan((app) => app.stream(a).keyBy("k", String).lookup(app.table(b)));
 const json = plan((app) => app.table(withJsonKeys("a")).join("j", app.table(withJsonKeys("b"))));
@@ -45,6 +46,8 @@ const cases: [
   ["a table of one producer", table, "unknown", "murmur2", {}, "watch b"],
   ["a table of two producers", table, "unknown", "mixed", after(table), "b.moved 3"],
   ["a table that two producers have placed", table, "unknown", "mixed", after(table, ["b"]), ""],
+  ["a stream of two producers", count, "unknown", "mixed", {}, "b.moved 3"],
+  ["a stream whose keys are spread", count, "unknown", "custom", {}, ""],
   ["no sign of a difference", lookup, "murmur2", "unknown", {}, "watch a, watch b"],
   ["producers that agree", lookup, "custom", "custom", {}, ""],
   ["two producers of each topic", lookup, "mixed", "mixed", {}, "a.moved 3, b.moved 3"],

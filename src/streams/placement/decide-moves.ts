@@ -23,7 +23,7 @@ export interface Placement {
 /** Decides which sources of a declared plan pass a repartition, so that equal keys reach the same task. */
 export function decideMoves(plan: Plan, facts: SourceFacts): Placement {
   const stored = storedMoves(plan, facts.previous);
-  const groups = checkedGroups(plan)
+  const groups = plan.keyGroups
     .filter((group) => mayMove(group, facts))
     .map((group) => decideGroup(plan, group, facts, stored));
   return {
@@ -32,17 +32,12 @@ export function decideMoves(plan: Plan, facts: SourceFacts): Placement {
   };
 }
 
-/** Joins and tables. The producer of a single stream may spread a key on purpose, for an aggregation in two stages. */
-export function checkedGroups({ keyGroups, stages }: Plan): KeyGroup[] {
-  const tables = stages.flatMap(({ inputs }) => inputs.filter(({ isTable }) => isTable));
-  return keyGroups.filter(
-    ({ topics, sources }) =>
-      sources.length > 0 && (topics.length > 1 || tables.some(({ topic }) => topic === topics[0])),
-  );
-}
-
-/** A table without a join works with any one partitioner, so it moves only if librdkafka adds to keys of murmur2. */
-function mayMove({ topics }: KeyGroup, { partitioners }: SourceFacts): boolean {
+/**
+ * A source without a join works with any one partitioner, so it moves only if it has keys of both defaults. A
+ * custom partitioner may spread a key on purpose, for an aggregation in two stages.
+ */
+function mayMove({ topics, sources }: KeyGroup, { partitioners }: SourceFacts): boolean {
+  if (sources.length === 0) return false;
   const partitioner = partitioners?.get(topics[0]!);
   return topics.length > 1 || partitioner === "murmur2" || partitioner === "mixed";
 }

@@ -5,7 +5,7 @@ import type { Preparation } from "../manifest/preparation.ts";
 import { readGroup } from "../manifest/program-group.ts";
 import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
-import { checkedGroups, decideMoves, storedMoves } from "./decide-moves.ts";
+import { decideMoves, storedMoves } from "./decide-moves.ts";
 import { deviates, samplePartitioner, type Partitioner } from "./partitioner-sample.ts";
 import { withRebuilds } from "../rebuild/rebuilt-plan.ts";
 
@@ -20,13 +20,13 @@ export async function placeSources(
 ): Promise<Plan> {
   const declared = preparation.plan.moved?.declared ?? preparation.plan;
   const stored = storedMoves(declared, previous);
-  const sampled = checkedGroups(declared)
+  const sampled = declared.keyGroups
     .flatMap(({ sources }) => sources.map(({ name }) => topics.get(name)!))
     .filter(
       ({ topic, partitions }) => partitions > 1 && !stored.some((move) => move.topic === topic),
     );
   const offsets = sampled.length === 0 ? [] : (await readGroup(preparation)).offsets;
-  // Without the metadata of its offsets, nothing says where the rows of an existing table are.
+  // Without the metadata of its offsets, nothing says where the rows of a source without a join are.
   const mustStay = ({ topic }: KnownTopic): boolean =>
     !declared.copartitions.flat().includes(topic) &&
     previous?.inputs.some((input) => input.topic === topic) === true &&

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { crc32 } from "node:zlib";
 import { latestValues } from "../../../src/client/admin/stream-programs/latest-values.ts";
 import {
   STATUS_EVERY_MS,
@@ -96,7 +97,10 @@ test("instances keep standbys, and each looks in all partitions for keys of anot
   await using parts = await Parts.open(kit, "two", 2);
   const app = streams("two");
   const counts = app.stream(parts.source).count("n");
-  await parts.write(["a", "b", "c", "d", "e"]);
+  await parts.kafka.producer().sendAll(
+    parts.source,
+    ["a", "b", "c", "d", "e"].map((key) => ({ key, value: "v", partition: crc32(key) % 2 })),
+  );
   const first = await app.start(parts.kafka, { standbys: 1 });
   const second = await app.start(parts.kafka, { standbys: 1 });
   const roles = (running: typeof first): string =>

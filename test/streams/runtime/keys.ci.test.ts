@@ -284,3 +284,27 @@ test("a query of a repartitioned table may leave out the default fields of its k
   await using running = await scene.start("a", app);
   await untilKeys(scene, running, table, [0, 1, 2]);
 });
+
+test("rows that librdkafka has placed meet the keys of another client after a reset alone", async () => {
+  await using scene = await Scene.open(3);
+  const rows = rowsIn("rows");
+  await scene.kafka.admin.createTopic({ name: rows.name, partitions: 3 });
+  const app = streams("app");
+  const tables = [app.table(rows), app.stream(input).count("n")];
+  const send = async (value: number, place: (key: string) => object): Promise<void> => {
+    const records = IDS.map((id) => ({ key: `k${id}`, value, ...place(`k${id}`) }));
+    for (const source of [rows, input]) await scene.kafka.producer().sendAll(source, records);
+  };
+  await send(1, (key) => ({ partition: crc32(key) % 3 }));
+  const first = await scene.start("first", app);
+  await scene.untilRead();
+  await first.close();
+  await send(2, () => ({}));
+  await stopAndReset(scene, app, 3);
+  await using running = await scene.start("again", app);
+  await scene.until("each key has one row", async () => {
+    for (const table of tables)
+      for (const id of IDS) assert.equal(await running.get(table, `k${id}`), 2);
+    return true;
+  });
+});
