@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shortKey } from "../runtime/offsets/offset-metadata.ts";
+import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
 import type { Plan } from "../topology/plan.ts";
 import type { Manifest } from "./manifest.ts";
 import { refunds, start } from "./manifests.fixture.ts";

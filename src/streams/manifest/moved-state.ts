@@ -2,7 +2,7 @@
  * A row is in the partition from which its key was read. A different input topic may put the key in another
  * partition.
  */
-import { shortKey } from "../runtime/offsets/offset-metadata.ts";
+import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
 import type { ProgramOffset } from "./program-group.ts";
 import type { InternalTopic, ManifestChange } from "./manifest.ts";
 

@@ -2,7 +2,7 @@ import type { ByteString } from "../state/byte-string.ts";
 import type { TableTimes } from "../task/contract.ts";
 import { sync } from "./callback.ts";
 import { Delay } from "./hold.ts";
-import { isMissing, type Item } from "./item.ts";
+import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { SortedStream, type Sorter } from "./sorter.ts";
@@ -12,6 +12,8 @@ import { tableAt, valueIn, type HistoryReader, type TableReader } from "./table.
 const TOO_OLD = "it is older than the history of the table, and continues without a row";
 const CHANGED =
   "a change of the table, and continues with the current row. For the row of its own time, use app.table with historyMs";
+/** Keys share this many slots for the time of their last lookup. */
+const LOOKUP_SLOTS = 4_096;
 const WAITING_REMEDY =
   ". If the table ran ahead while the record waited, give the lookup keepRows: true";
 
@@ -20,7 +22,12 @@ export class Lookup extends Operator implements HistoryReader {
   limit = -1;
   /** The `changeTime` of the last commit before the task started. */
   #committedChange = 0;
+  /** The largest clock of a record that has been looked up. */
+  newestLookup = 0;
   readonly keepsRows: boolean;
+  readonly #lookupTimes = new Float64Array(
+    this.task.keys.form(this.place.keyCodec).hasSeveralEncodings ? 1 : LOOKUP_SLOTS,
+  );
   readonly #table: TableReader;
 
   readonly #sorter: Sorter | undefined;
@@ -68,8 +75,36 @@ export class Lookup extends Operator implements HistoryReader {
     return this.keepsRows && this.#delay?.isWaiting(key, range) === true;
   }
 
+  /** The keys of earlier lookups are not stored, so their largest time counts for all keys. */
+  resumeLookups(time: number): void {
+    this.newestLookup = Math.max(this.newestLookup, time);
+    this.#lookupTimes.fill(this.newestLookup);
+  }
+
+  checkChange(item: KeyedItem, time: number): void {
+    if (time >= this.newestLookup || !this.place.order.goesByTime) return;
+    if (time < this.#lookupTimes[this.#slotOf(item.rawKey)]!)
+      this.task.drop(
+        "late",
+        this,
+        item,
+        "it changes the table, but newer records may already have looked up its key",
+      );
+  }
+
+  #slotOf(key: ByteString): number {
+    let hash = 0;
+    for (let at = 0; at < key.length; at++) hash = (Math.imul(hash, 31) + key.charCodeAt(at)) | 0;
+    return hash & (this.#lookupTimes.length - 1);
+  }
+
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
+    const slot = this.#slotOf(item.rawKey ?? "");
+    if (item.clock > this.#lookupTimes[slot]!) this.#lookupTimes[slot] = item.clock;
+    if (item.clock > this.newestLookup) this.newestLookup = item.clock;
+    if (item.clock < item.time && this.#sorter !== undefined)
+      this.task.drop("late", this, item, "its time is not confirmed, so it may get an earlier row");
     const mayBeLate = item.time < this.changeTime;
     if (item.rawKey !== null && this.#table.lookUp !== undefined && !mayBeLate)
       return this.forward(item.with([item.value, this.#table.lookUp(item.rawKey)]));

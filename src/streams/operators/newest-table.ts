@@ -10,12 +10,12 @@ const REVIVES =
  * record arrives too late to be sorted, so that live input gives the same rows as a backlog.
  */
 export class NewestTable extends StoredTable {
-  override receive(item: Item, side: number): void {
+  override receive(item: Item): void {
     const row = item.rawKey === null ? undefined : this.store.get(item.rawKey, "");
     if (row !== undefined && row.time > Math.max(item.time, sortTimeOf(item)))
       return this.task.drop("late", this, item, "the table has a newer row for its key");
     if (row === undefined && !isMissing(item.value))
       this.checkOrder(item, this.changeTime, REVIVES);
-    super.receive(item, side);
+    if (this.requireKey(item)) this.write(item, item.value, item.time);
   }
 }

@@ -22,6 +22,8 @@ export interface TaskContext {
   readonly platform: ClientPlatform | undefined;
   readonly futureMsMax: number;
   readonly idleMs: number;
+  /** The longest grace period in the program, and so the disorder that it expects. */
+  readonly graceMsMax: number;
   /** The task has read all records that its sources had at this time of the wall clock. */
   readUpToWallMs: number;
   /** Whether a failed step writes a dead letter, which has the bytes of the input record. */
@@ -190,7 +192,8 @@ export class Operator {
 
   /** Counts the item as late if no sorter could put it before a change with this time. */
   protected checkOrder(item: Item, changeTime: number, effect: string): void {
-    if (changeTime <= item.time || !this.place.order.goesByTime) return;
+    const { goesByTime, followsMerge } = this.place.order;
+    if (changeTime <= item.time || !(goesByTime || followsMerge)) return;
     this.task.drop("late", this, item, `it is ${changeTime - item.time} ms older than ${effect}`);
   }
 

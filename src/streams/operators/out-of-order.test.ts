@@ -150,7 +150,10 @@ const delayedTables: [name: string, table: (app: App) => Table<string, unknown>,
     ],
   ];
 
-for (const [name, table, exact] of delayedTables) {
+/** The warning at the start, and each row that is older than a lookup. */
+const REPORTS = [2, 3, 1, 2];
+
+for (const [index, [name, table, exact]] of delayedTables.entries()) {
   const build = (options?: { inOrder: true }) => (app: App) =>
     app
       .stream(b)
@@ -158,7 +161,12 @@ for (const [name, table, exact] of delayedTables) {
       .map(([, row]) => String(row))
       .to(out);
   rows.push(
-    [`a lookup comes before the rows of ${name}`, build(), ["undefined", "undefined"], 1],
+    [
+      `a lookup comes before the rows of ${name}`,
+      build(),
+      ["undefined", "undefined"],
+      REPORTS[index]!,
+    ],
     [`with inOrder, a lookup waits for the rows of ${name}`, build({ inOrder: true }), exact, 0],
   );
 }

@@ -24,6 +24,8 @@ const STATE = "";
 const STREAM_TIMER = "t";
 const WALL_TIMER = "w";
 const WAITING = "r";
+/** The value of a wall-clock timer whose record was written after its time, as in imported history. */
+const IMPORTED = "i";
 
 /** Timers and waiting records share the index of due times, and a timer comes before the records of its time. */
 const timerDue = (time: number) => 2 * time;
@@ -77,6 +79,7 @@ export class Process extends TimedOperator {
     const { rawKey: key, clock: time } = item;
     this.time.observe(time);
     if (item.time < this.time.closedUpTo) this.checkDelayed(item);
+    if (this.hasOnTimer) this.#advanceWallTimer(item);
     if (time <= this.time.closedUpTo && this.#firstDueUpTo(time) === undefined) {
       return this.call(item, key, undefined);
     }
@@ -96,9 +99,32 @@ export class Process extends TimedOperator {
     }
   }
 
+  /** Makes the key's wall-clock timer due if a record with an earlier time was written after it. */
+  #advanceWallTimer({ rawKey, time, clock, origin }: KeyedItem): void {
+    const writtenMs = origin?.timestamp ?? time;
+    const { wallTimers } = this.#shared;
+    const timer = writtenMs > time ? wallTimers?.get(rawKey, WALL_TIMER) : undefined;
+    if (
+      timer?.value !== "" ||
+      timer.due <= clock ||
+      timer.due > Math.min(writtenMs, this.task.clock.nowMs())
+    )
+      return;
+    wallTimers?.put(rawKey, WALL_TIMER, `${timer.due}`, timer.time, clock);
+  }
+
   protected checkDelayed(item: KeyedItem): void {
-    if (this.time.followsOthers && (this.hasOnTimer || this.time.limit < Infinity))
-      this.task.drop("late", this, item, "it is processed after newer records or timers");
+    const { followsOthers, limit, closedUpTo } = this.time;
+    const reason = "it is processed after newer records or timers";
+    if (!followsOthers || (!this.hasOnTimer && limit === Infinity)) {
+      if (!this.place.order.followsMerge) return;
+      const changed = this.store.get(item.rawKey, STATE)?.time ?? this.passedTime;
+      this.checkOrder(item, changed, "a record that was processed before it");
+    } else if (this.hasOnTimer || closedUpTo - item.time > this.task.graceMsMax) {
+      this.task.drop("late", this, item, reason);
+    } else {
+      this.task.warn?.("a step got a record out of order", { step: this.place.id, reason });
+    }
   }
 
   /** A record that cannot be stored cannot wait for the due timers, so they fire in its job. */
@@ -148,7 +174,7 @@ export class Process extends TimedOperator {
     // replay.
     return this.newItem(
       row,
-      `${row.time}-w${row.due}`,
+      `${row.time}-w${Number(row.value) || row.due}`,
       null,
       Math.max(row.time, this.passedTime),
     ).at(Math.max(0, this.passedTime));
@@ -192,28 +218,37 @@ export class Process extends TimedOperator {
 /** Passes the first record of each key. Its rows are those of a `process` with a value and a timer. */
 export class Distinct extends Process {
   readonly #withinMs: number;
+  /** A record before this time may be the duplicate of a forgotten one. */
+  #forgottenUpTo: number;
 
   constructor(place: Place, input: RowCodec, withinMs = Infinity) {
     super(place, { steps: { onRecord() {} }, state: plainCodec, input, hasWallTimers: false });
     this.#withinMs = withinMs;
+    this.#forgottenUpTo = withinMs === Infinity ? -1 : this.passedTime;
   }
 
   protected override checkDelayed(item: KeyedItem): void {
     const seen = this.store.get(item.rawKey, STATE);
-    if (seen === undefined && item.time + this.#withinMs <= this.time.closedUpTo)
+    const { closedUpTo, followsOthers, limit } = this.time;
+    const { followsMerge } = this.place.order;
+    const isOvertaken = (followsOthers || followsMerge) && item.time < this.#forgottenUpTo;
+    if (seen === undefined && (isOvertaken || item.time + this.#withinMs <= closedUpTo))
       this.task.drop(
         "late",
         this,
         item,
-        "it is older than withinMs, and passes although it may be a duplicate",
+        "it passes, but may be the duplicate of a record that has expired",
       );
-    else if (seen !== undefined && seen.time > item.time && this.time.limit < Infinity)
+    else if (seen !== undefined && seen.time > item.time && (limit < Infinity || followsMerge))
       this.task.drop("late", this, item, "a newer record of its key has already passed");
   }
 
   protected override call(item: Item, key: ByteString, timer: Row | undefined): void {
     const { store } = this;
-    if (timer !== undefined) return store.delete(key, STATE);
+    if (timer !== undefined) {
+      this.#forgottenUpTo = Math.max(this.#forgottenUpTo, timer.time + this.#withinMs);
+      return store.delete(key, STATE);
+    }
     const seen = store.get(key, STATE);
     if (seen !== undefined && item.time < seen.time + this.#withinMs) return;
     store.put(key, STATE, plainCodec.encode(true), item.time);
@@ -295,7 +330,8 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
     // Input that was written since the last check may still cancel a timer that is set in the past.
     if (isWall && this.#firedTimer === undefined && due <= place.task.readUpToWallMs)
       place.task.readUpToWallMs = -1;
-    (isWall ? wallTimers : store)?.put(this.#key, slot, "", this.time, due);
+    const value = isWall && due <= (this.origin?.timestamp ?? -1) ? IMPORTED : "";
+    (isWall ? wallTimers : store)?.put(this.#key, slot, value, this.time, due);
   }
 
   cancelTimer(): void {

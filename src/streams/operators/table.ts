@@ -12,7 +12,7 @@ export interface TableRow {
   readonly time: number;
 }
 
-/** A stream that looks up rows in a versioned table. */
+/** A stream that looks up rows in a table. */
 export interface HistoryReader {
   /** Records from this time on may still arrive. */
   readonly limit: number;
@@ -20,6 +20,8 @@ export interface HistoryReader {
   readonly keepsRows: boolean;
   /** Whether a record of the key waits for its grace period, with a time in this range. */
   isWaiting(key: ByteString, range: { from: number; before: number }): boolean;
+  /** Counts a change as late if a newer record has already looked up its key. */
+  checkChange(item: KeyedItem, time: number): void;
 }
 
 /** An operator whose output is the changes of a table. */
@@ -32,7 +34,7 @@ export interface TableReader {
   lookUp?(key: ByteString): unknown;
   /** Whether versions that were valid at this time may have been deleted. */
   hasForgotten?(time: number): boolean;
-  /** Keeps the versions that are needed by records that have not reached `stream` yet. */
+  /** Tells `stream` of changes, and keeps the versions for the records that have not reached it yet. */
   keepFor?(stream: HistoryReader): void;
 }
 
@@ -90,6 +92,7 @@ export class StoredTable extends Operator implements TableReader {
   changeTime = 0;
   protected readonly store: Store;
   readonly #codec: RowCodec;
+  readonly #streams: HistoryReader[] = [];
 
   constructor(place: Place, codec: RowCodec) {
     super(place);
@@ -98,7 +101,18 @@ export class StoredTable extends Operator implements TableReader {
   }
 
   override receive(item: Item, _side: number): void {
-    if (this.requireKey(item)) this.write(item, item.value, item.time);
+    if (!this.requireKey(item)) return;
+    if (this.place.order.followsMerge)
+      this.checkOrder(
+        item,
+        this.store.get(item.rawKey, "")?.time ?? this.changeTime,
+        "the row that it replaces",
+      );
+    this.write(item, item.value, item.time);
+  }
+
+  keepFor(stream: HistoryReader): void {
+    this.#streams.push(stream);
   }
 
   read(key: ByteString): TableRow | undefined {
@@ -113,6 +127,7 @@ export class StoredTable extends Operator implements TableReader {
   protected write(item: KeyedItem, value: unknown, time: number): void {
     if (item.clock > this.newestChange) this.newestChange = item.clock;
     if (isMissing(value)) this.changeTime = Math.max(this.changeTime, item.clock);
+    for (const stream of this.#streams) stream.checkChange(item, time);
     const isFollowed = this.edges.length > 0;
     const old = isFollowed ? this.store.get(item.rawKey, "") : undefined;
     if (isMissing(value)) this.store.delete(item.rawKey, "");

@@ -57,6 +57,7 @@ export class VersionedTable extends TimedOperator implements TableReader {
       return;
     }
     this.time.observe(item.clock);
+    for (const stream of this.#streams) stream.checkChange(item, time);
     if (current === undefined && this.#hasTimeInValues) this.#moveDeletionTo(key, time);
     if (current === undefined || current.time > time) {
       const [next = current] = this.store.scan(key, {

@@ -164,7 +164,7 @@ export interface Processor {
    * back.
    */
   readonly awaitedTime: AwaitedTime | undefined;
-  /** When the table of each lookup last changed, and when each `NewestTable` last deleted a row. */
+  /** When the table of each lookup last changed and each `NewestTable` last deleted a row, then the last lookups. */
   readonly changeTimes: readonly number[] | undefined;
   /** The counters by step id. */
   readonly counters: ReadonlyMap<string, Readonly<StepCounters>>;

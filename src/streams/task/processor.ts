@@ -142,7 +142,11 @@ export class TaskProcessor implements Processor {
 
   get changeTimes(): number[] | undefined {
     if (this.#changeWatchers.length === 0) return undefined;
-    return this.#changeWatchers.map(({ changeTime }) => changeTime);
+    const lookups = this.#changeWatchers.filter((step) => step instanceof Lookup);
+    return [
+      ...this.#changeWatchers.map(({ changeTime }) => changeTime),
+      ...lookups.map(({ newestLookup }) => newestLookup),
+    ];
   }
 
   get #isBusy(): boolean {
@@ -213,6 +217,9 @@ export class TaskProcessor implements Processor {
   resumeChangeTimes(changeTimes: readonly number[]): void {
     for (const [index, step] of this.#changeWatchers.entries())
       step.changeTime = Math.max(step.changeTime, changeTimes[index] ?? 0);
+    const lookupTimes = changeTimes.slice(this.#changeWatchers.length);
+    for (const step of this.#changeWatchers)
+      if (step instanceof Lookup) step.resumeLookups(lookupTimes.shift() ?? 0);
   }
 
   run(mode?: "settle"): void {

@@ -23,10 +23,10 @@ test("a task reports the time of its slowest step, and what its waiting records 
   assert.deepEqual(progress(), [0, undefined]);
   processor.setTime("b", { limit: 10, reached: -1, drained: 10 });
   task.send("a", "k", "rare", 20);
-  assert.deepEqual(progress(), [20, { limit: -1, drained: 20 }]);
+  assert.deepEqual(progress(), [20, { limit: 21, drained: 20 }]);
   processor.setTime("a", { limit: 25, reached: -1, drained: 25 });
   task.send("a", "k", "rare", 30);
-  assert.deepEqual(progress(), [25, { limit: 30, drained: 30 }]);
+  assert.deepEqual(progress(), [25, { limit: 31, drained: 30 }]);
 });
 
 test("the time of a failed record is not sent", () => {

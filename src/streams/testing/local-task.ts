@@ -32,6 +32,10 @@ export class LocalInput {
     this.time = new InputTime(spec.kind, undefined);
   }
 
+  get isStream(): boolean {
+    return !this.spec.isTable;
+  }
+
   get isBehind(): boolean {
     return this.unread.size > 0;
   }

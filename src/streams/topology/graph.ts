@@ -14,6 +14,7 @@ const UNPLANNED: StepOrder = {
   feedsSorter: false,
   feedsStrictSorter: false,
   followsRepartition: false,
+  followsMerge: false,
   lateAfterMs: Infinity,
   isUnordered: false,
   getsChanges: false,

@@ -58,6 +58,7 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
         feedsSorter: feeding.has(step),
         feedsStrictSorter: feedingStrict.has(step),
         followsRepartition: followsRepartition([step]),
+        followsMerge: followsMerge(step),
         lateAfterMs: lateAfterMs(step, steps),
         isUnordered: unordered.has(step),
         getsChanges: stepsBefore(step).some(
@@ -87,6 +88,12 @@ function isLookup({ traits, remote }: Step): boolean {
 
 function followsRepartition(steps: readonly Step[]): boolean {
   return upstreamOf(steps).some(({ traits }) => traits.emits === "mixed");
+}
+
+function followsMerge(step: Step): boolean {
+  const before = stepsBefore(step);
+  if (!dependsOnOrder(step) || step.inOrder === false || before.some(isTableChange)) return false;
+  return before.some((earlier) => recordInputsOf(earlier).length > 1);
 }
 
 /** Whether a deferred result can reach the step after a newer record of its key. */

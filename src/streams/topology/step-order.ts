@@ -29,6 +29,8 @@ export interface StepOrder {
   /** Whether downstream steps wait for its timers. */
   readonly feedsStrictSorter: boolean;
   readonly followsRepartition: boolean;
+  /** Whether it gets several streams, so that a delayed record of one can follow newer ones of another. */
+  readonly followsMerge: boolean;
   /** A record that is further behind its source partition is late in a window, here or downstream. */
   readonly lateAfterMs: number;
   /** Whether it gets the records of several tasks in no particular order. */

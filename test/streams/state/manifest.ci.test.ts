@@ -186,10 +186,11 @@ test("in a rolling upgrade the new version goes on with the state, and the old o
   assert.equal(await sell(), "2");
   await results.return?.();
   await assert.rejects(prepareProgram(kafka, version("")), { code: "TOPOLOGY_SUPERSEDED" });
-  assert.deepEqual(await topicsOf(kafka), [REPARTITION, CHANGELOG, "shop-tax-changelog"]);
+  const kept = [REPARTITION, CHANGELOG, "shop-sales-order-1a3api7-changelog"];
+  assert.deepEqual(await topicsOf(kafka), [...kept, "shop-tax-changelog"]);
   await running.close();
   await prepareProgram(kafka, next);
-  assert.deepEqual(await topicsOf(kafka), [REPARTITION, CHANGELOG]);
+  assert.deepEqual(await topicsOf(kafka), kept);
 });
 
 test("a repartition is dropped only when the program is stopped and its records are processed", async (t) => {

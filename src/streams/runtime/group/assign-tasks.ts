@@ -1,4 +1,5 @@
 import { dataIn } from "../../../client/admin/stream-programs/latest-values.ts";
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import {
   compareMembers,
   type AssignorMember,
@@ -9,7 +10,6 @@ import { count, listOf, text } from "../../../client/options/kinds.ts";
 import { declareData } from "../../../client/options/options.ts";
 import { largest } from "../../../core/lists.ts";
 import type { TaskSpec } from "../layout.ts";
-import { shortKey } from "../offsets/offset-metadata.ts";
 import { formatPartitionName } from "../reading/partition-map.ts";
 import { placeTasks } from "./place-tasks.ts";
 

@@ -2,6 +2,7 @@
  * After a changelog has lost records, aborted transactions can fill it up to its former length.
  * The offset of its last committed record then holds an aborted record or a transaction marker.
  */
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { lookupError } from "../../../client/consumer/positions/lookup-error.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
@@ -18,7 +19,7 @@ import { changelogLoss } from "../../manifest/refusal.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { retry } from "../retries.ts";
-import { shortKey, type OffsetMetadata } from "./offset-metadata.ts";
+import type { OffsetMetadata } from "./offset-metadata.ts";
 
 const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
 const READ_COMMITTED = 1;

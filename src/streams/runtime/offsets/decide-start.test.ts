@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import { decideStart, type StartFacts } from "./decide-start.ts";
-import { encodeMetadata, shortKey } from "./offset-metadata.ts";
+import { encodeMetadata } from "./offset-metadata.ts";
 
 const metadata = encodeMetadata({
   commit: 1,

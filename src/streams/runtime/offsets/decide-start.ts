@@ -1,6 +1,7 @@
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import type { OffsetCopy } from "./offset-copies.ts";
-import { decodeMetadata, shortKey } from "./offset-metadata.ts";
+import { decodeMetadata } from "./offset-metadata.ts";
 
 /** The facts about one input partition when its task starts. */
 export interface StartFacts {

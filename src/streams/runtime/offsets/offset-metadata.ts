@@ -1,8 +1,6 @@
 import { METADATA_PREFIX as PREFIX } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import type { AwaitedTime } from "../../task/contract.ts";
 
-export { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
-
 /** A `SenderTime` for the receivers of a repartition topic. Null stands for `Infinity`. */
 export type SentTime = readonly [
   limit: number | null,
@@ -20,7 +18,7 @@ export type TimeMetadata = Pick<
 
 /**
  * The metadata that a task commits with the offset of each input. Brokers store at most 4,096 bytes, so names
- * are {@link shortKey}s.
+ * are short keys.
  */
 export interface OffsetMetadata {
   /** Counts the commits of the task, since timers change state without moving an offset. */

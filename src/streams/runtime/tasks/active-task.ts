@@ -1,3 +1,4 @@
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { largest } from "../../../core/lists.ts";
 import { changelogLoss } from "../../manifest/refusal.ts";
@@ -9,7 +10,7 @@ import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { exactEnds } from "../offsets/changelog-ends.ts";
 import { type InputOffset, type OffsetCopies } from "../offsets/offset-copies.ts";
-import { encodeMetadata, shortKey } from "../offsets/offset-metadata.ts";
+import { encodeMetadata } from "../offsets/offset-metadata.ts";
 import { leaderEpochSum, type OffsetOf } from "../reading/log-bounds.ts";
 import { TaskTime, timeMetadataOf, type TimeReport } from "../time/task-time.ts";
 import type { GlobalTable } from "./global-table.ts";

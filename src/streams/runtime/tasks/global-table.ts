@@ -10,12 +10,21 @@ import { isOutOfRange, fetchLag, Reader } from "../reading/reader.ts";
 import { inBackground, pause, retry } from "../retries.ts";
 import { earliestInput } from "../time/partition-clock.ts";
 import type { TaskView } from "../view.ts";
-import type { Processors } from "./processors.ts";
+
 import { CAUGHT_UP_EVERY_MS, TombstoneWatch } from "./tombstone-watch.ts";
 
 const SLICE_RECORDS = 256;
 /** While tasks look up rows, new partitions are noticed within this time. */
 const METADATA_EVERY_MS = 1_000;
+
+interface Processors {
+  open(
+    task: { stage: StagePlan; partition: number },
+    state: TaskState,
+    wake: () => void,
+  ): Processor;
+  close(processor: Processor): void;
+}
 
 export interface GlobalSource {
   readonly stage: StagePlan;

@@ -1,3 +1,4 @@
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { largest } from "../../../core/lists.ts";
 import { changelogLoss, resetRemedy } from "../../manifest/refusal.ts";
@@ -6,7 +7,6 @@ import type { RuntimeContext } from "../context.ts";
 import type { Layout, TaskSpec } from "../layout.ts";
 import { exactEnds, verifyEnds } from "../offsets/changelog-ends.ts";
 import type { OffsetCopies } from "../offsets/offset-copies.ts";
-import { shortKey } from "../offsets/offset-metadata.ts";
 import { startOffsets, type InputStart } from "../offsets/start-offsets.ts";
 import { isOutOfRange, fetchLag, type Reader } from "../reading/reader.ts";
 import { inBackground, pause, retry } from "../retries.ts";

@@ -42,6 +42,10 @@ export class TaskInput extends FetchedInput {
     this.#context = context;
   }
 
+  get isStream(): boolean {
+    return !this.start.isTable;
+  }
+
   get positionEpoch(): number {
     return this.clock.head === undefined ? this.fetched.positionEpoch : this.#epochBeforeHead;
   }

@@ -1,4 +1,5 @@
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
+import { smallest } from "../../../core/lists.ts";
 import { STEP_MS_MAX } from "../../operators/item.ts";
 import type { Processor, RecordClock } from "../../task/contract.ts";
 import type { TimeMetadata } from "../offsets/offset-metadata.ts";
@@ -12,6 +13,7 @@ interface PartitionLog {
   read(): ConsumerRecord | undefined;
   /** Whether `read` will soon return a record that is known to exist. */
   readonly isFetching: boolean;
+  readonly isStream?: boolean;
   /** Whether to wait a moment for records to be written after this offset. */
   mayGrow?(offset: number): boolean;
 }
@@ -24,6 +26,8 @@ export class PartitionClock implements RecordClock {
   /** The next record, once {@link peek} has found it. */
   head: ConsumerRecord | undefined;
   headTime: number | undefined;
+  /** The time by which the head record is merged with other inputs. */
+  mergeTime = 0;
   readonly #log: PartitionLog;
   readonly #later: ConsumerRecord[] = [];
   #isHeadConfirmed = true;
@@ -53,6 +57,7 @@ export class PartitionClock implements RecordClock {
     const isConfirmed = !isJump || this.#confirms(head, time, times);
     if (isConfirmed === undefined) return undefined;
     this.#isHeadConfirmed = isConfirmed;
+    this.mergeTime = isConfirmed ? time : Math.max(this.time, this.#writtenTime(head, time, times));
     return (this.headTime = isConfirmed ? time : Math.max(0, this.time));
   }
 
@@ -67,6 +72,15 @@ export class PartitionClock implements RecordClock {
     processor.process(this.head!, this);
     this.head = this.#later.shift();
     this.headTime = undefined;
+  }
+
+  /** Estimates when an unconfirmed record was written. In doubt, rows come early and their lookups late. */
+  #writtenTime({ timestamp }: ConsumerRecord, time: number, times: Times): number {
+    if (timestamp >= time - STEP_MS_MAX && this.#log.isStream !== true) return 0;
+    const next = this.#later
+      .map((record) => times.timeOf(record) ?? 0)
+      .filter((later) => later >= Math.max(1, this.time));
+    return Math.min(timestamp, time, times.wallMs, smallest(next));
   }
 
   #confirms(head: ConsumerRecord, time: number, times: Times): boolean | undefined {
@@ -109,7 +123,7 @@ export function earliestInput<Input extends { clock: PartitionClock; isBehind: b
   for (const input of inputs) {
     const time = input.clock.peek(times);
     if (time === undefined) mustWait ||= input.clock.head !== undefined || input.isBehind;
-    else if (first === undefined || time < first.clock.headTime!) first = input;
+    else if (first === undefined || input.clock.mergeTime < first.clock.mergeTime) first = input;
   }
   return mustWait ? undefined : first;
 }

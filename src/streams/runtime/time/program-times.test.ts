@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import { planOf, streams } from "../../app.ts";
 import { a, b } from "../../task/task.fixture.ts";
 import { inputsOfTask } from "../layout.ts";
-import { shortKey, type SentTime } from "../offsets/offset-metadata.ts";
+import type { SentTime } from "../offsets/offset-metadata.ts";
 import { InputTime } from "./input-time.ts";
 import { ProgramTimes } from "./program-times.ts";
 import type { CommitOf } from "./repartition-times.ts";

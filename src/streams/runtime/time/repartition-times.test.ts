@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shortKey, type TimeMetadata } from "../offsets/offset-metadata.ts";
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
+import type { TimeMetadata } from "../offsets/offset-metadata.ts";
 import { tasksOf } from "../task-specs.fixture.ts";
 import { RepartitionTimes, type CommitOf } from "./repartition-times.ts";
 

@@ -1,10 +1,11 @@
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import { largest } from "../../../core/lists.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import { withoutLimit } from "../../operators/stream-time.ts";
 import type { AwaitedTime, SenderTime } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { InputSpec, TaskSpec } from "../layout.ts";
-import { shortKey, type TimeMetadata } from "../offsets/offset-metadata.ts";
+import type { TimeMetadata } from "../offsets/offset-metadata.ts";
 import type { OffsetOf } from "../reading/log-bounds.ts";
 import type { InputBounds } from "./input-time.ts";
 

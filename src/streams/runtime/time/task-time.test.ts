@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import { planOf, streams } from "../../app.ts";
 import { withoutLimit } from "../../operators/stream-time.ts";
 import { a, b, Task } from "../../task/task.fixture.ts";
-import { shortKey, type SentTime, type TimeMetadata } from "../offsets/offset-metadata.ts";
+import type { SentTime, TimeMetadata } from "../offsets/offset-metadata.ts";
 import { InputTime } from "./input-time.ts";
 import { PartitionClock } from "./partition-clock.ts";
 import { TaskTime, timeMetadataOf } from "./task-time.ts";

@@ -1,8 +1,9 @@
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import { largest } from "../../../core/lists.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Processor, SenderTime, TimeBounds } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
-import { shortKey, type SentTime, type TimeMetadata } from "../offsets/offset-metadata.ts";
+import type { SentTime, TimeMetadata } from "../offsets/offset-metadata.ts";
 import type { InputTime } from "./input-time.ts";
 import type { PartitionClock } from "./partition-clock.ts";
 

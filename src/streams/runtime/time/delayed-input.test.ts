@@ -1,0 +1,91 @@
+/** If producers delay records, a live run and a backlog must agree, or one of them must count a late record. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SimRandom } from "../../../platform/simulated/random.ts";
+import { streams, testStreams, type App, type Stream } from "../../index.ts";
+import { a, append, b, out, written } from "../../task/task.fixture.ts";
+
+const START_MS = 1_800_000_000_000;
+const time = (value: string | null): number => START_MS + 1_000 * Number(value);
+const first = (app: App) => app.stream(a, { time });
+const merged = (app: App) => first(app).merge(app.stream(b, { time }));
+
+type Program = (app: App) => Stream<string | null, unknown>;
+
+/** `a:3@5` has the time 3, and is written to the topic `a` at second 5. */
+const programs: [name: string, program: Program, ...inputs: string[]][] = [
+  ["distinct", (app) => first(app).distinct("d", { withinMs: 10_000 }), "a:0@1 a:8@17"],
+  [
+    "a lookup",
+    (app) => first(app).lookup(app.table(b, { time })),
+    "a:2@2 b:1@3",
+    "b:1@1 a:228@2 a:3@3",
+  ],
+  [
+    "a versioned lookup",
+    (app) => first(app).lookup(app.table(b, { time, historyMs: 99_000 })),
+    "a:2@2 b:1@3",
+  ],
+  ["a table after a merge", (app) => merged(app).toTable("t").updates(), "a:2@2 b:1@3"],
+  ["a fold after a merge", (app) => merged(app).aggregate("t", append).updates(), "a:2@2 b:1@3"],
+  ["distinct after a merge", (app) => merged(app).distinct("d"), "a:2@2 b:1@3"],
+  [
+    "a wall-clock timer",
+    (app) =>
+      first(app).process<never, string>("p", {
+        onRecord: (_value, cell) => cell.wakeAt(cell.time + 10_000, "wall"),
+        onTimer: (cell) => cell.emit("fired"),
+      }),
+    "a:0@0 a:3@11",
+  ],
+];
+
+function drawInput(random: SimRandom, topics: readonly string[]): string {
+  let second = 10;
+  return [1, 2, 3]
+    .map((tenth) => {
+      second += random.between(1, 9);
+      return `${random.pick(topics)}:${second - random.between(1, 8)}.${tenth}@${second}`;
+    })
+    .join(" ");
+}
+
+async function outcomeOf(
+  program: Program,
+  input: string,
+  idleMs: number | undefined,
+  isLive: boolean,
+) {
+  const app = streams("app", { idleMs });
+  program(app).map(String).to(out);
+  const run = testStreams(app, { startMs: START_MS + (isLive ? 0 : 86_400_000) });
+  const write = async (): Promise<void> => {
+    let second = 0;
+    for (const [topic, value = "", at = ""] of input.split(" ").map((word) => word.split(/[:@]/))) {
+      if (isLive) await run.advance(1_000 * (Number(at) - second));
+      second = Number(at);
+      await run.send(topic === "a" ? a : b, { key: "k", value, timestamp: time(at) });
+      if (isLive && second % 2 === 0) await run.restart();
+    }
+  };
+  await (isLive ? write() : run.backlog(write));
+  await run.advance(60_000);
+  return { values: await written(run), late: run.dropped.length };
+}
+
+for (const [name, program, ...inputs] of programs) {
+  test(`${name} never differs silently between live input and a backlog`, async () => {
+    const random = new SimRandom(1, name);
+    const drawn = Array.from({ length: 6 }, () =>
+      drawInput(random, inputs[0]!.includes("b") ? ["a", "b"] : ["a"]),
+    );
+    for (const input of [...inputs, ...drawn]) {
+      for (const idleMs of [undefined, 2_000]) {
+        const live = await outcomeOf(program, input, idleMs, true);
+        const backlog = await outcomeOf(program, input, idleMs, false);
+        if (live.late + backlog.late === 0)
+          assert.deepEqual(live.values, backlog.values, `${input}, idleMs ${idleMs}`);
+      }
+    }
+  });
+}
