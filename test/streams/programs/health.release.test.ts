@@ -96,6 +96,9 @@ test("the first scrape lists a program whose state is slow to read", async () =>
   features.cluster.broker.faults.answer("FindCoordinator", "COORDINATOR_NOT_AVAILABLE", {
     times: Infinity,
   });
+  const { clock } = features.cluster;
+  const beganMs = clock.monotonicMs();
   const metrics = await (await features.console()).text("/metrics");
+  assert.ok(clock.monotonicMs() - beganMs < 2_000, "the scrape must stay far from its time limit");
   assert.match(metrics, /program="slow",state="unknown"} 1/);
 });
