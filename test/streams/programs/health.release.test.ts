@@ -50,11 +50,11 @@ test("each kind of trouble has one state and reason in the client, the commands,
   const split = streams("split");
   split.stream(clicks).count("n");
   await kafka.admin.ensure(clicks);
+  await using _running = await split.start(kafka);
   await kafka.producer().sendAll(
     clicks,
     [0, 1].map((partition) => ({ key: "k", value: 1, partition })),
   );
-  await using _running = await split.start(kafka);
   const frozenMs = cluster.clock.nowMs();
   for (let round = 0; round < 8; round++) {
     await busy.send(1);
