@@ -15,6 +15,7 @@ import { isSorterStore } from "./sorter-stores.ts";
 import { refuseChangedViews, refuseDetachedTables } from "./derived-tables.ts";
 import { withLineage } from "./lineage.ts";
 import { keepsKeyBytes } from "./moved-state.ts";
+import { REBUILDS_VERSION } from "../../client/admin/stream-programs/rebuild-format.ts";
 
 const FORMER_LAYOUTS_MAX = 20;
 
@@ -78,13 +79,13 @@ export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
   const layouts = previous === undefined ? [] : [...previous.formerLayouts, previous.layout];
   const formerLayouts = layouts.filter((former) => former !== layout).slice(-FORMER_LAYOUTS_MAX);
   const tableSources = sourceTopics(plan).filter((topic) =>
-    plan.stages.some((stage) =>
+    (plan.moved?.declared ?? plan).stages.some((stage) =>
       stage.inputs.some((input) => input.topic === topic && input.isTable),
     ),
   );
   const version = requiredVersion([...topics, ...suspended]);
   return {
-    version,
+    version: plan.rebuilt === undefined ? version : Math.max(version, REBUILDS_VERSION),
     revision,
     layout,
     formerLayouts,

@@ -91,20 +91,22 @@ async function verifyPlacement(
   { isRunning, offsets }: GroupState,
 ): Promise<string[]> {
   const moved = findMovedStores(change, offsets);
-  for (const { changelog, danger } of moved) {
+  for (const { changelog, danger, isAutomatic } of moved) {
     if (danger === undefined || changelog.topicId === undefined) continue;
     const ranges = await kafka.admin.topicOffsets(changelog.topic, callOptions(deadline));
-    if (!isRunning && ranges.every(({ latest }) => latest === 0)) continue;
+    if ((isAutomatic || !isRunning) && ranges.every(({ latest }) => latest === 0)) continue;
     throw refusal(
       "TOPOLOGY_CHANGED",
       `the keys of "${changelog.step}" may no longer reach their state: ${danger}`,
       `Undo the change, or ${startOverRemedy(plan, changelog.step)}`,
     );
   }
-  return moved.map(
-    ({ changelog: { step } }) =>
-      `the step "${step}" keeps its state but reads another topic; if its keys have changed, reset the program`,
-  );
+  return moved
+    .filter(({ isAutomatic }) => !isAutomatic)
+    .map(
+      ({ changelog: { step } }) =>
+        `the step "${step}" keeps its state but reads another topic; if its keys have changed, reset the program`,
+    );
 }
 
 function verifyResumed(
@@ -141,7 +143,13 @@ async function verifyNewTables(
     ...newTablesOf(next, [...previous.topics, ...resumed]),
   ])) {
     const isBeingRead = isRunning && previous.inputs.some((input) => input.topic === topic);
-    if (!isBeingRead && !(await hasPassedRecords(preparation, topic))) continue;
+    // A reset has chosen the offsets of a table that it rebuilds.
+    if (previous.rebuilds?.steps.some((step) => step.name === topic) === true) continue;
+    const isSkipped = next.rebuilds?.generations.some(({ from }) =>
+      from.some((place) => place.topic === topic),
+    );
+    if (!isBeingRead && isSkipped !== true && !(await hasPassedRecords(preparation, topic)))
+      continue;
     throw refusal(
       "TOPOLOGY_CHANGED",
       `the new table "${topic}" would lack the records that the program has already read from that topic`,

@@ -12,9 +12,9 @@ import {
 } from "./cell/collection-rows.ts";
 import { StoredList, StoredMap } from "./cell/collections.ts";
 import { EmittedValues } from "./cell/emitted-values.ts";
-import { encodeItem, isUnstorable, Item } from "./item.ts";
+import { encodeItem, isUnstorable, Item, type KeyedItem } from "./item.ts";
 import type { Place } from "./operator.ts";
-import type { RowCodec } from "./row-codec.ts";
+import { plainCodec, type RowCodec } from "./row-codec.ts";
 import { TimedOperator } from "./timed-operator.ts";
 
 export const WALL_TIMER_STORE = { suffix: "-wall-timers", slotBytes: 1 };
@@ -24,6 +24,8 @@ const STATE = "";
 const STREAM_TIMER = "t";
 const WALL_TIMER = "w";
 const WAITING = "r";
+/** The value of a wall-clock timer whose record was written after its time, as in imported history. */
+const IMPORTED = "i";
 
 /** Timers and waiting records share the index of due times, and a timer comes before the records of its time. */
 const timerDue = (time: number) => 2 * time;
@@ -48,6 +50,8 @@ interface Shared extends ProcessSettings {
  */
 export class Process extends TimedOperator {
   readonly #shared: Shared;
+  /** The stream time that later steps have seen. */
+  protected passedTime: number;
 
   constructor(place: Place, settings: ProcessSettings) {
     super(place, { graceMs: 0, slotBytes: 1 });
@@ -55,6 +59,7 @@ export class Process extends TimedOperator {
       ? place.task.store(place.id + WALL_TIMER_STORE.suffix)
       : undefined;
     this.#shared = { ...settings, store: this.store, wallTimers, place };
+    this.passedTime = Math.min(this.time.closedUpTo, this.firstDueTime);
   }
 
   get hasOnTimer(): boolean {
@@ -71,10 +76,12 @@ export class Process extends TimedOperator {
 
   override receive(item: Item): void {
     if (!this.requireKey(item)) return;
-    const { rawKey: key, time } = item;
+    const { rawKey: key, clock: time } = item;
     this.time.observe(time);
-    if (time <= this.time.closedUpTo && this.store.firstDue(recordDue(time)) === undefined) {
-      return this.#call(item, key, undefined);
+    if (item.time < this.time.closedUpTo) this.checkDelayed(item);
+    if (this.hasOnTimer) this.#advanceWallTimer(item);
+    if (time <= this.time.closedUpTo && this.#firstDueUpTo(time) === undefined) {
+      return this.call(item, key, undefined);
     }
     const slot = this.nextSlot(key, WAITING + int64(time));
     const waitsOnlyForTimers = time <= this.time.closedUpTo;
@@ -84,53 +91,93 @@ export class Process extends TimedOperator {
         this.#shared.input,
         waitsOnlyForTimers && this.task.writesDeadLetters,
       );
-      this.store.put(key, slot, stored, time, recordDue(time));
+      this.store.put(key, slot, stored, item.time, recordDue(time));
     } catch (thrown) {
       if (!waitsOnlyForTimers || !isUnstorable(thrown)) throw thrown;
       this.#fireUpTo(time);
-      this.#call(item, key, undefined);
+      this.call(item, key, undefined);
+    }
+  }
+
+  /** Makes the key's wall-clock timer due if a record with an earlier time was written after it. */
+  #advanceWallTimer({ rawKey, time, clock, origin }: KeyedItem): void {
+    const writtenMs = origin?.timestamp ?? time;
+    const { wallTimers } = this.#shared;
+    const timer = writtenMs > time ? wallTimers?.get(rawKey, WALL_TIMER) : undefined;
+    if (
+      timer?.value !== "" ||
+      timer.due <= clock ||
+      timer.due > Math.min(writtenMs, this.task.clock.nowMs())
+    )
+      return;
+    wallTimers?.put(rawKey, WALL_TIMER, `${timer.due}`, timer.time, clock);
+  }
+
+  protected checkDelayed(item: KeyedItem): void {
+    const { followsOthers, limit, closedUpTo } = this.time;
+    const reason = "it is processed after newer records or timers";
+    if (!followsOthers || (!this.hasOnTimer && limit === Infinity)) {
+      if (!this.place.order.followsMerge) return;
+      const changed = this.store.get(item.rawKey, STATE)?.time ?? this.passedTime;
+      this.checkOrder(item, changed, "a record that was processed before it");
+    } else if (this.hasOnTimer || closedUpTo - item.time > this.task.graceMsMax) {
+      this.task.drop("late", this, item, reason);
+    } else {
+      this.task.warn?.("a step got a record out of order", { step: this.place.id, reason });
     }
   }
 
   /** A record that cannot be stored cannot wait for the due timers, so they fire in its job. */
   #fireUpTo(time: number): void {
-    for (let row; (row = this.store.firstDue(recordDue(time))) !== undefined;) {
+    for (let row; (row = this.#firstDueUpTo(time)) !== undefined;) {
       const job = this.take(row);
       job?.run(job.item);
     }
   }
 
-  /**
-   * Only a strict sorter waits for timers. Other steps do not, because one idle partition would then stall
-   * them.
-   */
+  /** Later steps wait for timers only with `inOrder`, because a quiet partition could stall them. */
   override updateTime(): void {
     super.updateTime();
     if (!this.place.order.feedsStrictSorter) return;
     const due = this.store.firstDue(Number.MAX_SAFE_INTEGER)?.due ?? Number.MAX_SAFE_INTEGER;
     this.bounds.limit = Math.min(this.bounds.limit, Math.floor(due / 2));
+    this.holdWallTimers(this.bounds, this.firstDueTime);
   }
 
   override firstDue(): Row | undefined {
-    return (
-      this.store.firstDue(recordDue(this.time.closedUpTo)) ??
-      this.#shared.wallTimers?.firstDue(this.task.clock.nowMs())
+    const row = this.#firstDueUpTo(this.time.closedUpTo);
+    if (row === undefined) this.passedTime = this.time.closedUpTo;
+    return row;
+  }
+
+  /** A wall-clock timer must not overtake input that was written before its time, and could cancel it. */
+  #firstDueUpTo(time: number): Row | undefined {
+    const { task, store } = this;
+    const row = store.firstDue(recordDue(time));
+    const readUpTo = Math.max(
+      time,
+      Math.min(task.readUpToWallMs, this.place.inputs[0]!.bounds.drained),
     );
+    const timer = this.#shared.wallTimers?.firstDue(readUpTo);
+    if (timer === undefined || timer.due > task.clock.nowMs()) return row;
+    if (row !== undefined && row.due < timerDue(timer.due)) return row;
+    const earlier = { from: WAITING, to: WAITING + int64(timer.due), limit: 1 };
+    return store.scan(timer.key, earlier).length > 0 ? row : timer;
   }
 
   protected itemOf(row: Row): Item | undefined {
     if (isGarbageSlot(row.slot)) return undefined;
     if (row.slot === STREAM_TIMER)
       return this.newItem(row, `${row.time}-${row.due / 2}`, null, row.due / 2);
-    if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input);
+    if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input).at(row.due / 2);
     // Use stream time, because a result with the wall-clock time would close all downstream windows during a
     // replay.
     return this.newItem(
       row,
-      `${row.time}-w${row.due}`,
+      `${row.time}-w${Number(row.value) || row.due}`,
       null,
-      Math.max(row.time, this.time.closedUpTo),
-    );
+      Math.max(row.time, this.passedTime),
+    ).at(Math.max(0, this.passedTime));
   }
 
   protected override retire(row: Row): void {
@@ -140,10 +187,11 @@ export class Process extends TimedOperator {
   }
 
   protected override fire(item: Item, row: Row): void {
-    this.#call(item, row.key, row.slot.startsWith(WAITING) ? undefined : row);
+    this.call(item, row.key, row.slot.startsWith(WAITING) ? undefined : row);
   }
 
-  #call(item: Item, key: ByteString, timer: Row | undefined): void {
+  protected call(item: Item, key: ByteString, timer: Row | undefined): void {
+    this.passedTime = Math.max(this.passedTime, item.clock);
     const { steps } = this.#shared;
     const cell = new KeyCell(this.#shared, item, key, timer);
     let emitted: EmittedValues;
@@ -152,6 +200,14 @@ export class Process extends TimedOperator {
     } finally {
       emitted = cell.end();
     }
+    const { timerTime } = cell;
+    if (
+      timer === undefined &&
+      timerTime > item.time &&
+      timerTime <= this.passedTime &&
+      !this.time.followsOthers
+    )
+      this.task.drop("late", this, item, "stream time has passed its timer, which fires at once");
     const results = emitted.take();
     // Downstream steps run outside the callback, so that it cannot catch their errors.
     for (let index = 0; index < results.length; index++)
@@ -159,7 +215,53 @@ export class Process extends TimedOperator {
   }
 }
 
+/** Passes the first record of each key. Its rows are those of a `process` with a value and a timer. */
+export class Distinct extends Process {
+  readonly #withinMs: number;
+  /** A record before this time may be the duplicate of a forgotten one. */
+  #forgottenUpTo: number;
+
+  constructor(place: Place, input: RowCodec, withinMs = Infinity) {
+    super(place, { steps: { onRecord() {} }, state: plainCodec, input, hasWallTimers: false });
+    this.#withinMs = withinMs;
+    this.#forgottenUpTo = withinMs === Infinity ? -1 : this.passedTime;
+  }
+
+  protected override checkDelayed(item: KeyedItem): void {
+    const seen = this.store.get(item.rawKey, STATE);
+    const { closedUpTo, followsOthers, limit } = this.time;
+    const { followsMerge } = this.place.order;
+    const isOvertaken = (followsOthers || followsMerge) && item.time < this.#forgottenUpTo;
+    if (seen === undefined && (isOvertaken || item.time + this.#withinMs <= closedUpTo))
+      this.task.drop(
+        "late",
+        this,
+        item,
+        "it passes, but may be the duplicate of a record that has expired",
+      );
+    else if (seen !== undefined && seen.time > item.time && (limit < Infinity || followsMerge))
+      this.task.drop("late", this, item, "a newer record of its key has already passed");
+  }
+
+  protected override call(item: Item, key: ByteString, timer: Row | undefined): void {
+    const { store } = this;
+    if (timer !== undefined) {
+      this.#forgottenUpTo = Math.max(this.#forgottenUpTo, timer.time + this.#withinMs);
+      return store.delete(key, STATE);
+    }
+    const seen = store.get(key, STATE);
+    if (seen !== undefined && item.time < seen.time + this.#withinMs) return;
+    store.put(key, STATE, plainCodec.encode(true), item.time);
+    // The expiry starts at stream time, or the row of a delayed record would be gone before its duplicate.
+    const expiry = Math.max(item.time, this.passedTime) + this.#withinMs;
+    if (expiry <= TIME_MS_MAX) store.put(key, STREAM_TIMER, "", item.time, timerDue(expiry));
+    this.forward(item.branch(0, item.value));
+  }
+}
+
 class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
+  /** The time of the timer that the callback has set. */
+  timerTime = Infinity;
   readonly #key: ByteString;
   readonly #firedTimer: Row | undefined;
   readonly #results = new EmittedValues();
@@ -208,7 +310,7 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
   }
 
   wakeAt(time: number, clock: "stream" | "wall" = "stream"): void {
-    const { store, wallTimers, steps } = this.#use();
+    const { store, wallTimers, steps, place } = this.#use();
     if (steps.onTimer === undefined)
       throw new UsageError("wakeAt was called without onTimer", "Add onTimer to the step.");
     if (clock !== "stream" && clock !== "wall")
@@ -224,7 +326,12 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
       );
     }
     this.cancelTimer();
-    (isWall ? wallTimers : store)?.put(this.#key, slot, "", this.time, due);
+    if (!isWall || due <= this.wallTime) this.timerTime = time;
+    // Input that was written since the last check may still cancel a timer that is set in the past.
+    if (isWall && this.#firedTimer === undefined && due <= place.task.readUpToWallMs)
+      place.task.readUpToWallMs = -1;
+    const value = isWall && due <= (this.origin?.timestamp ?? -1) ? IMPORTED : "";
+    (isWall ? wallTimers : store)?.put(this.#key, slot, value, this.time, due);
   }
 
   cancelTimer(): void {

@@ -4,7 +4,6 @@ import type { Row, Store } from "../state/state.ts";
 import { folded, sync, type RowCallback } from "./callback.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
-import { OrderWatch } from "./order-watch.ts";
 import { decodePlainData } from "./plain-data.ts";
 import { plainCodec, type Pair, type RowCodec } from "./row-codec.ts";
 
@@ -13,7 +12,7 @@ export interface TableRow {
   readonly time: number;
 }
 
-/** A stream that looks up rows in a versioned table. */
+/** A stream that looks up rows in a table. */
 export interface HistoryReader {
   /** Records from this time on may still arrive. */
   readonly limit: number;
@@ -21,6 +20,8 @@ export interface HistoryReader {
   readonly keepsRows: boolean;
   /** Whether a record of the key waits for its grace period, with a time in this range. */
   isWaiting(key: ByteString, range: { from: number; before: number }): boolean;
+  /** Counts a change as late if a newer record has already looked up its key. */
+  checkChange(item: KeyedItem, time: number): void;
 }
 
 /** An operator whose output is the changes of a table. */
@@ -33,7 +34,7 @@ export interface TableReader {
   lookUp?(key: ByteString): unknown;
   /** Whether versions that were valid at this time may have been deleted. */
   hasForgotten?(time: number): boolean;
-  /** Keeps the versions that are needed by records that have not reached `stream` yet. */
+  /** Tells `stream` of changes, and keeps the versions for the records that have not reached it yet. */
   keepFor?(stream: HistoryReader): void;
 }
 
@@ -87,8 +88,11 @@ export function createTableChange(
 /** A table in a store. The base class keeps the last value of each key. */
 export class StoredTable extends Operator implements TableReader {
   newestChange = -1;
+  /** The largest time of a deletion. It is the only trace that a deleted row leaves. */
+  changeTime = 0;
   protected readonly store: Store;
   readonly #codec: RowCodec;
+  readonly #streams: HistoryReader[] = [];
 
   constructor(place: Place, codec: RowCodec) {
     super(place);
@@ -97,7 +101,18 @@ export class StoredTable extends Operator implements TableReader {
   }
 
   override receive(item: Item, _side: number): void {
-    if (this.requireKey(item)) this.write(item, item.value, item.time);
+    if (!this.requireKey(item)) return;
+    if (this.place.order.followsMerge)
+      this.checkOrder(
+        item,
+        this.store.get(item.rawKey, "")?.time ?? this.changeTime,
+        "the row that it replaces",
+      );
+    this.write(item, item.value, item.time);
+  }
+
+  keepFor(stream: HistoryReader): void {
+    this.#streams.push(stream);
   }
 
   read(key: ByteString): TableRow | undefined {
@@ -110,21 +125,26 @@ export class StoredTable extends Operator implements TableReader {
   }
 
   protected write(item: KeyedItem, value: unknown, time: number): void {
-    if (time > this.newestChange) this.newestChange = time;
+    if (item.clock > this.newestChange) this.newestChange = item.clock;
+    if (isMissing(value)) this.changeTime = Math.max(this.changeTime, item.clock);
+    for (const stream of this.#streams) stream.checkChange(item, time);
     const isFollowed = this.edges.length > 0;
     const old = isFollowed ? this.store.get(item.rawKey, "") : undefined;
     if (isMissing(value)) this.store.delete(item.rawKey, "");
     else this.store.put(item.rawKey, "", this.#codec.encode(value), time);
-    if (isFollowed)
-      this.forward(
-        createTableChange(this.withStoredKey(item, old), { value, time }, old, this.#codec),
-      );
+    if (!isFollowed) return;
+    const change = createTableChange(
+      this.withStoredKey(item, old),
+      { value, time },
+      old,
+      this.#codec,
+    );
+    this.forward(change.at(Math.max(change.clock, this.newestChange)));
   }
 }
 
 export class Aggregate extends StoredTable {
   protected readonly fold: Folding;
-  readonly #order = new OrderWatch(this.place, "fold");
 
   constructor(place: Place, fold: Folding) {
     super(place, fold.codec);
@@ -134,7 +154,7 @@ export class Aggregate extends StoredTable {
   override receive(item: Item): void {
     if (!this.requireKey(item) || !this.requireValue(item)) return;
     const row = this.store.get(item.rawKey, "");
-    this.#order.check(item, row?.time ?? 0);
+    this.checkOrder(item, row?.time ?? 0, "the last record of its key, and is added after it");
     this.write(item, this.next(row, item), Math.max(item.time, row?.time ?? 0));
   }
 

@@ -3,7 +3,7 @@ import type { Row, Store } from "../state/state.ts";
 import { decodeItem, Item } from "./item.ts";
 import { Operator, type Job, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
-import { StreamTime } from "./stream-time.ts";
+import { StreamTime, type OutputBounds } from "./stream-time.ts";
 import { findBypassedTimers, type TimerStep } from "./upstream-timers.ts";
 
 /** The largest sequence number in a slot. */
@@ -84,16 +84,24 @@ export abstract class TimedOperator extends Operator {
    * Keeps the time of an operator behind the results that are still to come, so that they are not late
    * downstream.
    */
-  holdBack({ place, bounds }: Operator): void {
+  holdBack(operator: Operator): void {
+    const { place, bounds } = operator;
+    operator.sourceClock = -1;
     if (!place.feedsTime && !place.order.feedsSorter) return;
     const { closedUpTo, limit, graceMs } = this.time;
-    const isEmpty = this.store.firstDue(Number.MAX_SAFE_INTEGER) === undefined;
+    const due = this.store.firstDue(Number.MAX_SAFE_INTEGER)?.due ?? Infinity;
     const earliest = Math.max(-1, this.earliestResult(closedUpTo));
     // A finite limit tells the receivers of a repartition that results can be held back.
     const earliestNew = Math.min(this.earliestResult(limit - graceMs), Number.MAX_SAFE_INTEGER);
-    bounds.limit = isEmpty ? Math.max(earliest, earliestNew) : earliest;
+    bounds.limit = due === Infinity ? Math.max(earliest, earliestNew) : earliest;
     bounds.reached = earliest;
     bounds.drained = this.bounds.drained;
+    if (place.order.feedsStrictSorter) this.holdWallTimers(bounds, due + graceMs);
+  }
+
+  /** A live program emits a due result within `idleMs`, so later wall-clock timers must not overtake it. */
+  protected holdWallTimers(bounds: OutputBounds, dueTime: number): void {
+    bounds.drained = Math.min(bounds.drained, dueTime + this.task.idleMs);
   }
 
   /** The smallest time of a result that can be emitted once the step is closed up to this time. */
@@ -116,12 +124,15 @@ export abstract class TimedOperator extends Operator {
   protected advanceTime(): void {
     const { time, bounds } = this;
     time.limit = bounds.limit;
+    const reached = time.reached(bounds.reached, this.sourceClock, this.task.idleMs);
+    // Later steps follow this step, because they must not overtake its results.
+    this.sourceClock = Math.min(this.sourceClock, time.now);
     for (const step of this.bypassedTimers) {
-      const next = Math.min(Math.max(time.newestRecord, bounds.reached), bounds.limit);
+      const next = Math.min(Math.max(time.newestRecord, reached), bounds.limit);
       step.time.advanceTo(next - time.graceMs);
       time.limit = Math.min(time.limit, step.firstDueTime + time.graceMs);
     }
-    time.advanceTo(bounds.reached);
+    time.advanceTo(reached);
   }
 
   /** Appends the next free sequence number of the key to `prefix`. */

@@ -10,10 +10,12 @@ import { findCommittedKey } from "../keys/key-index.ts";
 import { partitionCounts } from "../manifest/partition-counts.ts";
 import { UsageError } from "../operators/callback.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
+import { decideMoves } from "../placement/decide-moves.ts";
 import { byAddress } from "../state/row-order.ts";
 import type { DroppedRecord } from "../task/contract.ts";
-import type { Queryable, Windowed } from "../topology/api.ts";
+import type { KeyInput, Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
+import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
 import { spanMs } from "../topology/windows.ts";
 import { LocalTasks } from "./local-tasks.ts";
@@ -60,7 +62,7 @@ export interface StreamsTest {
   /** The records that the program has written to a topic since the last call. */
   read<K, V, H>(topic: Topic<never, K, never, V, H>): Promise<ConsumerRecord<K | null, V, H>[]>;
   read(topic: string): Promise<ConsumerRecord[]>;
-  get<K, V>(table: Queryable<K, V>, key: NoInfer<K>): Promise<V | undefined>;
+  get<K, V>(table: Queryable<K, V>, key: KeyInput<NoInfer<K>>): Promise<V | undefined>;
   /** All rows of a table, in the order of the bytes of their keys. */
   rows<K, V>(table: Queryable<K, V>): Promise<{ key: K; value: V }[]>;
   /** Moves the wall clock, for wall timers and `idleMs`. */
@@ -92,7 +94,7 @@ const inputFields = declareOptions({
 export function testStreams(app: App, options: StreamsTestOptions = {}): StreamsTest {
   testOptions.check(options);
   // The codecs of the topics and tables give the values their types.
-  return new Driver(planOf(app), options) as StreamsTest;
+  return new Driver(placeSources(planOf(app), options.partitions), options) as StreamsTest;
 }
 
 class Driver {
@@ -180,7 +182,7 @@ class Driver {
           : findCommittedKey(store, { key: bytes, identity, indexSlot });
       return store.get(stored ?? bytes, query.slotOf(window)) ?? [];
     });
-    const found = row && query.rowOf(wanted, row.slot, row.value);
+    const found = row && query.rowOf(await keys.decode(row.key), row.slot, row.value);
     return found?.end === window?.end ? (found?.value ?? undefined) : undefined;
   }
 
@@ -247,7 +249,10 @@ class Driver {
     };
     if (this.#followsRecords) await this.#moveClock(await this.#tasks.timeOf(output));
     this.#lastRecordMs = this.#clock.nowMs();
-    this.#tasks.append(output, input.partition);
+    this.#tasks.append(
+      { ...output, timestamp: input.timestamp ?? this.#lastRecordMs },
+      input.partition,
+    );
     if (!this.#isPaused) await this.#tasks.settle();
   }
 
@@ -263,6 +268,14 @@ class Driver {
     this.#tasks.reach(time);
     if (!this.#isPaused) await this.#tasks.settle();
   }
+}
+
+/** Repartitions the joined sources whose partition counts differ, as `start` does. */
+function placeSources(plan: Plan, given: StreamsTestOptions["partitions"]): Plan {
+  if (given === undefined) return plan;
+  const partitionsOf = (topic: string): number =>
+    typeof given === "number" ? given : (given?.[topic] ?? 1);
+  return withMoves(plan, decideMoves(plan, { partitionsOf }).moves);
 }
 
 /** Repartition topics get the counts that `start` would give them. */

@@ -1,34 +1,30 @@
 /** Decides which steps get a sorter, so that their results do not depend on the speed of tasks. */
+import { smallest } from "../../core/lists.ts";
 import { murmur2OfText } from "../../core/murmur2.ts";
-import type { StepKind } from "./description.ts";
-import { allInputsOf, upstreamOf, type Step } from "./graph.ts";
+import { allInputsOf, reachable, recordInputsOf, upstreamOf, type Step } from "./graph.ts";
 import type { SortedSide, SorterPlan, StepOrder } from "./step-order.ts";
 
-const TABLES: readonly StepKind[] = [
-  "table",
-  "aggregate",
-  "regroup",
-  "tableJoin",
-  "foreignKeyJoin",
-];
-/** These steps emit their results as stream time passes. */
-const SELF_SORTING: readonly StepKind[] = ["process", "distinct", "final"];
-
 /** The steps must be in topological order. */
-export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
+export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, StepOrder> {
   const needsOrder = reachable(steps.filter(dependsOnOrder), (step) =>
     step.kind === "final" ? [] : allInputsOf(step),
   );
+  // A versioned table has the rows for deferred results in its history.
+  const isStrict = (step: Step): boolean =>
+    step.inOrder ??
+    (inOrder && isLookup(step) && !step.traits.usesTime && step.inputs.some(hasDelayedResults));
   // The history of a table is exact only if the steps that derive it wait too.
-  const strictTables = steps.filter(isStrict).map(({ inputs }) => inputs[1]!);
+  const strictTables = steps.filter((step) => step.inOrder).map(({ inputs }) => inputs[1]!);
   const derivingStrict = reachable(strictTables, allInputsOf);
+  const waitsOnRequest = (step: Step): boolean =>
+    step.inOrder === true || (derivingStrict.has(step) && step.inputs.some(hasDelayedResults));
   const waitsForResults = (step: Step): boolean =>
-    isStrict(step) || (derivingStrict.has(step) && step.inputs.some(hasDelayedResults));
+    waitsOnRequest(step) || (isLookup(step) ? isStrict(step) : inOrder && mixesResults(step));
   const unordered = new Set<Step>();
   const sorted: Step[] = [];
   for (const step of steps) {
     if (
-      step.needsOrder &&
+      step.inputCodecs &&
       needsOrder.has(step) &&
       (waitsForResults(step) || lacksOrder(step, unordered))
     )
@@ -39,133 +35,155 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
     sorted.flatMap(({ inputs }) => inputs),
     allInputsOf,
   );
-  const feedingStrict = reachable(sorted.filter(isStrict), allInputsOf);
+  const waiting = steps.filter((step) =>
+    sorted.includes(step)
+      ? waitsForResults(step)
+      : inOrder && step.traits.emits === "mixed" && step.feedsTime,
+  );
+  const withTimers = steps.filter(({ variant }) => inOrder && variant?.hasOnTimer);
+  const feedingStrict = reachable([...waiting, ...withTimers].flatMap(allInputsOf), allInputsOf);
+  // The lookups that `idleMs` makes wait must not rename the stores of the others.
+  const isOptional = (step: Step): boolean => !waitsOnRequest(step) && !lacksOrder(step, unordered);
+  const planSorter = (step: Step): SorterPlan => {
+    const peers = sorted.filter((other) => isOptional(other) === isOptional(step));
+    const waits = { waitsForResults: waitsForResults(step), isStrict: isStrict(step) };
+    const sides = planSortedSides(step, unordered, waits);
+    return { ...sorterName(step, peers, isOptional(step)), sides, isStrict: waits.isStrict };
+  };
   return new Map(
     steps.map((step) => [
       step,
       {
-        sorter: sorted.includes(step)
-          ? {
-              ...sorterName(step, sorted),
-              sides: planSortedSides(step, unordered, waitsForResults(step)),
-              isStrict: isStrict(step),
-            }
-          : undefined,
+        sorter: sorted.includes(step) ? planSorter(step) : undefined,
         feedsSorter: feeding.has(step),
         feedsStrictSorter: feedingStrict.has(step),
+        followsRepartition: followsRepartition([step]),
+        followsMerge: followsMerge(step),
+        lateAfterMs: lateAfterMs(step, steps),
         isUnordered: unordered.has(step),
         getsChanges: stepsBefore(step).some(
           (earlier) => isTableChange(earlier) || earlier.kind === "process",
         ),
         hasDelayedTable:
-          step.kind === "lookup" &&
+          step.traits.passes === "first" &&
+          step.inOrder === undefined &&
           !waitsForResults(step) &&
           step.inputs.slice(1).some(hasDelayedResults),
-        goesByTime: goesByTime(step, sorted.includes(step)),
+        goesByTime: goesByTime(step, sorted.includes(step) && !isOptional(step)),
       },
     ]),
   );
 }
 
-function dependsOnOrder({ kind, needsOrder, inputs }: Step): boolean {
-  if (kind === "updates") {
-    // A versioned table emits no change for a version that a newer one has overtaken.
-    const table = findBackingTable(inputs[0]!);
-    return table?.kind === "table" && table.usesTime === true;
-  }
-  return needsOrder?.affects === "results" || kind === "process" || kind === "distinct";
+function dependsOnOrder({ traits, settings }: Step): boolean {
+  // Coalesced updates leave out intermediate rows in any case.
+  return (
+    traits.needs === "results" || (traits.needs === "history" && settings?.["coalesce"] !== true)
+  );
 }
 
-function isStrict({ needsOrder }: Step): boolean {
-  return needsOrder?.isStrict === true;
+function isLookup({ traits, remote }: Step): boolean {
+  return traits.passes === "first" && remote === undefined;
+}
+
+function followsRepartition(steps: readonly Step[]): boolean {
+  return upstreamOf(steps).some(({ traits }) => traits.emits === "mixed");
+}
+
+function followsMerge(step: Step): boolean {
+  const before = stepsBefore(step);
+  if (!dependsOnOrder(step) || step.inOrder === false || before.some(isTableChange)) return false;
+  return before.some((earlier) => recordInputsOf(earlier).length > 1);
+}
+
+/** Whether a deferred result can reach the step after a newer record of its key. */
+function mixesResults(step: Step): boolean {
+  return [step, ...stepsBefore(step)].some((earlier) => {
+    const { defers, emits } = earlier.traits;
+    const mixes = emits === "mixed" || recordInputsOf(earlier).length > 1;
+    return defers === "outOfOrder" || (mixes && hasDelayedResults(earlier));
+  });
+}
+
+/** Joins and deferred results have no place in the order of one source partition. */
+function lateAfterMs(step: Step, steps: readonly Step[]): number {
+  const graces = steps
+    .filter(({ kind }) => kind === "window")
+    .flatMap((window) => {
+      const path = [...reachable([window], recordInputsOf)];
+      const keepsPlace = path.every(
+        ({ traits, sides }) => traits.defers === "never" && sides === undefined,
+      );
+      return keepsPlace && path.includes(step) ? Number(window.settings!["graceMs"]) : [];
+    });
+  return smallest(graces);
 }
 
 /** Whether a step, or one upstream of it, keeps results until later input releases them. */
 function hasDelayedResults(step: Step): boolean {
-  return [...reachable([step], allInputsOf)].some(
-    ({ kind, format, hasOnTimer }) =>
-      hasOnTimer === true ||
-      kind === "final" ||
-      kind === "hold" ||
-      (kind === "streamJoin" && format?.["type"] !== "inner"),
-  );
-}
-
-function reachable(first: readonly Step[], next: (step: Step) => readonly Step[]): Set<Step> {
-  const found = new Set(first);
-  for (const step of found) for (const input of next(step)) found.add(input);
-  return found;
+  return [...reachable([step], allInputsOf)].some(({ traits }) => traits.defers !== "never");
 }
 
 /** Whether records reach these steps with a delay, through a repartition or `mapAsync`. */
 function areDelayed(steps: readonly Step[]): boolean {
-  return upstreamOf(steps).some(({ kind }) => kind === "receive" || kind === "mapAsync");
+  return upstreamOf(steps).some(
+    ({ traits }) => traits.emits === "mixed" || traits.emits === "lagging",
+  );
 }
 
-function lacksOrder({ kind, inputs, usesTime }: Step, unordered: ReadonlySet<Step>): boolean {
+function lacksOrder({ inputs, traits }: Step, unordered: ReadonlySet<Step>): boolean {
   if (inputs.length === 1) return unordered.has(inputs[0]!);
-  if (kind !== "lookup") return areDelayed(inputs);
+  if (traits.passes === "all") return areDelayed(inputs);
   if (areDelayed(inputs.slice(1))) return true;
   // A versioned table serves records in any order, and the task lets any table wait for `mapAsync`.
-  return usesTime !== true && upstreamOf(inputs).some((step) => step.kind === "receive");
+  return !traits.usesTime && followsRepartition(inputs);
 }
 
 function emitsUnordered(step: Step, unordered: ReadonlySet<Step>): boolean {
-  if (step.kind === "receive") return true;
-  if (SELF_SORTING.includes(step.kind)) return false;
+  if (step.traits.emits === "mixed") return true;
+  if (step.traits.emits === "sorted") return false;
   const inputs = recordInputsOf(step);
   return inputs.length > 1 ? areDelayed(inputs) : inputs.some((input) => unordered.has(input));
 }
 
-/** The inputs whose records pass through a step. */
-function recordInputsOf(step: Step): readonly Step[] {
-  return step.kind === "lookup" ? step.inputs.slice(0, 1) : allInputsOf(step);
-}
-
 /** The steps that the records of the first input have passed, since time last released them. */
 function stepsBefore({ inputs }: Step): Step[] {
-  const earlier = (step: Step) => (SELF_SORTING.includes(step.kind) ? [] : recordInputsOf(step));
+  const earlier = (step: Step) => (step.traits.emits === "sorted" ? [] : recordInputsOf(step));
   return [...reachable(inputs.slice(0, 1), earlier)];
 }
 
 /** A stream with tombstones also starts with a step of the kind `updates`. */
-function isTableChange({ kind }: Step): boolean {
-  return kind === "updates" || TABLES.includes(kind);
+function isTableChange({ traits }: Step): boolean {
+  return traits.output === "changes" || traits.output === "table";
 }
 
 function goesByTime(step: Step, hasSorter: boolean): boolean {
-  if (step.needsOrder?.affects !== "results") return false;
+  if (step.traits.needs !== "results") return false;
   // The table moves on while a producer, a window or a timer delays a record.
-  if (step.kind === "lookup") return true;
+  if (step.traits.passes === "first") return step.inOrder !== false;
   const before = stepsBefore(step);
-  const mayBeOvertaken =
-    hasSorter ||
-    before.some(({ kind, format }) => kind === "streamJoin" && format?.["type"] !== "inner");
+  const mayBeOvertaken = hasSorter || before.some(({ traits }) => traits.defers === "outOfOrder");
   return mayBeOvertaken && !before.some(isTableChange);
 }
 
 /** The step that stores the rows if `step` is a table, or a view of one. */
 function findBackingTable(step: Step): Step | undefined {
-  if (step.kind === "filter" || step.kind === "map") return findBackingTable(step.inputs[0]!);
-  return TABLES.includes(step.kind) ? step : undefined;
+  if (step.traits.output === "view") return findBackingTable(step.inputs[0]!);
+  return step.traits.output === "table" ? step : undefined;
 }
 
 function planSortedSides(
   step: Step,
   unordered: ReadonlySet<Step>,
-  waitsForResults: boolean,
+  { waitsForResults, isStrict }: { waitsForResults: boolean; isStrict: boolean },
 ): SortedSide[] {
   return step.inputs.map((input, side) => {
-    const codec = step.needsOrder!.codecs[side]!;
-    const isAwaited =
-      waitsForResults && hasDelayedResults(input) && !(isStrict(step) && side === 0);
+    const codec = step.inputCodecs![side]!;
+    const isAwaited = waitsForResults && hasDelayedResults(input) && !(isStrict && side === 0);
     if (findBackingTable(input) !== undefined)
-      return { kind: step.usesTime === true ? "versioned" : "table", codec, isAwaited };
-    return {
-      kind: unordered.has(input) || isStrict(step) || isAwaited ? "unordered" : "ordered",
-      codec,
-      isAwaited,
-    };
+      return { kind: step.traits.usesTime ? "versioned" : "table", codec, isAwaited };
+    const isMixed = step.inOrder === true || (waitsForResults && hasDelayedResults(input));
+    return { kind: isMixed || unordered.has(input) ? "unordered" : "ordered", codec, isAwaited };
   });
 }
 
@@ -174,20 +192,24 @@ function planSortedSides(
  * has no name, so its table and the sources of its stream identify it. If several lookups share both, adding
  * one renames them all, so that none gets the records of another.
  */
-function sorterName(step: Step, sorted: readonly Step[]): Pick<SorterPlan, "store" | "owner"> {
+function sorterName(
+  step: Step,
+  sorted: readonly Step[],
+  isOptional: boolean,
+): Pick<SorterPlan, "store" | "owner"> {
   const hash = (text: string): string => (murmur2OfText(text) >>> 0).toString(36);
-  const codecs = step.needsOrder!.codecs.map(({ name }) => name).join();
+  const codecs = step.inputCodecs!.map(({ name }) => name).join();
   if (step.name !== undefined)
     return { store: `${step.id}-order-${hash(codecs)}`, owner: step.name };
   const table = findBackingTable(step.inputs[1]!)!;
   const sources = upstreamSourceNames(step);
   const alike = sorted.filter(
     (other) =>
-      other.kind === "lookup" &&
+      other.traits.passes === "first" &&
       findBackingTable(other.inputs[1]!) === table &&
       upstreamSourceNames(other) === sources,
   );
-  const identity = `${codecs} ${sources} ${alike.indexOf(step)}/${alike.length}`;
+  const identity = `${codecs} ${sources} ${alike.indexOf(step)}/${alike.length}${isOptional ? " optional" : ""}`;
   return { store: `${table.id}-lookup-${hash(identity)}`, owner: table.id };
 }
 

@@ -5,6 +5,7 @@ import type { RowAddress, StoreSpec } from "../state/state.ts";
 import type { StepKind, StepSettings, TopologyDescription } from "./description.ts";
 import type { Step } from "./graph.ts";
 import type { StreamsOptions } from "./options.ts";
+import type { OutlineStep, Rebuilds } from "../../client/admin/stream-programs/rebuild-format.ts";
 
 /** A store of each task of a stage. */
 export interface StorePlan {
@@ -75,14 +76,35 @@ export interface RepartitionPlan {
 /** Topics whose equal keys must reach one task, because they meet in a store or a lookup. */
 export interface KeyGroup {
   readonly topics: readonly string[];
-  /** The topics of the group that are not repartition topics. */
+  /** The topics whose producers have encoded keys of the group: its sources, and those moved with their bytes. */
   readonly sources: readonly AnyTopic[];
+}
+
+/** A repartition of a source that the program has not declared. */
+export interface SourceMove {
+  readonly topic: string;
+  readonly partitions: number;
+  /** Whether keys get their canonical encoding instead of keeping their bytes. */
+  readonly isCanonical: boolean;
 }
 
 /** A compiled topology. */
 export interface Plan {
   readonly name: string;
   readonly options: StreamsOptions;
+  /** The steps of all stages in topological order. */
+  readonly steps: readonly Step[];
+  /** Present if sources were moved. `declared` is the plan without the moves. */
+  readonly moved?: { readonly declared: Plan; readonly moves: readonly SourceMove[] } | undefined;
+  /** The sources that must move if murmur2 does not place a key, and whether a sample has shown murmur2. */
+  readonly watched?: readonly { readonly topic: string; readonly isConfirmed: boolean }[];
+  /** Present after a reset of single steps. `outline` has the steps without their copies. */
+  readonly rebuilt?: {
+    readonly outline: readonly OutlineStep[];
+    readonly rebuilds: Rebuilds;
+    /** The offsets up to which sources are read again, by topic and partition. */
+    readonly ends: ReadonlyMap<string, readonly number[]>;
+  };
   readonly stages: readonly StagePlan[];
   /** A stage with one input and one store for each global table. One task of each instance reads all its partitions. */
   readonly globals: readonly StagePlan[];

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { crc32 } from "node:zlib";
 import { latestValues } from "../../../src/client/admin/stream-programs/latest-values.ts";
 import {
   STATUS_EVERY_MS,
@@ -92,11 +93,14 @@ test("idle time closes a window after a repartition, and a close leaves final of
   await copies.close();
 });
 
-test("instances keep standbys, and each refuses to query keys of another partitioner", async () => {
+test("instances keep standbys, and each looks in all partitions for keys of another partitioner", async () => {
   await using parts = await Parts.open(kit, "two", 2);
   const app = streams("two");
   const counts = app.stream(parts.source).count("n");
-  await parts.write(["a", "b", "c", "d", "e"]);
+  await parts.kafka.producer().sendAll(
+    parts.source,
+    ["a", "b", "c", "d", "e"].map((key) => ({ key, value: "v", partition: crc32(key) % 2 })),
+  );
   const first = await app.start(parts.kafka, { standbys: 1 });
   const second = await app.start(parts.kafka, { standbys: 1 });
   const roles = (running: typeof first): string =>
@@ -111,9 +115,8 @@ test("instances keep standbys, and each refuses to query keys of another partiti
   for (const running of [first, second])
     await assert.rejects(running.get(counts, "a"), {
       name: "QueryError",
-      code: "KEYS_MISPLACED",
-      message: /keys of two.in/,
-      remedy: /Use all/,
+      // Each instance knows that the key may be in the partition of the other.
+      code: "NO_ENDPOINT",
       retriable: false,
     });
   await first.close();

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { shortKey } from "../../../src/client/admin/stream-programs/rebuild-offsets.ts";
 import { fetchOffsets } from "../../../src/client/group/group-offsets.ts";
 import type { OffsetToCommit } from "../../../src/client/group/membership.ts";
 import { streams, tumbling, type Running } from "../../../src/streams/index.ts";
 import {
   decodeMetadata,
   encodeMetadata,
-  shortKey,
 } from "../../../src/streams/runtime/offsets/offset-metadata.ts";
 import { counting, input, output, Scene } from "./scene.fixture.ts";
 
@@ -77,6 +77,13 @@ test("a changelog that loses committed records stops the program, also once it h
   await assert.rejects(async () => endOf(scene, await scene.start("a", counting())), {
     code: "STATE_LOST",
     remedy: /acceptOffsets/,
+  });
+  // Without an exact end, the changelog shows the loss as little as after a compaction.
+  await amendCommit(scene, ({ metadata }) => ({
+    metadata: encodeMetadata({ ...decodeMetadata(metadata)!, inexact: undefined }),
+  }));
+  await assert.rejects(async () => endOf(scene, await scene.start("a", counting())), {
+    code: "STATE_LOST",
   });
   for (const acceptOffsets of [true, false]) {
     const accepting = await scene.start("a", counting(), { acceptOffsets });

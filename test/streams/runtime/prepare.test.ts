@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { crc32 } from "node:zlib";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
 import { readManifest, writeManifest } from "../../../src/streams/manifest/manifest-topic.ts";
+import { streams } from "../../../src/streams/app.ts";
 import { prepareProgram } from "../../../src/streams/manifest/prepare.ts";
+import { SourceWatch } from "../../../src/streams/placement/source-watch.ts";
 import { SETTINGS } from "../../../src/streams/manifest/topic-settings.ts";
 import { startStreams } from "../../../src/streams/runtime/start.ts";
 import { counts, Parts, sharedKit, textTopic, type Build } from "./parts.fixture.ts";
@@ -27,7 +30,8 @@ test("a program that can never start creates no topic", async () => {
   const plan = parts.plan((app, source) =>
     app
       .stream(source)
-      .lookup(app.table(textTopic("x")))
+      .repartition("two", { partitions: 2 })
+      .lookup(app.stream(textTopic("x")).repartition("three", { partitions: 3 }).toTable("rows"))
       .map(String)
       .to(textTopic("y")),
   );
@@ -259,4 +263,70 @@ test("a manifest is written only over its predecessor, and its loss is noticed",
   });
   const found = await findProgram(kafka.cluster, "lost");
   assert.deepEqual([found?.sources, found?.internalTopics], [["lost.in"], ["lost-n-changelog"]]);
+});
+
+test("no commit passes while another task has a misplaced key of a source that was empty", async () => {
+  await using parts = await Parts.open(kit, "gate", 2);
+  const declared = parts.plan((app, source) =>
+    app.stream(source).keyBy("by", String).lookup(app.table(source)),
+  );
+  const program = await prepareProgram(parts.kafka, declared);
+  const watch = new SourceWatch(parts.context(program.plan), () => 2);
+  const outdated = { name: "PlanOutdated", source: "gate.in" };
+  await watch.beforeCommit([]);
+  await assert.rejects(
+    watch.beforeCommit([{ topic: "gate.in", hasMisplacedKeys: true }]),
+    outdated,
+  );
+  await parts.write(["a", "b", "c", "d", "e"]);
+  await assert.rejects(watch.beforeCommit([]), outdated);
+  await prepareProgram(parts.kafka, declared);
+  await assert.rejects(program.check(), { name: "PlanOutdated", source: undefined });
+});
+
+test("a new join is refused if its table has rows that another partitioner has placed", async () => {
+  await using parts = await Parts.open(kit, "placed", 2);
+  await parts.kafka.producer().sendAll(
+    parts.source,
+    ["a", "b", "c", "d", "e"].map((key) => ({ key, value: "v", partition: crc32(key) % 2 })),
+  );
+  const running = await startStreams(
+    parts.plan((app, source) => app.table(source)),
+    parts.kafka,
+  );
+  await kit.pause(1_000);
+  await running.close();
+  const joined = parts.plan((app, source) =>
+    app.stream(source).keyBy("by", String).lookup(app.table(source)),
+  );
+  await assert.rejects(
+    prepareProgram(parts.kafka, joined),
+    changed(/another partitioner/, /streams reset/),
+  );
+});
+
+test("a table keeps one row for each key when librdkafka takes over its topic", async () => {
+  await using parts = await Parts.open(kit, "taken", 3);
+  const keys = ["a", "b", "c", "d", "e"];
+  const producer = parts.kafka.producer();
+  await producer.sendAll(
+    parts.source,
+    keys.map((key) => ({ key, value: "old" })),
+  );
+  const app = streams("taken");
+  const table = app.table(parts.source);
+  await using running = await app.start(parts.kafka);
+  await kit.pause(1_000);
+  await producer.sendAll(
+    parts.source,
+    keys.slice(1).map((key) => ({ key, value: "new", partition: crc32(key) % 3 })),
+  );
+  await kit.pause(2_000);
+  assert.deepEqual(await Promise.all(keys.map((key) => running.get(table, key))), [
+    "old",
+    "new",
+    "new",
+    "new",
+    "new",
+  ]);
 });

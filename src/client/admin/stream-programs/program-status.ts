@@ -16,6 +16,8 @@ const task = declareData({
   restoreLag: count(0),
   streamTime: count(0),
   heldBackBy: declareData({ topic: text().required(), partition: count(0).required() }),
+  rebuildLag: count(0),
+  stall: declareData({ cause: text().required(), forMs: count(0).required(), subject: text() }),
 });
 const failure = declareData({
   atMs: count(0).required(),
@@ -45,6 +47,7 @@ const status = declareData({
   endpoint: text(),
   tasks: listOf(task).required(),
   programTasks: count(0).required(),
+  splitTopics: listOf(text()),
   failure,
   steps: listOf(step).required(),
   figures,

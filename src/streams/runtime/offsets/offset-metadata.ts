@@ -1,7 +1,5 @@
-import { murmur2OfText } from "../../../core/murmur2.ts";
+import { METADATA_PREFIX as PREFIX } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import type { AwaitedTime } from "../../task/contract.ts";
-
-const PREFIX = "moldau-streams-1 ";
 
 /** A `SenderTime` for the receivers of a repartition topic. Null stands for `Infinity`. */
 export type SentTime = readonly [
@@ -10,21 +8,29 @@ export type SentTime = readonly [
   leaderEpochSum: number,
   drained?: number | null,
   newest?: number,
+  lagMs?: number,
 ];
 
-export type TimeMetadata = Pick<OffsetMetadata, "time" | "idle" | "sent" | "awaited" | "changed">;
+export type TimeMetadata = Pick<
+  OffsetMetadata,
+  "time" | "clock" | "idle" | "sent" | "awaited" | "changed"
+>;
 
 /**
  * The metadata that a task commits with the offset of each input. Brokers store at most 4,096 bytes, so names
- * are {@link shortKey}s.
+ * are short keys.
  */
 export interface OffsetMetadata {
   /** Counts the commits of the task, since timers change state without moving an offset. */
   readonly commit: number;
   /** The short key of the input's topic id. */
   readonly topic: string;
-  /** The largest trusted time of a record of this input, or -1. */
+  /** The largest confirmed time of a record of this input, or -1. */
   readonly time: number;
+  /** The rest of the `PartitionClock` of a source. */
+  readonly clock?:
+    | readonly [unconfirmedInRow: number, settled: number, last: number, beforeLast: number]
+    | undefined;
   /** Whether the time of this input follows the wall clock. */
   readonly idle: boolean;
   readonly awaited?: AwaitedTime | undefined;
@@ -43,10 +49,6 @@ export interface OffsetMetadata {
    * applies to all.
    */
   readonly inexact?: readonly string[] | undefined;
-}
-
-export function shortKey(name: string): string {
-  return (murmur2OfText(name) >>> 0).toString(36);
 }
 
 export function encodeMetadata(metadata: OffsetMetadata): string {

@@ -1,3 +1,4 @@
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { largest } from "../../../core/lists.ts";
 import { changelogLoss, resetRemedy } from "../../manifest/refusal.ts";
@@ -6,7 +7,6 @@ import type { RuntimeContext } from "../context.ts";
 import type { Layout, TaskSpec } from "../layout.ts";
 import { exactEnds, verifyEnds } from "../offsets/changelog-ends.ts";
 import type { OffsetCopies } from "../offsets/offset-copies.ts";
-import { shortKey } from "../offsets/offset-metadata.ts";
 import { startOffsets, type InputStart } from "../offsets/start-offsets.ts";
 import { isOutOfRange, fetchLag, type Reader } from "../reading/reader.ts";
 import { inBackground, pause, retry } from "../retries.ts";
@@ -80,11 +80,14 @@ export class LocalTask {
       partition: spec.partition,
       role: active === undefined ? waiting : "active",
       state,
-      inputs: (active?.inputs ?? []).map(({ topic, partition, fetched }) => ({
+      inputs: (active?.inputs ?? []).map(({ topic, partition, fetched, committedOffset }) => ({
         topic,
         partition,
         lag: fetchLag([fetched]),
+        committedOffset,
+        hasUncommitted: fetched.position > committedOffset,
       })),
+      hasDueRows: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER) !== undefined,
       restoreLag: active === undefined ? this.#follower?.lag : 0,
       streamTime: active?.processor.streamTime,
       heldBackBy: active?.time.heldBackBy,
@@ -178,6 +181,8 @@ export class LocalTask {
     if (delayMs > 0) await pause(context.cluster, delayMs, signal);
     await this.#services.whenStartable();
     const starts = await startOffsets(context, copies, this.spec.inputs, signal);
+    if (this.spec.stores.length > 0 && starts.some(({ isNew }) => !isNew))
+      await retry(context, "checking changelogs", signal, () => copies.checkLosses(this.spec));
     // Mark the copies as running, because a final copy would be wrong after the next commit.
     await retry(context, "copying offsets", signal, () =>
       copies.write(
@@ -243,17 +248,27 @@ export class LocalTask {
     watches: readonly (SourceTombstones | undefined)[],
     closed: AbortSignal,
   ): void {
-    const { context, processors, inputReader, repartitions } = this.#services;
+    const { context, processors, inputReader, repartitions, copies } = this.#services;
     const { spec, state } = this;
     const processor = processors.open(spec, state, () => this.active?.wake());
-    const inputs = starts.map((start) => new TaskInput(inputReader, start));
+    const inputs = starts.map((start) => new TaskInput(context, inputReader, start));
     for (const [index, input] of inputs.entries()) {
       input.tombstones = watches[index];
       if (input.tombstones !== undefined)
         inBackground(context, closed, input.tombstones.follow(input));
     }
     const written = repartitions.filter(({ from }) => from === spec.stage.name);
-    this.active = new ActiveTask(context, { spec, state, processor, inputs, written, closed });
+    const globals = processors.globalTablesOf(spec.stage);
+    this.active = new ActiveTask(context, {
+      spec,
+      state,
+      processor,
+      inputs,
+      written,
+      globals,
+      copies,
+      closed,
+    });
     context.cluster.logger.debug("a task is active", { program: context.plan.name, task: spec.id });
   }
 
