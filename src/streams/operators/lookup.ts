@@ -82,7 +82,7 @@ export class Lookup extends Operator implements HistoryReader {
   }
 
   checkChange(item: KeyedItem, time: number): void {
-    if (time >= this.newestLookup || !this.place.order.goesByTime) return;
+    if (!this.place.order.goesByTime) return;
     if (time < this.#lookupTimes[this.#slotOf(item.rawKey)]!)
       this.task.drop(
         "late",
@@ -101,7 +101,10 @@ export class Lookup extends Operator implements HistoryReader {
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
     const slot = this.#slotOf(item.rawKey ?? "");
-    if (item.clock > this.#lookupTimes[slot]!) this.#lookupTimes[slot] = item.clock;
+    // A past time that is not confirmed may still be right, and the record then misses the rows up to that time.
+    const time =
+      item.clock < item.time && item.time <= this.task.clock.nowMs() ? item.time : item.clock;
+    if (time > this.#lookupTimes[slot]!) this.#lookupTimes[slot] = time;
     if (item.clock > this.newestLookup) this.newestLookup = item.clock;
     if (item.clock < item.time && this.#sorter !== undefined)
       this.task.drop("late", this, item, "its time is not confirmed, so it may get an earlier row");

@@ -80,6 +80,7 @@ export class Process extends TimedOperator {
     this.time.observe(time);
     if (item.time < this.time.closedUpTo) this.checkDelayed(item);
     if (this.hasOnTimer) this.#advanceWallTimer(item);
+    if (this.hasOnTimer && time < item.time) this.#checkUnconfirmed(item);
     if (time <= this.time.closedUpTo && this.#firstDueUpTo(time) === undefined) {
       return this.call(item, key, undefined);
     }
@@ -97,6 +98,21 @@ export class Process extends TimedOperator {
       this.#fireUpTo(time);
       this.call(item, key, undefined);
     }
+  }
+
+  /** A time that is not confirmed may still be right, and the record then overtakes the timer of its key. */
+  #checkUnconfirmed(item: KeyedItem): void {
+    const { rawKey, clock, time } = item;
+    const timerTime =
+      this.#shared.wallTimers?.get(rawKey, WALL_TIMER)?.due ??
+      (this.store.get(rawKey, STREAM_TIMER)?.due ?? Infinity) / 2;
+    if (timerTime > clock && timerTime <= Math.min(time, this.task.clock.nowMs()))
+      this.task.drop(
+        "late",
+        this,
+        item,
+        "its time is not confirmed, so it is processed before the timer of its key",
+      );
   }
 
   /** Makes the key's wall-clock timer due if a record with an earlier time was written after it. */
@@ -139,6 +155,8 @@ export class Process extends TimedOperator {
   override updateTime(): void {
     super.updateTime();
     if (!this.place.order.feedsStrictSorter) return;
+    // The expiry of `distinct` has no result to wait for.
+    if (!this.hasOnTimer && this.firstDueTime > this.time.closedUpTo) return;
     const due = this.store.firstDue(Number.MAX_SAFE_INTEGER)?.due ?? Number.MAX_SAFE_INTEGER;
     this.bounds.limit = Math.min(this.bounds.limit, Math.floor(due / 2));
     this.holdWallTimers(this.bounds, this.firstDueTime);

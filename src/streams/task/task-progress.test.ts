@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { topic } from "../../client/topics/topic.ts";
 import { streams } from "../app.ts";
 import { tumbling } from "../topology/windows.ts";
-import { a, b, out, Task } from "./task.fixture.ts";
+import { a, append, b, out, Task } from "./task.fixture.ts";
 
 test("a task reports the time of its slowest step, and what its waiting records need", () => {
   const app = streams("app");
@@ -107,4 +107,14 @@ test("the largest job of each commit is known by its record", () => {
   assert.equal(task.processor.largestJob.bytes, 0);
   for (const value of ["v", "long value", "long value", "v"]) task.send("a", "k", value);
   assert.deepEqual(task.processor.largestJob, { id: "a-0@2", bytes });
+});
+
+test("receivers do not wait for the expiry of distinct", () => {
+  const app = streams("app", { idleMs: 1_000 });
+  const records = app.stream(a).distinct("d", { withinMs: 5 }).repartition("r");
+  records.window(tumbling({ sizeMs: 10, graceMs: 0 })).aggregate("w", append);
+  records.aggregate("all", append);
+  const task = new Task(app);
+  task.send("a", "k", "v", 1);
+  assert.equal(task.processor.sentTime("app-r-repartition").limit, Infinity);
 });

@@ -9,9 +9,7 @@ import { FetchedInput } from "../reading/fetched-input.ts";
 import type { Reader } from "../reading/reader.ts";
 import type { SourceTombstones } from "../offsets/source-tombstones.ts";
 import { InputTime } from "../time/input-time.ts";
-
-/** How long a jump in imported history waits for the next record. */
-const WITNESS_WAIT_MS = 1_000;
+import { WITNESS_WAIT_MS } from "../time/partition-clock.ts";
 
 /** One partition that an active task reads. */
 export class TaskInput extends FetchedInput {

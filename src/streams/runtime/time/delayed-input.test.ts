@@ -55,6 +55,7 @@ async function outcomeOf(
   input: string,
   idleMs: number | undefined,
   isLive: boolean,
+  hasWriteTimes = true,
 ) {
   const app = streams("app", { idleMs });
   program(app).map(String).to(out);
@@ -64,7 +65,11 @@ async function outcomeOf(
     for (const [topic, value = "", at = ""] of input.split(" ").map((word) => word.split(/[:@]/))) {
       if (isLive) await run.advance(1_000 * (Number(at) - second));
       second = Number(at);
-      await run.send(topic === "a" ? a : b, { key: "k", value, timestamp: time(at) });
+      await run.send(topic === "a" ? a : b, {
+        key: "k",
+        value,
+        timestamp: time(hasWriteTimes ? at : value),
+      });
       if (isLive && second % 2 === 0) await run.restart();
     }
   };
@@ -88,4 +93,25 @@ for (const [name, program, ...inputs] of programs) {
       }
     }
   });
+}
+
+const alarm: Program = (app) =>
+  first(app).process<never, string>("p", {
+    onRecord: (_value, cell) => cell.wakeAt(cell.time + 900_000),
+    onTimer: (cell) => cell.emit(`fired at ${cell.time}`),
+  });
+const tariff: Program = (app) => first(app).lookup(app.table(b, { time, historyMs: 86_400_000 }));
+
+for (const [name, program, input] of [
+  ["a timer", alarm, "a:1@1 a:2000@2001 a:1700@2101"],
+  ["a timer between the two times", alarm, "a:1@1 a:1000@1001 a:700@1101"],
+  ["a lookup", tariff, "b:1@1 a:3@3 b:990@991 a:1000@1001 a:700@1101 a:800@1201 a:1500@1501"],
+] as const) {
+  for (const hasWriteTimes of [true, false]) {
+    test(`delayed records after a gap change nothing for ${name}${hasWriteTimes ? "" : ", or are counted if timestamps do not show the delay"}`, async () => {
+      const live = await outcomeOf(program, input, undefined, true, hasWriteTimes);
+      const backlog = await outcomeOf(program, input, undefined, false, hasWriteTimes);
+      if (hasWriteTimes || backlog.late === 0) assert.deepEqual(backlog.values, live.values);
+    });
+  }
 }

@@ -6,6 +6,8 @@ import type { TimeMetadata } from "../offsets/offset-metadata.ts";
 
 /** The number of later records that decide on a jump. */
 const WITNESSES = 8;
+/** How long a jump in imported history waits for the next record. */
+export const WITNESS_WAIT_MS = 1_000;
 
 export type Times = Pick<Processor, "timeOf" | "checksJumps" | "wallMs">;
 
@@ -58,13 +60,13 @@ export class PartitionClock implements RecordClock {
     if (isConfirmed === undefined) return undefined;
     this.#isHeadConfirmed = isConfirmed;
     this.mergeTime = isConfirmed ? time : Math.max(this.time, this.#writtenTime(head, time, times));
-    return (this.headTime = isConfirmed ? time : Math.max(0, this.time));
+    return (this.headTime = isConfirmed ? time : Math.max(0, this.time, this.#agreedTime(times)));
   }
 
   /** Gives the head record to the processor. */
   feed(processor: Pick<Processor, "process">): void {
     const time = this.headTime!;
-    if (this.#isHeadConfirmed) this.time = Math.max(this.time, time);
+    if (this.#isHeadConfirmed || time > 0) this.time = Math.max(this.time, time);
     this.#unconfirmedInRow = this.#isHeadConfirmed ? 0 : this.#unconfirmedInRow + 1;
     this.settled = Math.max(this.settled, Math.min(time, this.#last, this.#beforeLast));
     this.#beforeLast = this.#last;
@@ -72,6 +74,12 @@ export class PartitionClock implements RecordClock {
     processor.process(this.head!, this);
     this.head = this.#later.shift();
     this.headTime = undefined;
+  }
+
+  /** The time that an unconfirmed record and the next records have all reached. */
+  #agreedTime(times: Times): number {
+    const later = this.#later.map((record) => times.timeOf(record) ?? 0);
+    return later.length === 0 ? 0 : Math.min(this.mergeTime, smallest(later));
   }
 
   /** Estimates when an unconfirmed record was written. In doubt, rows come early and their lookups late. */
@@ -95,6 +103,10 @@ export class PartitionClock implements RecordClock {
       if (next === undefined) return undefined;
       // A record that is far behind the old time too is no witness. An invalid record has the time 0.
       if (next < oldest) continue;
+      // A record that was written after the time of the jump is merely delayed. A live program has confirmed the jump by then.
+      const isWrittenLater =
+        record.timestamp > Math.max(head.timestamp + WITNESS_WAIT_MS, time - STEP_MS_MAX);
+      if (next < time - STEP_MS_MAX && isWrittenLater) continue;
       endsBehind = next < time - STEP_MS_MAX;
       if (endsBehind) behind++;
       else if (behind === 0) ahead++;
