@@ -96,7 +96,7 @@ export class StallWatch {
   }
 }
 
-/** The stores whose due rows become results of a step. Other due rows only expire, and nobody waits for that. */
+/** The stores whose due rows become results of a step. Other due rows only expire, and no step waits for that. */
 function storesOfResults({ id, kind, inputs, traits }: Step): string[] {
   if (traits.defers === "never") return [];
   return kind === "final" ? inputs.map((window) => window.id) : [id];

@@ -11,7 +11,7 @@ const QUERYABLE = ["table", "aggregate", "window", "regroup", "tableJoin", "fore
 /** One step in one generation. */
 export interface StepRun {
   readonly step: OutlineStep;
-  /** It is `undefined` for the stateless steps right after the sources, which all generations share. */
+  /** The generation is `undefined` for the stateless steps right after the sources, which all generations share. */
   readonly generation: number | undefined;
   readonly inputs: readonly StepRun[];
   /** The generations whose input the step processes. */

@@ -9,7 +9,7 @@ import { topicIdOf } from "../../reading/leaders.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
 
-/** It is JSON, because programs may parse the metadata that they find. */
+/** The metadata is JSON, because programs may parse it. */
 const START_NOTE = /^\{"partitionsAtStart":(\d+)\}$/;
 
 /** Whether Moldau's client has written this metadata, and not a program. */
@@ -39,7 +39,7 @@ export function readStartNotes(
   }
 }
 
-/** Of partitions without a committed offset, returns those that were created after the start of the group. */
+/** Takes partitions without a committed offset, and returns the ones that were created after the start of the group. */
 export async function findAdded(
   context: ReadingContext,
   membership: Membership | undefined,

@@ -21,7 +21,7 @@ const rows: [name: string, times: number[], clocks: number[]][] = [
   ["nine records outweigh the wall clock", nine(2_000), nine(2_000)],
 ];
 
-/** Creates the clock anew for each record, as a restart does. `visible` records exist at a time. */
+/** Re-creates the clock for each record, as a restart does. `visible` records exist at a time. */
 function clocksOf(times: readonly number[], visible: number): number[] {
   const fields = { topic: "a", key: null, value: null, headers: [] };
   const log = times.map((time, offset) =>
