@@ -10,6 +10,7 @@ import type {
   MembershipOptions,
   OffsetToCommit,
 } from "../group/membership.ts";
+import { renewalLocks } from "../group/renewal-lock.ts";
 import type { AssignedPartition } from "./state/assigned-partition.ts";
 import type { BatchesOptions } from "../reading/batch-loop.ts";
 import { BatchIterator } from "./loops/batch-iterator.ts";
@@ -354,7 +355,14 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   groupMetadata(): GroupMetadata {
     const group = this.#inGroup();
     const instanceId = this.#core.options.instanceId ?? null;
-    return this.#core.membership?.metadata ?? { group, memberId: "", generationId: -1, instanceId };
+    const metadata = this.#core.membership?.metadata ?? {
+      group,
+      memberId: "",
+      generationId: -1,
+      instanceId,
+    };
+    renewalLocks.set(metadata, this.#committer.queue.lock);
+    return metadata;
   }
 
   /**

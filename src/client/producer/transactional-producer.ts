@@ -2,6 +2,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import type { ProducerMetrics } from "../diagnostics/client-metrics.ts";
 import { clientError, isRetriableError, KafkaError, kafkaError } from "../errors.ts";
+import { renewalLocks } from "../group/renewal-lock.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { abortSignal, callback, count, text, wireDuration } from "../options/kinds.ts";
 import { checkArgument, declareOptions, without } from "../options/options.ts";
@@ -235,7 +236,9 @@ export class TransactionalProducer implements AsyncDisposable {
     const metadata = isConsumer ? source.groupMetadata() : source.metadata;
     const offsets = isConsumer ? source.positionsToCommit() : source.offsets;
     if (offsets.length === 0) return;
-    await this.#manager.commitOffsets(metadata, offsets, this.#deadline(options));
+    const deadline = this.#deadline(options);
+    const send = (): Promise<void> => this.#manager.commitOffsets(metadata, offsets, deadline);
+    await (renewalLocks.get(metadata)?.send(send) ?? send());
     if (isConsumer) this.#withOffsets.push(() => source.committed?.(offsets));
   }
 

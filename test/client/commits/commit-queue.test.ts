@@ -99,6 +99,41 @@ test("a renewal does not undo a transaction that the consumer does not know of",
   assert.deepEqual(await scene.rest(), []);
 });
 
+test("a slow renewal does not undo a transaction that sends its offsets meanwhile", async () => {
+  await using scene = await startScene();
+  await scene.kafka.admin.createPartitions("t", 2);
+  await using consumer = scene.consume({ from: "latest", commit: "manual" });
+  await consumer.ready();
+  await scene.produce(2);
+  await consumer.poll(6_000);
+  const transaction = await scene.kafka.transactionalProducer("x").begin();
+  // This commit makes the consumer save the start of the other partition.
+  await consumer.commit([{ ...at(0), partition: 1 }]);
+  scene.broker.faults.answer("OffsetCommit", "COORDINATOR_LOAD_IN_PROGRESS", { times: 4 });
+  await scene.broker.clock.advance(20);
+  await transaction.commitOffsets(consumer);
+  await transaction.commit();
+  await consumer.poll(6_000);
+  assert.equal((await scene.committed()).find(({ partition }) => partition === 0)?.offset, 2);
+});
+
+for (const from of ["earliest", "latest"] as const) {
+  test(`a renewal puts back the lost commit of a group that began at the ${from} offset`, async () => {
+    await using scene = await startScene();
+    const consumer = scene.consume({ from, commit: "manual" });
+    await consumer.ready();
+    await scene.produce(2);
+    await consumer.commit(await consumer.poll(6_000));
+    const { cluster } = scene.kafka;
+    const none = [{ ...at(-1), leaderEpoch: -1 }];
+    await commitOffsets(cluster, "g", none, consumer.groupMetadata(), cluster.deadline());
+    await consumer.poll(15_000);
+    await consumer.close();
+    await scene.produce(1);
+    assert.deepEqual(await scene.rest({ from }), ["0:2"]);
+  });
+}
+
 test("a new member of a group that began at the end reads an added partition from its beginning", async () => {
   await using scene = await startScene();
   await scene.produce(1);

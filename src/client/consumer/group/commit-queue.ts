@@ -6,6 +6,7 @@ import type { Deadline } from "../../cluster/deadline.ts";
 import { isRetriableError, KafkaError } from "../../errors.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
+import { RenewalLock } from "../../group/renewal-lock.ts";
 import { topicIdOf } from "../../reading/leaders.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
 import { startNoteOf } from "../positions/added-partitions.ts";
@@ -24,12 +25,13 @@ const RENEWAL_FETCH_MS = 2_000;
  * offset, and keeps unchanged offsets from expiring. Its callers decide which offsets are processed.
  */
 export class CommitQueue {
+  readonly lock: RenewalLock = new RenewalLock();
   readonly #core: ConsumerCore;
   readonly #onStored: ((partition: AssignedPartition) => void) | undefined;
   #tail: Promise<unknown> = Promise.resolve();
   #renewalTimer: Timer | undefined;
-  /** Whether the program may commit in transactions, which do not pass this queue. Its last commit tells. */
-  #mayUseTransactions: boolean;
+  /** Whether the program may commit in a way that this queue does not see, such as in a transaction of another library. */
+  #mayCommitElsewhere: boolean;
   /** The position of each partition at the last check for renewals, and since when it has been there. */
   readonly #positions = new WeakMap<AssignedPartition, { position: number; sinceMs: number }>();
 
@@ -37,7 +39,7 @@ export class CommitQueue {
   constructor(core: ConsumerCore, onStored?: (partition: AssignedPartition) => void) {
     this.#core = core;
     this.#onStored = onStored;
-    this.#mayUseTransactions = core.options.commit === "manual";
+    this.#mayCommitElsewhere = core.options.commit === "manual";
   }
 
   /** Resolves when the commits so far have ended, well or not. */
@@ -57,12 +59,8 @@ export class CommitQueue {
       const offsets = this.bind(offsetsOf());
       const isManual = this.#core.options.commit === "manual";
       if (offsets.length === 0 && isManual) return offsets;
-      const names = new Set(offsets.map(nameOf));
-      const unsaved = [...this.#core.partitions.values()].filter(
-        (one) => lacksStart(one) && !names.has(one.name),
-      );
-      this.#mayUseTransactions = false;
-      await this.#send(isManual ? offsets : [...offsets, ...this.#startsOf(unsaved)], deadlineOf());
+      this.#mayCommitElsewhere = false;
+      await this.#send(isManual ? offsets : this.#withStarts(offsets), deadlineOf());
       if (isManual) this.saveStarts();
       return offsets;
     });
@@ -96,7 +94,6 @@ export class CommitQueue {
 
   /** A transaction has committed these offsets. */
   storedByTransaction(offsets: readonly OffsetToCommit[]): void {
-    this.#mayUseTransactions = true;
     this.#stored(offsets);
     this.saveStarts();
   }
@@ -191,6 +188,7 @@ export class CommitQueue {
       const known = core.find(topic, partition);
       if (known === undefined || known.isOfOtherTopic(topicId)) continue;
       known.committedOffset = offset;
+      known.start = undefined;
       known.reads.onCommitted(stored);
       known.committedEpoch = stored.leaderEpoch;
       known.committedAtMs = this.#nowMs();
@@ -200,6 +198,13 @@ export class CommitQueue {
       this.#onStored?.(known);
     }
     if (core.watchesProgress) core.progressed();
+  }
+
+  #withStarts(offsets: readonly OffsetToCommit[]): readonly OffsetToCommit[] {
+    const unsaved = [...this.#core.partitions.values()].filter(lacksStart);
+    if (unsaved.length === 0) return offsets;
+    const names = new Set(offsets.map(nameOf));
+    return [...offsets, ...this.#startsOf(unsaved.filter(({ name }) => !names.has(name)))];
   }
 
   #startsOf(partitions: readonly AssignedPartition[]): OffsetToCommit[] {
@@ -219,19 +224,20 @@ export class CommitQueue {
   }
 
   /**
-   * A commit that arrives after that of a transaction would undo it, and its records would be processed twice. So if the program may
-   * use transactions, only partitions without records in process are renewed, and they give out no records meanwhile.
+   * A renewal could undo a commit that takes no {@link lock}. So until the program has shown how it commits, only partitions without
+   * records in process are renewed, and they give out no records meanwhile.
    */
   #renew(partitions: readonly AssignedPartition[], deadlineOf: () => Deadline): Promise<void> {
     const core = this.#core;
     if (partitions.length === 0) return Promise.resolve();
-    return this.#inTurn(async () => {
+    const renew = async (): Promise<void> => {
+      const isGuarded = this.#mayCommitElsewhere && !this.lock.isUsed;
       const due = partitions.filter(
-        (one) => this.#exists(one) && (!this.#mayUseTransactions || this.#isAtRest(one)),
+        (one) => this.#exists(one) && (!isGuarded || this.#isAtRest(one)),
       );
       const { membership } = core;
       if (due.length === 0 || membership === undefined) return;
-      const held = this.#mayUseTransactions ? due : [];
+      const held = isGuarded ? due : [];
       for (const partition of held) core.setRenewing(partition, true);
       try {
         const offsets = await this.#offsetsToRenew(membership, due);
@@ -243,13 +249,15 @@ export class CommitQueue {
           partition.start = undefined;
         }
       } catch (thrown) {
-        core.cluster.logger.info("committed offsets could not be renewed", {
+        const level = isTransient(thrown) ? "info" : "warn";
+        core.cluster.logger[level]("committed offsets could not be renewed", {
           reason: messageOf(thrown),
         });
       } finally {
         for (const partition of held) core.setRenewing(partition, false);
       }
-    });
+    };
+    return this.#inTurn(() => this.lock.renew(renew));
   }
 
   /** The offsets are fetched, because this consumer knows neither their metadata nor every transaction. */
@@ -271,8 +279,9 @@ export class CommitQueue {
     const hasCommits =
       unsaved.length > 0 &&
       (this.#core.history.hasCommits || (await membership.listCommitted(deadline)).length > 0);
-    const unchanged = partitions.flatMap(({ name, topicId, isGone }) => {
-      const offset = byName.get(name);
+    const unchanged = partitions.flatMap((partition) => {
+      const { name, topicId, isGone } = partition;
+      const offset = byName.get(name) ?? lostCommitOf(partition);
       return offset === undefined || isGone ? [] : (this.#withTopicId(offset, topicId) ?? []);
     });
     return hasCommits ? [...unchanged, ...this.#startsOf(unsaved)] : unchanged;
@@ -307,6 +316,14 @@ export function isTransient(thrown: unknown): boolean {
 
 function lacksStart({ start, committedOffset, replacedOffset }: AssignedPartition): boolean {
   return start !== undefined && committedOffset === replacedOffset;
+}
+
+/** The last known commit of a partition for which the coordinator has none, as after a power failure. */
+function lostCommitOf(assigned: AssignedPartition): OffsetToCommit | undefined {
+  const { topic, partition, topicId, start, reads } = assigned;
+  const last = reads.lastCommit;
+  const isValid = start === undefined && last?.topicId === topicId && last.offset >= 0;
+  return isValid ? { ...last, topic, partition } : undefined;
 }
 
 function nameOf({ topic, partition }: TopicPartition): string {

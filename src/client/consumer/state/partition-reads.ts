@@ -65,10 +65,14 @@ export class PartitionReads {
 
   /** The epoch with which a leader can validate this offset of the present log; -1 if it was not read. */
   epochAt(topicId: Uuid, offset: number): number {
-    const valid = this.#around(offset).filter(
-      (range) => range.topicId === topicId && offset <= range.truncatedAt,
-    );
-    return (valid.findLast(({ from }) => from < offset) ?? valid.at(-1))?.epoch ?? NO_EPOCH;
+    let atStart: number | undefined;
+    for (let index = this.#ranges.length - 1; index >= 0; index--) {
+      const range = this.#ranges[index]!;
+      if (range.topicId !== topicId || offset > Math.min(range.to, range.truncatedAt)) continue;
+      if (range.from < offset) return range.epoch;
+      if (range.from === offset) atStart ??= range.epoch;
+    }
+    return atStart ?? NO_EPOCH;
   }
 
   /**
@@ -114,13 +118,11 @@ export class PartitionReads {
     );
   }
 
-  #around(offset: number): ReadRange[] {
-    return this.#ranges.filter(({ from, to }) => from <= offset && offset <= to);
-  }
-
   #rangesOf({ offset, leaderEpoch, topicId = ZERO_UUID }: ReadOffset): ReadRange[] {
-    return this.#around(offset).filter(
+    return this.#ranges.filter(
       (range) =>
+        range.from <= offset &&
+        offset <= range.to &&
         (leaderEpoch < 0 || range.epoch === leaderEpoch) &&
         (topicId === ZERO_UUID || range.topicId === topicId),
     );
