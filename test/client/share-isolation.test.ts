@@ -77,24 +77,30 @@ test("a worker outlasts transient errors, and takes no job from a leader that ha
   assert.equal(await job, "committed");
 });
 
-test("a running worker sets the level again after it was deleted", async () => {
-  await using broker = await testBroker({ clock: "virtual", seed: 1 });
-  const kafka = await broker.connect();
-  await writeJobs(kafka, 1);
-  await configureShareGroup(kafka, "ship");
-  const ran: string[] = [];
-  await using worker = kafka.share("jobs", { group: "ship" });
-  void worker.forEach(({ value }) => void ran.push(String(value)));
-  await broker.clock.advance(10_000);
-  await kafka.admin.alterConfigs(
-    { type: "group", name: "ship" },
-    { "share.isolation.level": null },
-  );
-  await broker.clock.advance(35_000);
-  await kafka.transaction("checkout", async (transaction) => {
-    await transaction.send("jobs", { value: "aborted" });
-    await transaction.abort();
+for (const event of ["it was deleted", "the worker got the permission"]) {
+  test(`a running worker sets the level after ${event}`, async () => {
+    await using broker = await testBroker({ clock: "virtual", seed: 1 });
+    const kafka = await broker.connect();
+    await writeJobs(kafka, 1);
+    await configureShareGroup(kafka, "ship");
+    if (event !== "it was deleted")
+      broker.faults.answer("IncrementalAlterConfigs", "GROUP_AUTHORIZATION_FAILED");
+    const ran: string[] = [];
+    await using worker = kafka.share("jobs", { group: "ship" });
+    void worker.forEach(({ value }) => void ran.push(String(value)));
+    await broker.clock.advance(10_000);
+    assert.equal(ran.splice(0).at(-1), "committed");
+    await kafka.admin.alterConfigs(
+      { type: "group", name: "ship" },
+      { "share.isolation.level": null },
+    );
+    await broker.clock.advance(35_000);
+    await kafka.transaction("checkout", async (transaction) => {
+      await transaction.send("jobs", { value: "aborted" });
+      await transaction.abort();
+    });
+    await kafka.producer().send("jobs", { value: "committed" });
+    await broker.clock.advance(2_000);
+    assert.deepEqual(ran, ["committed"]);
   });
-  await broker.clock.advance(2_000);
-  assert.deepEqual(ran, ["committed"]);
-});
+}

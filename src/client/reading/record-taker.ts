@@ -122,7 +122,6 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
     if (late !== undefined && this.#latePartition?.seeks === this.#lateSeeks) {
       core.putBack(this.#latePartition, late.record.offset);
     }
-    late?.isWanted.catch(() => undefined);
     this.#late = undefined;
     this.#latePartition = undefined;
     if (this.#given !== undefined) core.putBack(this.#given, this.#givenOffset);
@@ -161,6 +160,8 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
       const outcome = this.#decoding.decode(partition, record);
       if (outcome === true) return record;
       if (outcome === false) continue;
+      // The next `take` throws the error, which may come while the program still works on earlier records.
+      outcome.catch(() => undefined);
       this.#late = { record, isWanted: outcome };
       this.#latePartition = partition;
       this.#lateSeeks = partition.seeks;

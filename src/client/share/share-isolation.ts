@@ -10,7 +10,7 @@ const SETTING = "share.isolation.level";
 const SPREAD_MS = 250;
 /** How long one broker may take to show the setting. */
 const BROKER_MS_MAX = 2_000;
-/** How often a worker checks that the setting has not been deleted. */
+/** How often a worker checks whether the setting has been deleted, or a missing permission granted. */
 const CHECK_EVERY_MS = 30_000;
 
 /**
@@ -35,47 +35,51 @@ export class ShareIsolation {
   }
 
   /** Gives the group a level before the consumer joins. Waits through outages, because they are no reason to run aborted jobs. */
-  async prepare(): Promise<void> {
+  prepare(): Promise<void> {
+    this.#informed.clear();
+    this.#isRefused = false;
+    return this.#choose().catch((thrown: unknown) => this.#refused(thrown));
+  }
+
+  async #choose(): Promise<void> {
     const deadline = this.#cluster.deadline({ timeoutMs: Infinity, signal: this.#signal });
     const { logger } = this.#cluster;
     const group = this.#group.name;
-    this.#informed.clear();
-    this.#isRefused = false;
     let failures = 0;
-    await deadline
-      .retry(
-        async () => {
-          if (await this.#isChosen()) return;
-          // Kafka cannot set a value only if there is none, and a choice of the operator may be on its way.
-          await deadline.wait(SPREAD_MS);
-          if (await this.#isChosen()) return;
-          const change = { resource: this.#group, changes: { [SETTING]: "read_committed" } };
-          valuesOf(await alterConfigs(this.#cluster, [change], { signal: this.#signal }));
-          logger.info(`the group had no ${SETTING}, and now has read_committed`, { group });
-        },
-        (thrown) => {
-          if (failures++ > 0) return;
-          const fields = { group, reason: messageOf(thrown) };
-          logger.warn(`the worker waits until it can read or set ${SETTING} of its group`, fields);
-        },
-      )
-      .catch((thrown: unknown) => this.#refused(thrown));
+    await deadline.retry(
+      async () => {
+        if (await this.#isChosen()) return;
+        // Kafka cannot set a value only if there is none, and a choice of the operator may be on its way.
+        await deadline.wait(SPREAD_MS);
+        if (await this.#isChosen()) return;
+        const change = { resource: this.#group, changes: { [SETTING]: "read_committed" } };
+        valuesOf(await alterConfigs(this.#cluster, [change], { signal: this.#signal }));
+        logger.info(`the group had no ${SETTING}, and now has read_committed`, { group });
+      },
+      (thrown) => {
+        if (failures++ > 0) return;
+        const fields = { group, reason: messageOf(thrown) };
+        logger.warn(`the worker waits until it can read or set ${SETTING} of its group`, fields);
+      },
+    );
+    this.#isRefused = false;
   }
 
   /** Whether records may be requested from this broker without {@link confirmAt}. */
   isSettledAt(nodeId: number): boolean {
-    if (this.#informed.has(nodeId)) this.#checkAgainIfDue(nodeId);
-    return this.#isRefused || this.#informed.has(nodeId);
+    const isSettled = this.#isRefused || this.#informed.has(nodeId);
+    if (isSettled) this.#checkAgainIfDue(nodeId);
+    return isSettled;
   }
 
   #checkAgainIfDue(nodeId: number): void {
     const nowMs = this.#cluster.platform.clock.monotonicMs();
     if (nowMs - (this.#checkedMs ??= nowMs) < CHECK_EVERY_MS) return;
-    this.#checkedMs = nowMs;
-    this.#isChosenAt(nodeId).then(
-      (isChosen) => isChosen || this.#informed.clear(),
-      () => undefined,
-    );
+    this.#checkedMs = Infinity;
+    const checking: Promise<unknown> = this.#isRefused
+      ? this.#choose()
+      : this.#isChosenAt(nodeId).then((isChosen) => isChosen || this.#informed.clear());
+    void checking.catch(() => undefined).then(() => (this.#checkedMs = nowMs));
   }
 
   /** Waits until a broker knows the level. Rejects with a retriable error if that takes long. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsumeOptions } from "../../../src/client/consumer/consumer-options.ts";
 import { commitOffsets, fetchOffsets } from "../../../src/client/group/group-offsets.ts";
+import { json, topic as defineTopic } from "../../../src/client/index.ts";
 import { testBroker } from "../../../src/testing/index.ts";
 
 const RETENTION_MS = 60_000;
@@ -326,3 +327,23 @@ test("a batch keeps the records of a partition that is replaced while the batch 
   const result = await batch;
   assert.equal(result.done !== true && result.value.length, 2);
 });
+
+for (const loop of ["poll", "batches"]) {
+  test(`a dead letter that fails while the program works is thrown by ${loop}, and is not committed`, async () => {
+    await using scene = await startScene();
+    await scene.broker.topic("dead").create({ partitions: 1 });
+    await scene.broker.topic("t").produce({ value: "1" }, { value: "{" });
+    scene.broker.faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED", { times: Infinity });
+    const consumer = scene.kafka.consume(defineTopic("t", { value: json() }), {
+      group: "g",
+      onDecodeError: { deadLetter: "dead" },
+    });
+    const batches = consumer.batches({ max: 5 });
+    const next = (): Promise<unknown> => (loop === "poll" ? consumer.poll(6_000) : batches.next());
+    await next();
+    await scene.broker.clock.advance(6_000);
+    await assert.rejects(next(), /TOPIC_AUTHORIZATION_FAILED|authoriz/i);
+    await consumer.close();
+    assert.deepEqual(await scene.rest(), ["0:1"]);
+  });
+}

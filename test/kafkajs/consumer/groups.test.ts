@@ -269,3 +269,29 @@ test("a rebalance waits for a handler for the whole rebalanceTimeout", async () 
   await scene.until("the record is committed", async () => (await scene.committed())[0] === 1);
   assert.equal(calls, 1);
 });
+
+for (const offset of ["its start", "a marker", "a processed record"]) {
+  const crashes = offset === "a processed record";
+  test(`a consumer that may not commit ${offset} ${crashes ? "crashes" : "commits it later"}`, async () => {
+    await using scene = await startScene();
+    const consumer = scene.consumer();
+    const events = watchEvents(consumer, "CRASH");
+    const refuse = (): void =>
+      scene.broker.faults.answer("OffsetCommit", "TOPIC_AUTHORIZATION_FAILED", { times: 2 });
+    if (offset === "its start") refuse();
+    await consumer.subscribe({ topic: TOPIC });
+    await consumer.run({ eachMessage: handler(() => undefined) });
+    await scene.until("the start is committed", async () => (await scene.committed())[0] === 0);
+    refuse();
+    if (crashes) await scene.produce(1);
+    if (offset === "a marker") {
+      await scene.client.transaction("t", async (transaction) => {
+        await transaction.send(TOPIC, { value: "v" });
+        await transaction.abort();
+      });
+      await scene.until("the marker is committed", async () => (await scene.committed())[0] === 2);
+    }
+    await scene.pass(1_000);
+    assert.deepEqual(events, crashes ? ["CRASH"] : []);
+  });
+}

@@ -6,6 +6,7 @@ import { commitOffsets, fetchOffsets } from "../../../src/client/group/group-off
 import { Kafka as Client } from "../../../src/client/kafka.ts";
 import * as dropIn from "../../../src/kafkajs/index.ts";
 import type { SimWorld } from "../../../src/platform/simulated/platform.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import { SimulatedCluster } from "../../../src/simulator/simulated-cluster.fixture.ts";
 import { generateProgram, RECORDS, type Program } from "./generate.fixture.ts";
 import { ProgramRun } from "./program-run.fixture.ts";
@@ -17,6 +18,8 @@ const SETTINGS = [
   "offsets.topic.num.partitions=1",
   "offsets.topic.replication.factor=1",
   "group.initial.rebalance.delay.ms=0",
+  "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "allow.everyone.if.no.acl.found=true",
 ];
 const RETRY = {
   retries: 5,
@@ -43,6 +46,19 @@ async function runOn(
     const records = Array.from({ length: RECORDS }, () => ({ partition, value: "v" }));
     await observer.producer().sendAll(name, records);
   };
+  const denyGroup = async (durationMs: number): Promise<void> => {
+    // The first ACL of a resource closes it to all other users.
+    const acl = {
+      resourceType: "group",
+      resourceName: name,
+      principal: "User:other",
+      operation: "read",
+    } as const;
+    await observer.admin.createAcls([acl]);
+    await sleep(world.clock, durationMs);
+    await observer.admin.deleteAcls([acl]);
+    await sleep(world.clock, 500);
+  };
   await observer.admin.createTopic({ name, partitions: PARTITIONS.length, replicationFactor: 1 });
   await observer.admin.groupOffsets(name);
   await Promise.all(PARTITIONS.map(produce));
@@ -64,7 +80,7 @@ async function runOn(
     name === "kafkajs"
       ? new kafkajs.Kafka({ ...config, socketFactory: simulatedSockets(platform.network) })
       : new dropIn.Kafka(config, platform);
-  const run = new ProgramRun(program, { world, host, name, kafka, produce });
+  const run = new ProgramRun(program, { world, host, name, kafka, produce, denyGroup });
   await cluster.deadline({ timeoutMs: 3_600_000 }).within(run.run());
   host.kill();
   const committed = await fetchOffsets(

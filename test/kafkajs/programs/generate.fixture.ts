@@ -41,7 +41,7 @@ const SAVED_CALLS = [
   "saved pause",
 ] as const;
 const EVENTS = ["freeze", "clock forward", "clock back", "outage"] as const;
-const IN_HANDLER = ["slow", "slow rebalance", "throw"] as const;
+const IN_HANDLER = ["slow", "slow rebalance", "throw", "denied group"] as const;
 
 export interface Action {
   readonly moment: Moment;

@@ -19,6 +19,8 @@ export interface Surroundings {
   readonly kafka: Kafka;
   /** Writes more records to a partition. */
   readonly produce: (partition: number) => Promise<void>;
+  /** Withdraws the permission to use the group for this time. */
+  readonly denyGroup: (durationMs: number) => Promise<void>;
 }
 
 /** Runs a program on one library, and notes what happens. */
@@ -190,6 +192,7 @@ export class ProgramRun {
         void this.#rebalance();
         return this.#sleep(this.#waitFor(SLOW_REBALANCE_MS));
       },
+      "denied group": () => this.#around.denyGroup(this.#waitFor(5_000)),
       // The handler does these two itself.
       slow: () => undefined,
       throw: () => undefined,

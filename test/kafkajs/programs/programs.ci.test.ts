@@ -48,6 +48,7 @@ const programs: Record<string, Partial<Program>> = {
     actions: [at("handler", "slow")],
     run: { ...run, partitionsConsumedConcurrently: 2 },
   },
+  "is denied its group during a handler": { actions: [at("handler", "denied group")] },
   "saves the functions of its handler": {
     committed: 2,
     actions: [at("rebalanced", "heartbeat"), at("rebalanced", "resolveOffset", "0")],

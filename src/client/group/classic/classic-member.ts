@@ -365,6 +365,8 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
         member,
         this.cluster.deadline({ timeoutMs }),
       );
+      if (errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED && this.#raw?.toleratesRefusal())
+        return;
       const answer = { by: "heartbeat", memberId, generation, errorCode, sentAtMs } as const;
       this.dispatch({ kind: "coordinatorAnswered", ...answer });
       if (errorCode === ErrorCode.NONE) this.#raw?.onHeartbeat(member);

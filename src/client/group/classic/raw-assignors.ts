@@ -27,4 +27,6 @@ export interface RawAssignors {
   onJoined(generation: JoinedGeneration): void;
   /** The coordinator has accepted a heartbeat. */
   onHeartbeat(member: GroupMetadata): void;
+  /** Whether the member continues after a heartbeat that was refused for a missing permission. */
+  toleratesRefusal(): boolean;
 }

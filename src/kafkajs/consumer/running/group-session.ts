@@ -329,6 +329,11 @@ export class GroupSession implements MembershipListener, RawAssignors {
     this.#missingTopics.check();
   }
 
+  /** kafkajs sends no heartbeat while a handler runs, and the permission may be back afterwards. */
+  toleratesRefusal(): boolean {
+    return !this.dispatcher.isIdle;
+  }
+
   #nowMs(): number {
     return this.run.core.cluster.platform.clock.monotonicMs();
   }

@@ -24,6 +24,8 @@ export class HandlerCall {
   #wasInterrupted = false;
   /** Whether the handler has returned. The program may have saved its functions. */
   #hasEnded = false;
+  /** Whether the handler has got a record. A batch may have only markers and aborted records. */
+  #hasRecords = false;
   #turnBeganMs: number;
 
   constructor(run: RunContext, ledger: OffsetLedger, partition: AssignedPartition) {
@@ -45,7 +47,7 @@ export class HandlerCall {
     } finally {
       this.#hasEnded = true;
       try {
-        await this.#ledger.autoCommit();
+        await this.#ledger.autoCommit(this.#hasRecords ? partition : undefined);
       } finally {
         const { resolved } = this.#progress;
         // A new leader may have truncated the log meanwhile, and the client has moved the position back for that.
@@ -88,6 +90,7 @@ export class HandlerCall {
     for (let message = batch.next(); message !== undefined; message = batch.next()) {
       if (!controls.isRunning || assigned.isRevoked || assigned.isGone) return;
       if (controls.seeks.has(name) || controls.pauses.has(assigned)) return;
+      this.#hasRecords = true;
       // The handler may change the message.
       const offset = Number(message.offset);
       try {
@@ -98,7 +101,7 @@ export class HandlerCall {
       }
       ledger.resolve(this.#progress, offset + 1);
       const nowMs = this.#nowMs();
-      if (settings.autoCommit && ledger.isDue(nowMs)) await ledger.autoCommit();
+      if (settings.autoCommit && ledger.isDue(nowMs)) await ledger.autoCommit(assigned);
       if (nowMs - this.#turnBeganMs >= TURN_MS) await this.#endTurn();
     }
     ledger.resolve(this.#progress, batch.end);
@@ -110,6 +113,7 @@ export class HandlerCall {
     const batch = this.#batch;
     const ledger = this.#ledger;
     const progress = this.#progress;
+    this.#hasRecords = true;
     try {
       await handler({
         batch: batch.forProgram(),

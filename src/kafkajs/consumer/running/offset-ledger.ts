@@ -2,6 +2,7 @@ import type { Deadline } from "../../../client/cluster/deadline.ts";
 import { CommitQueue, isTransient } from "../../../client/consumer/group/commit-queue.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { KafkaError } from "../../../client/errors.ts";
+import { OffsetCommitError } from "../../../client/group/group-offsets.ts";
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { isStartNote } from "../../../client/consumer/positions/added-partitions.ts";
 import { OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
@@ -49,6 +50,7 @@ export class OffsetLedger {
   /** Whether an automatic commit has failed, and no other one is under way. */
   #isBehind = false;
   readonly #impatience = new AbortController();
+  #hasWarnedOfRefusal = false;
   #stopTimer: Timer | undefined;
 
   constructor(run: RunContext) {
@@ -141,11 +143,14 @@ export class OffsetLedger {
     return this.#uncommitted >= commitThreshold || nowMs - this.#lastCommitMs >= commitIntervalMs;
   }
 
-  /** Commits the resolved offsets if `autoCommit` is on. Rejects only with errors that a later commit would get too. */
-  async autoCommit(): Promise<void> {
+  /**
+   * Commits the resolved offsets if `autoCommit` is on. Rejects only with errors that a later commit would get too.
+   * `handled` is the partition of which a handler has just got records.
+   */
+  async autoCommit(handled: AssignedPartition | undefined): Promise<void> {
     if (!this.#run.settings.autoCommit) return;
     for (const progress of this.#allProgress()) progress.owed = progress.resolved;
-    await this.#commitOwed(true);
+    await this.#commitOwed(true, handled);
   }
 
   /** Repeats an automatic commit that has failed, because no further batch may come. */
@@ -205,12 +210,23 @@ export class OffsetLedger {
     this.#impatience.abort();
   }
 
+  /** As in kafkajs, the offsets of a transaction count as committed before it ends. The queue learns of them only at its commit. */
+  sentInTransaction(offsets: readonly OffsetToCommit[]): void {
+    for (const { topic, partition, offset, topicId } of offsets) {
+      const known = this.#run.core.find(topic, partition);
+      if (known?.isOfOtherTopic(topicId) === false) this.#noteCommitted(known, offset);
+    }
+  }
+
   #onStored(partition: AssignedPartition): void {
+    // An offset of truncated records is replaced, even by the same number.
+    this.#noteCommitted(partition, partition.mayCommitBack ? -1 : partition.committedOffset);
+  }
+
+  #noteCommitted(partition: AssignedPartition, offset: number): void {
     const progress = this.#progress.get(partition);
     if (progress === undefined) return;
-    const { committedOffset, mayCommitBack } = partition;
-    // An offset of truncated records is replaced, even by the same number.
-    progress.committed = mayCommitBack ? -1 : committedOffset;
+    progress.committed = offset;
     this.#isCounted = false;
     if (progress.resolved === progress.committed) progress.isDirty = false;
     if (progress.owed === progress.committed || !this.#run.settings.autoCommit)
@@ -257,7 +273,7 @@ export class OffsetLedger {
     return seek === OffsetSpec.latest ? Infinity : Math.max(0, seek);
   }
 
-  async #commitOwed(isEvent: boolean): Promise<void> {
+  async #commitOwed(isEvent: boolean, handled?: AssignedPartition): Promise<void> {
     const { owner, logger } = this.#run;
     this.#isBehind = false;
     try {
@@ -266,10 +282,14 @@ export class OffsetLedger {
         owner.requestTimeoutMs,
         isEvent ? String : undefined,
       );
+      this.#hasWarnedOfRefusal = false;
     } catch (thrown) {
       const isCancelled = thrown instanceof KafkaError && thrown.code === "CANCELLED";
-      if (!isCancelled && !isTransient(thrown)) throw owner.errorOf(thrown);
+      const isExtra = isRefusedExtra(thrown, handled);
+      if (!isCancelled && !isExtra && !isTransient(thrown)) throw owner.errorOf(thrown);
       this.#isBehind = true;
+      if (isExtra && this.#hasWarnedOfRefusal) return;
+      this.#hasWarnedOfRefusal = isExtra;
       const { group: groupId } = this.#run.member.metadata;
       logger.warn("Offsets could not be committed for now", { groupId, error: messageOf(thrown) });
     }
@@ -317,6 +337,17 @@ export class OffsetLedger {
   #nowMs(): number {
     return this.#run.core.cluster.platform.clock.monotonicMs();
   }
+}
+
+/** Whether a permission is missing only for offsets that kafkajs would not have committed yet, such as starts and markers. */
+function isRefusedExtra(thrown: unknown, handled: AssignedPartition | undefined): boolean {
+  if (!(thrown instanceof KafkaError) || !thrown.code.endsWith("_AUTHORIZATION_FAILED"))
+    return false;
+  if (handled === undefined) return true;
+  return (
+    thrown instanceof OffsetCommitError &&
+    thrown.failures.every(({ topic }) => topic !== handled.topic)
+  );
 }
 
 type ShowPartition = (partition: number) => number | string;
