@@ -52,10 +52,4 @@ export const ResourcePatternTypes = {
   PREFIXED: 4,
 };
 
-/** Programs register codecs here for kafkajs. Moldau has all codecs built in, and only compares them with these. */
-export const CompressionCodecs: Record<1 | 2 | 3 | 4, () => unknown> = {
-  1: () => undefined,
-  2: () => undefined,
-  3: () => undefined,
-  4: () => undefined,
-};
+export { CompressionCodecs } from "./codecs.ts";

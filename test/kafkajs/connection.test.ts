@@ -109,16 +109,17 @@ test("invalid brokers fail at once, with the cause", async () => {
   }
 });
 
-test("disconnect ends the attempts of a connect at once", async () => {
+test("disconnect neither ends nor awaits the attempts of a connect", async () => {
   await using broker = await testBroker({ clock: "virtual" });
   await broker.faults.stop();
   const admin = adminOf(broker, { retry: { retries: Infinity } });
-  const rejected = assert.rejects(admin.connect(), { name: /^KafkaJS/ });
+  const connected = admin.connect();
   await broker.clock.advance(5000);
   const startMs = broker.clock.nowMs();
   await admin.disconnect();
-  await rejected;
   assert.equal(broker.clock.nowMs(), startMs);
+  await broker.faults.start();
+  await connected;
 });
 
 test("disconnect waits for a connect and for calls that are under way", async () => {

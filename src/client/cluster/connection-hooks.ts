@@ -1,3 +1,4 @@
+import type { FetchResponse } from "../../protocol/messages/fetch.ts";
 import type { LoginRules } from "../../wire/authentication.ts";
 import type { RequestObserver } from "../../wire/connection.ts";
 import type { ClientPlatform } from "./cluster-options.ts";
@@ -11,6 +12,8 @@ export interface ConnectionHooks {
   readonly keepsBootstrapOrder?: boolean;
   /** The limits of calls whose timeout is `PATIENT_TIMEOUT_MS`. */
   readonly retryLimits?: RetryLimits;
+  /** May replace the records of a response before a consumer reads them. If it rejects, the fetch has failed. */
+  readonly onFetched?: (response: FetchResponse) => Promise<void>;
   readonly login?: LoginRules | undefined;
   /** Gets the result of every request. */
   readonly observer?: Omit<RequestObserver, "sent"> | undefined;

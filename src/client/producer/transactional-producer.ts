@@ -63,8 +63,12 @@ export let engineOf: (
 
 /** For `src/kafkajs`, which writes sets of records, and continues with the same identity after a reconnect. */
 export let partsOf: (producer: TransactionalProducer) => {
-  readonly engine: Pick<ProducerEngine, "addSets">;
+  readonly engine: Pick<ProducerEngine, "addSets" | "drain">;
   readonly manager: Pick<TransactionManager, "current" | "state" | "mayLackRecords">;
+  /** Keeps `close` from aborting. Returns whether a transaction is open. */
+  leaveOpen(): boolean;
+  /** Continues the transaction that a closed producer has left open. This producer must be unused. */
+  takeOver(former: TransactionalProducer): Transaction;
 };
 
 /**
@@ -86,7 +90,20 @@ export class TransactionalProducer implements AsyncDisposable {
 
   static {
     engineOf = (producer) => producer.#engine;
-    partsOf = (producer) => ({ engine: producer.#engine, manager: producer.#manager });
+    partsOf = (producer) => ({
+      engine: producer.#engine,
+      manager: producer.#manager,
+      leaveOpen() {
+        const isOpen = producer.#open?.isOver === false && producer.fatalError === undefined;
+        producer.#open = undefined;
+        return isOpen;
+      },
+      takeOver(former) {
+        producer.#manager.takeOver(former.#manager);
+        producer.#engine.takeOver(former.#engine);
+        return producer.#newTransaction(1);
+      },
+    });
   }
 
   /** `versionMax` limits the version of the transaction protocol. */
@@ -216,6 +233,10 @@ export class TransactionalProducer implements AsyncDisposable {
     }
     await this.#manager.init(this.#deadline(options));
     this.#manager.begin();
+    return this.#newTransaction(attempt);
+  }
+
+  #newTransaction(attempt: number): Transaction {
     this.#withOffsets.length = 0;
     const transaction = new Transaction(
       {

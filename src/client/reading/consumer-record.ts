@@ -79,7 +79,7 @@ export class ConsumerRecord<
     return this.#origin.baseOffset + this.#offsetDelta;
   }
 
-  /** The timestamp in milliseconds since 1970, or -1. */
+  /** The timestamp in milliseconds since 1970, or -1. Beyond 2^53 it is rounded. */
   get timestamp(): number {
     const { timestampType, baseTimestamp } = this.#origin;
     return timestampType === "LogAppendTime" ? baseTimestamp : baseTimestamp + this.#timestampDelta;

@@ -10,10 +10,11 @@ import {
   magicAt,
   nextOffsetAt,
   NO_LEADER_EPOCH,
-  RecordBatchView,
   verifyChecksumAt,
+  type RecordBatchView,
 } from "../../records/record-batch.ts";
 import type { RecordCursor, RecordView } from "../../records/record-cursor.ts";
+import { WideBatchView } from "../../records/wide-timestamps.ts";
 import { legacyPlace, type RecordOrigin, type RecordPlace } from "./consumer-record.ts";
 
 /** A transaction whose records `read_committed` consumers do not get. */
@@ -92,7 +93,7 @@ export abstract class RecordChunk<R> {
   recordsRead = 0;
   bytesRead = 0;
   /** The batch of the last record that was read; `undefined` in the formats before 2. */
-  batch: RecordBatchView | undefined;
+  batch: WideBatchView | undefined;
   /** The decompressed size of that batch. */
   batchBytes = 0;
   /** The first offset of a marker or an aborted record that was skipped; `Infinity` without one. */
@@ -155,6 +156,11 @@ export abstract class RecordChunk<R> {
       }
       if (!this.#openBatch()) return undefined;
     }
+  }
+
+  /** The timestamp of the record of format 2 that {@link next} has just returned. It is exact also beyond 2^53. */
+  get exactTimestamp(): number | bigint {
+    return this.batch!.timestampAt(this.#cursor!);
   }
 
   /** Creates the record at this position. */
@@ -223,7 +229,7 @@ export abstract class RecordChunk<R> {
 
   #openCurrent(at: number): boolean {
     const { owner } = this;
-    const batch = new RecordBatchView(this.#bytes, at, this.#end);
+    const batch = new WideBatchView(this.#bytes, at, this.#end);
     const { partitionLeaderEpoch, timestampType } = batch;
     this.#batchNext = batch.nextOffset;
     const isWanted = this.#isWanted(batch) && batch.nextOffset > owner.position;

@@ -3,11 +3,12 @@ import { isTransient } from "../../client/admin/requests/settle.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Deadline } from "../../client/cluster/deadline.ts";
 import { throwOnError, type KafkaError } from "../../client/errors.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../protocol/schema.ts";
 import type { ApiCall } from "../../wire/api-call.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
-import type { Retry } from "../connection/retry.ts";
-import type { KafkaJSProtocolError } from "../errors/errors.ts";
+import { randomPauseMs, type Retry } from "../connection/retry.ts";
+import { KafkaJSNumberOfRetriesExceeded, KafkaJSProtocolError } from "../errors/errors.ts";
 import { protocolError } from "../errors/translate.ts";
 import type { Logger } from "../logger.ts";
 
@@ -32,6 +33,25 @@ export function runWith(owner: ClientOwner): Run {
     owner.call(({ cluster }, bounds) =>
       requests({ cluster, deadline: cluster.deadline(bounds), logger, retry }),
     );
+}
+
+/** Repeats an attempt as `retry` describes while its topic is unknown, because the topic may be new. */
+export async function onceKnown<T>(call: AdminCall, attempt: () => Promise<T>): Promise<T> {
+  const { retry, cluster, deadline } = call;
+  for (let retryCount = 0; ; retryCount++) {
+    try {
+      return await attempt();
+    } catch (thrown) {
+      if (!(thrown instanceof KafkaJSProtocolError)) throw thrown;
+      if (thrown.code !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw thrown;
+      const retryTime = randomPauseMs(retry, retryCount, cluster.platform);
+      if (retryCount >= retry.retries) {
+        throw new KafkaJSNumberOfRetriesExceeded(thrown, { retryCount, retryTime });
+      }
+      await deadline.wait(retryTime);
+      deadline.check(thrown);
+    }
+  }
 }
 
 /** The part of a response that says whether something succeeded. */

@@ -1,17 +1,15 @@
 import { deleteRecords, listOffsets, type OffsetPlace } from "../../client/admin/offsets.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import { callOptions } from "../../client/admin/requests/routes.ts";
-import { ErrorCode } from "../../protocol/error-code.ts";
-import { pauseMs, randomPauseMs } from "../connection/retry.ts";
+import { pauseMs } from "../connection/retry.ts";
 import {
   KafkaJSBrokerNotFound,
   KafkaJSDeleteTopicRecordsError,
   KafkaJSNonRetriableError,
   KafkaJSNumberOfRetriesExceeded,
-  KafkaJSProtocolError,
 } from "../errors/errors.ts";
 import { checkName, checkPartitions, integerOf, refuse, type OptionsOf } from "./arguments.ts";
-import { refusalOf, type AdminCall, type Call, type Run } from "./call.ts";
+import { onceKnown, refusalOf, type AdminCall, type Call, type Run } from "./call.ts";
 import { partitionsOf } from "./metadata.ts";
 import type { OffsetRange, SeekEntry } from "./types.ts";
 
@@ -26,7 +24,7 @@ export async function fetchTopicOffsets(run: Run, topic: string): Promise<Offset
 
 /** The requests of {@link fetchTopicOffsets}. */
 export async function offsetRanges(call: AdminCall, topic: string): Promise<OffsetRange[]> {
-  const partitions = await partitionsOnceKnown(call, topic);
+  const partitions = await onceKnown(call, () => partitionsOf(call, topic));
   // The start is read first, so that a deletion between the requests cannot put it behind the end.
   const starts = await offsetsAt(call, topic, partitions, "earliest");
   const ends = await offsetsAt(call, topic, partitions, "latest");
@@ -44,9 +42,9 @@ export async function fetchTopicOffsetsByTimestamp(
 ): Promise<SeekEntry[]> {
   checkName(topic, "topic");
   const isGiven = time !== undefined && time !== null;
-  const at = isGiven ? { timestamp: integerOf(time.valueOf(), "timestamp") } : "latest";
+  const at = isGiven ? { timestamp: timestampOf(time) } : "latest";
   return run(async (call) => {
-    const partitions = await partitionsOnceKnown(call, topic);
+    const partitions = await onceKnown(call, () => partitionsOf(call, topic));
     // The end is read first, so that it does not lie behind a record that arrives between the requests.
     const ends = await offsetsAt(call, topic, partitions, "latest");
     const found = await offsetsAt(call, topic, partitions, at);
@@ -57,23 +55,11 @@ export async function fetchTopicOffsetsByTimestamp(
   });
 }
 
-/** The partitions of a topic. An unknown topic is retried as `retry` describes, because it may be new. */
-async function partitionsOnceKnown(call: AdminCall, topic: string): Promise<number[]> {
-  const { retry, cluster, deadline } = call;
-  for (let retryCount = 0; ; retryCount++) {
-    try {
-      return await partitionsOf(call, topic);
-    } catch (thrown) {
-      if (!(thrown instanceof KafkaJSProtocolError)) throw thrown;
-      if (thrown.code !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw thrown;
-      const retryTime = randomPauseMs(retry, retryCount, cluster.platform);
-      if (retryCount >= retry.retries) {
-        throw new KafkaJSNumberOfRetriesExceeded(thrown, { retryCount, retryTime });
-      }
-      await deadline.wait(retryTime);
-      deadline.check(thrown);
-    }
-  }
+/** A time beyond 2^53, such as one in nanoseconds, is later than all times in milliseconds. */
+function timestampOf(time: number): number {
+  return time > Number.MAX_SAFE_INTEGER
+    ? Number.MAX_SAFE_INTEGER
+    : integerOf(time.valueOf(), "timestamp");
 }
 
 /** One offset for each partition. As in kafkajs, a partition ends before its first open transaction. */

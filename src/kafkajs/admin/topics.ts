@@ -11,11 +11,9 @@ import { KafkaError } from "../../client/errors.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
-import { pauseMs } from "../connection/retry.ts";
 import {
   KafkaJSAggregateError,
   KafkaJSCreateTopicError,
-  KafkaJSNumberOfRetriesExceeded,
   KafkaJSTimeout,
   type KafkaJSProtocolError,
 } from "../errors/errors.ts";
@@ -30,7 +28,7 @@ import {
   timeoutOf,
   type OptionsOf,
 } from "./arguments.ts";
-import { asDeclared, refusalOf, type Call, type Result, type Run } from "./call.ts";
+import { asDeclared, onceKnown, refusalOf, type Call, type Result, type Run } from "./call.ts";
 import { checkLeaders } from "./metadata.ts";
 import type { ITopicConfig } from "./types.ts";
 
@@ -159,22 +157,20 @@ export async function deleteTopics(
   for (const topic of topics)
     checkString(topic, "Invalid topics array, the names must be a valid string");
   const timeoutMs = timeoutOf(timeout);
-  const named = topics.map((name) => ({ name, topicId: ZERO_UUID }));
-  await run(async (call) => {
-    const [failure] = await changeTopics(call, named, async (connection, pending, bounds) => {
+  let named = topics.map((name) => ({ name, topicId: ZERO_UUID }));
+  const attempt = async (call: Call): Promise<void> => {
+    const failures = await changeTopics(call, named, async (connection, pending, bounds) => {
       const body =
         (connection.versionOf(deleteTopicsCall) ?? 0) > DELETE_BY_NAMES_VERSION_MAX
           ? { timeoutMs, topics: pending }
           : { timeoutMs, topicNames: pending.map(({ name }) => name) };
       return (await connection.request(deleteTopicsCall, body, bounds)).responses;
     });
-    if (failure === undefined) return;
-    if (failure.error.code !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) throw failure.error;
-    // kafkajs ends with this error after its retries. These could only delete a topic that was created in the meantime.
-    const { retries: retryCount } = call.retry;
-    const retryTime = pauseMs(call.retry, retryCount);
-    throw new KafkaJSNumberOfRetriesExceeded(failure.error, { retryCount, retryTime });
-  });
+    // A topic that was deleted is not named again, because it may have been re-created.
+    named = failures.map(({ topic }) => ({ name: topic, topicId: ZERO_UUID }));
+    if (failures[0] !== undefined) throw failures[0].error;
+  };
+  await run((call) => onceKnown(call, () => attempt(call)));
 }
 
 /**

@@ -44,6 +44,8 @@ interface Opening {
   readonly client: Promise<Client>;
   /** Ends the retries. The attempt that is under way may still succeed. */
   readonly stop: AbortController;
+  /** Whether the retries continue after `disconnect`. Those that a running consumer has started do not. */
+  isAwaited: boolean;
   /** The calls that use the client. */
   readonly calls: Set<Promise<unknown>>;
 }
@@ -95,14 +97,21 @@ export class ClientOwner {
   client(): Promise<Client> {
     if (this.#opening === undefined) {
       const stop = new AbortController();
-      this.#opening = { client: this.#open(stop.signal), stop, calls: new Set() };
+      this.#opening = {
+        client: this.#open(stop.signal),
+        stop,
+        calls: new Set(),
+        isAwaited: this.#options.kind !== "consumer",
+      };
     }
     return this.#opening.client;
   }
 
   /** The public `connect`: connects if necessary, and emits `CONNECT`. */
   async connect(): Promise<Client> {
-    const client = await this.client();
+    const opened = this.client();
+    this.#opening!.isAwaited = true;
+    const client = await opened;
     this.instrumentation.emit(this.#events.CONNECT);
     return client;
   }
@@ -110,14 +119,15 @@ export class ClientOwner {
   /**
    * The public `disconnect`: closes the client with all that it has created, and emits `DISCONNECT`. Calls that are
    * under way get `requestTimeout` to finish. Those of a producer or an admin continue after that, as in kafkajs, and
-   * the client closes when they and `finishing` have ended.
+   * the client closes when they and `finishing` have ended. A `connect` continues too, and is not waited for.
    */
   async disconnect(finishing?: Promise<void>): Promise<void> {
     const opening = this.#opening;
+    const isConnecting = opening?.isAwaited === true && this.#current === undefined;
     this.#opening = undefined;
     this.#current = undefined;
     if (finishing !== undefined) opening?.calls.add(finishing);
-    const closed = opening && this.#close(opening);
+    const closed = opening && this.#close(opening, isConnecting);
     const earlier = this.#closing;
     this.#closing = Promise.allSettled([earlier, closed]).then(() => undefined);
     try {
@@ -128,9 +138,9 @@ export class ClientOwner {
     this.instrumentation.emit(this.#events.DISCONNECT);
   }
 
-  async #close({ client, stop, calls }: Opening): Promise<void> {
+  async #close({ client, stop, calls }: Opening, isConnecting: boolean): Promise<void> {
     const mayContinue = calls.size > 0 && this.#options.kind !== "consumer";
-    if (!mayContinue) stop.abort();
+    if (!mayContinue && !isConnecting) stop.abort();
     const close = async (): Promise<void> => (await client.catch(() => undefined))?.close();
     const finished = Promise.allSettled(calls);
     const deadline = new Deadline(this.#shared.platform.clock, this.requestTimeoutMs);
@@ -138,8 +148,9 @@ export class ClientOwner {
       () => true,
       () => false,
     );
-    if (isFinished || !mayContinue) return close();
-    this.logger.warn("Calls from before disconnect() are still being retried");
+    const needsWait = mayContinue ? isFinished : !isConnecting;
+    if (needsWait) return close();
+    if (!isFinished) this.logger.warn("Calls from before disconnect() are still being retried");
     finished.then(close).catch((thrown: unknown) => this.logger.error(messageOf(thrown)));
   }
 

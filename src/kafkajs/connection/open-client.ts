@@ -4,6 +4,7 @@ import { Kafka as Client } from "../../client/kafka.ts";
 import type { LogMethods } from "../../client/logger.ts";
 import { messageOf } from "../../core/errors.ts";
 import { addressOf } from "../../wire/address.ts";
+import { decompressResponse } from "../codecs.ts";
 import { KafkaJSConnectionError, KafkaJSNonRetriableError } from "../errors/errors.ts";
 import { translateError } from "../errors/translate.ts";
 import type { ClientKind, ConnectionEvents, Instrumentation } from "../instrumentation.ts";
@@ -43,6 +44,7 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
     connectsOnce: true,
     keepsBootstrapOrder: true,
     retryLimits: retryLimits(options.retry, mergeRetry(config.retry), timeoutsOf(config)),
+    onFetched: (response) => decompressResponse(response, logger),
     login: { dialogue, timeoutMs: loginMs, renewalMarginMs },
     observer: requestEvents({ instrumentation, events, clientId, clock: platform.clock, logger }),
     bootstrap: () =>

@@ -4,10 +4,12 @@ import type { SetRecord, SetSettings } from "../../client/producer/batches/recor
 import { messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { NewField, NewHeader } from "../../records/build.ts";
-import type { CompressionCodec } from "../../records/compression.ts";
+import { codecId, type CompressionCodec } from "../../records/compression.ts";
+import { isRegistered } from "../codecs.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import { protocolError } from "../errors/translate.ts";
 import { numberOr } from "../number-option.ts";
+import { encodeSet } from "./encode-set.ts";
 import type { IHeaders, Message, ProducerBatch, ProducerRecord } from "./types.ts";
 
 export type Acks = -1 | 0 | 1;
@@ -59,6 +61,7 @@ export function readCall(batch: Batch, isIdempotent: boolean, nowMs: number): Se
   }
   const required = acksOf(acks, isIdempotent);
   const topics = new Map<string, TopicRecords>();
+  let hasWideTimestamp = false;
   for (const { topic, messages } of topicMessages) {
     if (!Array.isArray(messages)) {
       throw new KafkaJSNonRetriableError(
@@ -68,11 +71,15 @@ export function readCall(batch: Batch, isIdempotent: boolean, nowMs: number): Se
     const merged = topics.get(topic) ?? { topic, messages: [], records: [] };
     topics.set(topic, merged);
     for (const message of messages) {
-      merged.records.push(recordOf(topic, message, nowMs));
+      const record = recordOf(topic, message, nowMs);
+      hasWideTimestamp ||= typeof record.timestamp === "bigint";
+      merged.records.push(record);
       merged.messages.push(message);
     }
   }
-  const settings = { compression: codecOf(compression), replicationTimeoutMs: timeoutOf(timeout) };
+  const codec = codecOf(compression);
+  const encode = hasWideTimestamp || isRegistered(codecId(codec)) ? encodeSet : undefined;
+  const settings = { compression: codec, encode, replicationTimeoutMs: timeoutOf(timeout) };
   return { acks: required, settings, topics: [...topics.values()] };
 }
 
@@ -154,9 +161,14 @@ function headerOf(topic: string, key: string, value: unknown): NewHeader {
   return { key, value: typeof field === "string" ? Buffer.from(field) : field };
 }
 
-function timestampOf(topic: string, given: unknown): number {
+function timestampOf(topic: string, given: unknown): number | bigint {
   const timestamp = Number(given);
   if (Number.isSafeInteger(timestamp)) return timestamp;
+  if (Number.isInteger(timestamp)) {
+    const isDigits = typeof given !== "number" && /^\s*-?\d+\s*$/.test(String(given));
+    const wide = BigInt(isDigits ? String(given) : timestamp);
+    if (wide === BigInt.asIntN(64, wide)) return wide;
+  }
   // kafkajs writes the string of an invalid date's time as 0.
   if (given === "NaN") return 0;
   throw new KafkaJSNonRetriableError(

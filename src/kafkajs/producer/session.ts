@@ -3,7 +3,6 @@ import {
   partsOf,
   type TransactionalProducer,
 } from "../../client/producer/transactional-producer.ts";
-import { messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Client, ClientOwner } from "../connection/client-owner.ts";
 import { pauseMs } from "../connection/retry.ts";
@@ -22,6 +21,8 @@ import type { PartitionerArgs, ProducerConfig, RecordMetadata } from "./types.ts
 export class Session {
   readonly client: Client;
   readonly engines: Engines;
+  /** The result of {@link close}, once that was called. */
+  closing: Promise<void> | undefined;
   readonly #owner: ClientOwner;
   readonly #config: ProducerConfig;
   readonly #writer: MessageWriter;
@@ -107,17 +108,23 @@ export class Session {
     return this.#transactional;
   }
 
-  /** Waits for pending calls, and then up to the request timeout for the abort of an open transaction. */
-  async close(): Promise<void> {
-    const { logger } = this.#owner;
+  /** Waits for pending calls. An open transaction stays open, so that a later session can continue it. */
+  close(): Promise<void> {
+    return (this.closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
     while (!this.#pending.isIdle) await this.#pending.idle();
     await this.engines.close();
     if (this.#transactional === undefined) return;
-    const deadline = this.client.cluster.deadline();
-    try {
-      await deadline.within(this.#transactional.close());
-    } catch (thrown) {
-      logger.warn(`The open transaction stays until its timeout: ${messageOf(thrown)}`);
+    const parts = partsOf(this.#transactional);
+    if (parts.leaveOpen()) {
+      this.#owner.logger.warn(
+        "The producer disconnects with an open transaction, which holds up consumers until its commit, abort or timeout",
+      );
+      // The batch of a failed call may still be in flight.
+      await parts.engine.drain();
     }
+    await this.#transactional.close();
   }
 }

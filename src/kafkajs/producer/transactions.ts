@@ -45,17 +45,26 @@ export class Transactions {
         "Must provide transactional id for transactional producer",
       );
     }
-    if (this.#isBeginning || this.#last?.isOngoing === true) {
+    const left = this.#last?.isLeftOpen === true ? this.#last : undefined;
+    if (this.#isBeginning || (left === undefined && this.#last?.isOngoing === true)) {
       throw new KafkaJSNonRetriableError(
         "There is already an ongoing transaction for this producer. Please end the transaction before beginning another.",
       );
     }
     this.#isBeginning = true;
     try {
+      if (left !== undefined) await left.methods().abort();
       this.#last = await this.#host.withSession((session) =>
         session.run(async () => {
-          const producer = this.#producerOf(session, transactionalId);
-          return new OpenTransaction(this.#host, session, producer, await producer.begin());
+          const producerOf = (of: Session): TransactionalProducer =>
+            this.#producerOf(of, transactionalId);
+          const producer = producerOf(session);
+          return new OpenTransaction(
+            { ...this.#host, producerOf },
+            session,
+            producer,
+            await producer.begin(),
+          );
         }),
       );
       return this.#last.methods();
@@ -81,21 +90,28 @@ export class Transactions {
   }
 }
 
+interface OpenTransactionHost extends TransactionHost {
+  producerOf(session: Session): TransactionalProducer;
+}
+
 class OpenTransaction {
-  readonly #host: TransactionHost;
-  readonly #session: Session;
-  readonly #producer: TransactionalProducer;
-  readonly #transaction: ClientTransaction;
+  readonly #host: OpenTransactionHost;
+  #session: Session;
+  #producer: TransactionalProducer;
+  #transaction: ClientTransaction;
+  /** The move to a new session after a `disconnect`. */
+  #moving: Promise<void> | undefined;
   readonly #pending = new PendingCalls();
-  /** The records that the producer had written before this transaction. */
-  readonly #recordsBefore: number;
+  /** The producer's count of written records, less those of this transaction. */
+  #recordsBefore: number;
   #hasOffsets = false;
+  #hasCalls = false;
   #state: "open" | "ending" | "ended" = "open";
   /** The error of the first call that failed. */
   #loss: { readonly cause: unknown } | undefined;
 
   constructor(
-    host: TransactionHost,
+    host: OpenTransactionHost,
     session: Session,
     producer: TransactionalProducer,
     transaction: ClientTransaction,
@@ -109,8 +125,13 @@ class OpenTransaction {
 
   /** Whether the transaction keeps the producer from beginning another one. */
   get isOngoing(): boolean {
-    const producer = this.#producer;
-    return this.#state !== "ended" && !producer.isClosed && producer.fatalError === undefined;
+    return this.#state !== "ended" && this.#producer.fatalError === undefined;
+  }
+
+  /** Whether the program has not used the transaction since a `disconnect`. */
+  get isLeftOpen(): boolean {
+    const isLeft = this.#session.closing !== undefined && this.#moving === undefined;
+    return isLeft && this.#state === "open" && this.isOngoing;
   }
 
   /** Own properties that need no `this`, because tracing libraries replace them. */
@@ -126,18 +147,39 @@ class OpenTransaction {
   }
 
   #checkActive(): void {
-    const { fatalError, isClosed } = this.#producer;
+    const { fatalError } = this.#producer;
     if (fatalError !== undefined) throw this.#session.errorOf(fatalError);
     if (this.#state !== "open") {
       throw new KafkaJSNonRetriableError(ENDED);
     }
-    if (isClosed) {
-      throw new KafkaJSNonRetriableError(`${ENDED}; it was aborted by disconnect()`);
+  }
+
+  /** Runs a call in a session that is not closing. Calls keep their order. */
+  async #inSession<T>(use: (session: Session) => Promise<T>): Promise<T> {
+    while (this.#moving !== undefined || this.#session.closing !== undefined) {
+      await (this.#moving ??= this.#move().finally(() => (this.#moving = undefined)));
     }
+    return await use(this.#session);
+  }
+
+  /** The sequences are final only when the former session has closed. */
+  async #move(): Promise<void> {
+    await this.#session.closing;
+    await this.#host.withSession((session) =>
+      session.run(() => {
+        const former = this.#producer;
+        this.#producer = this.#host.producerOf(session);
+        this.#transaction = partsOf(this.#producer).takeOver(former);
+        this.#recordsBefore -= former.metrics.recordsSent;
+        this.#session = session;
+        return Promise.resolve();
+      }),
+    );
   }
 
   async #add<T>(call: () => Promise<T>): Promise<T> {
     this.#checkActive();
+    this.#hasCalls = true;
     return await this.#pending.during(async () => {
       try {
         return await call();
@@ -149,7 +191,8 @@ class OpenTransaction {
   }
 
   #send(batch: Batch): Promise<RecordMetadata[]> {
-    return this.#session.send(this.#host.readCall(batch), partsOf(this.#producer).engine);
+    const call = this.#host.readCall(batch);
+    return this.#inSession((session) => session.send(call, partsOf(this.#producer).engine));
   }
 
   async #sendOffsets(argument: Offsets & { consumerGroupId: string }): Promise<void> {
@@ -158,7 +201,9 @@ class OpenTransaction {
     const offsets = this.#host.sentOffsets.withTopicIds(group, offsetsOf(argument));
     // kafkajs's API does not name the member, so the coordinator cannot check its generation.
     const metadata = { group, memberId: "", generationId: -1, instanceId: null };
-    await this.#session.run(() => this.#transaction.commitOffsets({ metadata, offsets }));
+    await this.#inSession((session) =>
+      session.run(() => this.#transaction.commitOffsets({ metadata, offsets })),
+    );
     this.#hasOffsets ||= offsets.length > 0;
     this.#host.sentOffsets.publish(group, offsets);
   }
@@ -166,13 +211,20 @@ class OpenTransaction {
   /** Takes no more calls, and waits for the earlier ones. After a failed commit the program can still abort. */
   async #end(finish: () => Promise<void>): Promise<void> {
     this.#checkActive();
+    if (this.isLeftOpen && !this.#hasCalls) {
+      // No broker knows the transaction, and a new connection would keep the process from exiting.
+      this.#state = "ended";
+      return;
+    }
     this.#state = "ending";
     try {
-      await this.#session.run(async () => {
-        await this.#pending.idle();
-        if (this.#producer.fatalError !== undefined) throw this.#producer.fatalError;
-        await finish();
-      });
+      await this.#inSession((session) =>
+        session.run(async () => {
+          await this.#pending.idle();
+          if (this.#producer.fatalError !== undefined) throw this.#producer.fatalError;
+          await finish();
+        }),
+      );
     } finally {
       this.#state = this.#transaction.isOver ? "ended" : "open";
     }

@@ -144,7 +144,6 @@ test("an assigner can look up leaders, log ends and committed offsets", async ()
   await coordinator.offsetCommit(other);
   assert.partialDeepStrictEqual(await coordinator.offsetFetch(other), { responses: ends });
   assert.partialDeepStrictEqual(await coordinator.apiVersions({}), { 18: { minVersion: 0 } });
-  await assert.rejects(coordinator.produce({}), { name: "KafkaJSNotImplemented" });
 });
 
 test("heartbeatInterval is the pause between a response and the next heartbeat", async () => {

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { tracingChannel } from "node:diagnostics_channel";
 import { describe, test, type TestContext } from "node:test";
+import { FetchedChunk } from "../../../src/client/consumer/state/fetched-chunk.ts";
+import { measureChunk } from "../../../src/client/reading/record-chunk.ts";
+import { encodeSet } from "../../../src/kafkajs/producer/encode-set.ts";
 import type { ProducerBatchTrace } from "../../../src/client/diagnostics/channels.ts";
 import {
   CompressionTypes,
@@ -241,4 +244,26 @@ describe("send of the drop-in for kafkajs", () => {
     await (await scene.connect()).send(call);
     assert.deepEqual(await scene.values("new"), ["a"]);
   });
+});
+
+// Without a broker, because Moldau's stores such timestamps only with LogAppendTime.
+test("timestamps beyond 2^53 are written and read exactly", async () => {
+  const nanos = 1_700_000_000_123_456_789n;
+  for (const times of [[nanos, nanos + 1n, nanos - 300n], [2n ** 60n + 5n, 5n], [-nanos]]) {
+    const records = times.map((timestamp) => ({ key: null, value: "a", headers: [], timestamp }));
+    const bytes = await encodeSet(records, { compression: "gzip" });
+    const owner = {
+      topic: "orders",
+      partition: 0,
+      position: 0,
+      positionEpoch: -1,
+      untilOffset: Infinity,
+    };
+    const options = { checkCrcs: true, decompressedMaxBytes: 1000, aborted: undefined };
+    const chunk = new FetchedChunk(owner, bytes, measureChunk(bytes, 0), options);
+    assert.deepEqual(
+      times.map(() => chunk.next() && BigInt(chunk.exactTimestamp)),
+      times,
+    );
+  }
 });

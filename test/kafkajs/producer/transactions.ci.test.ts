@@ -91,16 +91,62 @@ for (const version of [1, 2]) {
       assert.equal((await scene.values()).join(""), "abcd".repeat(mistakes.length));
     });
 
-    test("a transaction can only be aborted if a failed call may have been written", async () => {
+    test("a failed call that may be written costs no later record, and stays in its transaction", async () => {
       await using scene = await sceneOf(version);
-      const producer = await scene.connect(config);
+      const { faults } = scene.broker;
+      const producer = await scene.connect({ ...config, transactionTimeout: 900_000 });
+      let expected = "";
+      for (const isWritten of [true, false]) {
+        for (const next of ["commit", "abort", "repeat", "send", "reconnect", "fail"]) {
+          const transaction = await producer.transaction();
+          await transaction.send(orders("a"));
+          if (isWritten) faults.loseAnswer("Produce", { times: Infinity });
+          else faults.answer("Produce", "UNKNOWN_SERVER_ERROR", { times: Infinity });
+          await failureOf(transaction.send(orders("?")));
+          if (next === "fail") await failureOf(transaction.send(orders("lost")));
+          faults.heal();
+          if (next === "reconnect") await producer.disconnect().then(() => producer.connect());
+          if (next === "repeat") await transaction.send(orders("?"));
+          if (next === "commit") expected += isWritten ? "a?" : "a";
+          else if (next !== "abort") {
+            await transaction.send(orders("b"));
+            expected += "a?b";
+          }
+          await (next === "abort" ? transaction.abort() : transaction.commit());
+        }
+      }
+      assert.equal((await scene.values()).join(""), expected);
+    });
+
+    test("a transaction continues after a coordinator's refusal, but not after a lost sequence", async () => {
+      await using scene = await sceneOf(version);
+      const { faults } = scene.broker;
+      const producer = await scene.connect({
+        ...config,
+        transactionTimeout: 900_000,
+        allowAutoTopicCreation: false,
+      });
+      await scene.broker.topic("gone").create();
+      const { admin } = await scene.broker.connect();
+      const toGone = { ...orders("lost"), topic: "gone" };
+      await producer.send(toGone);
+      await admin.deleteTopics(["gone"]);
       const transaction = await producer.transaction();
-      scene.broker.faults.loseAnswer("Produce", { times: Infinity });
-      await failureOf(transaction.send(orders("lost")));
-      scene.broker.faults.heal();
-      assert.match(await failureOf(transaction.commit()), /^KafkaJSNonRetriableError < /);
-      await transaction.abort();
-      await commit(producer, "a");
+      await failureOf(transaction.send(toGone));
+      if (version === 1) {
+        faults.loseAnswer("AddPartitionsToTxn", { times: Infinity });
+        await failureOf(transaction.send(orders("lost")));
+        faults.heal();
+      }
+      faults.answer("TxnOffsetCommit", "GROUP_AUTHORIZATION_FAILED");
+      await failureOf(transaction.sendOffsets(offsetsAt("1")));
+      await transaction.send(orders("a"));
+      await transaction.commit();
+      assert.match(scene.logged.at(-1)!, /^ERROR A transaction was committed although/);
+      const broken = await producer.transaction();
+      faults.answer("Produce", "OUT_OF_ORDER_SEQUENCE_NUMBER");
+      await failureOf(broken.send(orders("lost")));
+      await assert.rejects(broken.commit(), /can only be aborted/);
       assert.deepEqual(await scene.values(), ["a"]);
     });
 
@@ -125,16 +171,32 @@ for (const version of [1, 2]) {
       assert.deepEqual(await scene.values(), ["a", "b", "c"]);
     });
 
-    test("disconnect aborts, and the producer continues after connect", async () => {
+    test("a new transaction aborts the one that disconnect left open", async () => {
       await using scene = await sceneOf(version);
       const producer = await scene.connect(config);
       const transaction = await producer.transaction();
       await transaction.send(orders("lost"));
       await producer.disconnect();
       await producer.connect();
-      assert.equal(await failureOf(transaction.commit()), REFUSED);
       await commit(producer, "a");
+      assert.equal(await failureOf(transaction.commit()), REFUSED);
       assert.deepEqual(await scene.values(), ["a"]);
+    });
+
+    test("a transaction that timed out after disconnect is not committed, and blocks no later one", async () => {
+      await using scene = await sceneOf(version);
+      const producer = await scene.connect({ ...config, transactionTimeout: 1000 });
+      for (const commits of [true, false]) {
+        const transaction = await producer.transaction();
+        await transaction.send(orders("lost"));
+        await producer.disconnect();
+        await scene.broker.clock.advance(15_000);
+        await producer.connect();
+        if (commits) assert.equal(await failureOf(transaction.commit()), FENCED);
+        if (commits && transaction.isActive()) await transaction.abort();
+        await commit(producer, "a");
+      }
+      assert.deepEqual(await scene.values(), ["a", "a"]);
     });
 
     test("a commit after transactionTimeout fails, and the next transaction works", async () => {

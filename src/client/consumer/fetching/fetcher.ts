@@ -4,6 +4,7 @@ import { inMicrotask } from "../../../core/ticks.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { FetchResponse } from "../../../protocol/messages/fetch.ts";
 import { consumerFetchChannel, type ConsumerFetchTrace } from "../../diagnostics/channels.ts";
+import { hooksOf } from "../../cluster/connection-hooks.ts";
 import { brokerError, isRetriableError } from "../../errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import { takePartition } from "./fetch-response.ts";
@@ -296,6 +297,8 @@ export class Fetcher {
     const onEnd = this.#context.rules?.onFetch?.(broker.nodeId);
     try {
       const response = await this.#ask(plan);
+      const { onFetched } = hooksOf(this.#context.cluster.platform);
+      if (onFetched !== undefined) await onFetched(response);
       this.#release(broker);
       if (this.#isCurrent(broker)) this.#answered(broker, response);
       if (this.#isCurrent(broker)) onEnd?.();

@@ -1,3 +1,4 @@
+import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Clock, Timer } from "../../../platform/clock.ts";
 import { ApiKey } from "../../../protocol/apis.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
@@ -62,6 +63,10 @@ export interface IdentitySource {
   doWithout?(refusal: KafkaError): boolean;
   /** Whether a transaction may be committed without the records that have failed with this error. */
   continuesAfter?(error: Error): boolean;
+  /** Call this when a transaction continues after a failed batch that may be written. */
+  leftInDoubt?(): void;
+  /** Partitions that could not be added to a transaction that continues. The sender removes them and fails their batches. */
+  readonly refusals?: (TopicPartition & { readonly error: Error })[];
   /** Called before sets of records for a topic are put into batches. */
   beforeSets?(topic: TopicMetadata): void;
 }

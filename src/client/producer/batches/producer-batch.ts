@@ -5,6 +5,8 @@ import { addSequence, RecordBatchView, stampProducer } from "../../../records/re
 import type { RecordView } from "../../../records/record-cursor.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import type { Delivery } from "../records/delivery.ts";
+import { errorOf } from "../records/producer-error.ts";
+import { haveSameRecords, type DoubtfulBatch } from "./doubtful-batch.ts";
 import type { ProducerIdentity } from "./identity.ts";
 import type { RecordSet, SetDelivery } from "./record-set.ts";
 
@@ -66,6 +68,11 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
   isShared = false;
   /** Whether its records have failed already, and only its place in the sequence waits for the response. */
   isAbandoned = false;
+  /** Whether it waits for the bytes of {@link encodeSet}. */
+  isEncoding = false;
+  #encodingError: Error | undefined;
+  /** Whether it is a {@link DoubtfulBatch} that is sent again. */
+  isRestored = false;
   /** The last error. */
   lastError: unknown;
   identity: ProducerIdentity | undefined;
@@ -125,6 +132,10 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     return this.#builder?.sizeBytes ?? this.#uncompressedBytes;
   }
 
+  get isSealed(): boolean {
+    return this.#bytes !== undefined;
+  }
+
   /** The encoded batch, after {@link seal}. */
   get bytes(): Buffer {
     assert(this.#bytes !== undefined, "a batch must be sealed before it is sent");
@@ -156,8 +167,44 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     assert(this.#sets !== undefined || this.#count === 0, "a set must not follow single records");
     (this.#sets ??= []).push({ first: this.#count, count: records.length, delivery });
     for (const { timestamp, key, value, headers } of records) {
-      this.append(timestamp, key, value, headers, undefined);
+      this.append(Number(timestamp), key, value, headers, undefined);
     }
+  }
+
+  /** Fills an empty batch with a set that its caller encodes. If that fails, {@link seal} throws the error. */
+  async encodeSet({ records, delivery }: RecordSet, encoded: Promise<Buffer>): Promise<void> {
+    this.#takeBuilder();
+    this.#count = records.length;
+    this.#sets = [{ first: 0, count: records.length, delivery }];
+    this.isEncoding = true;
+    try {
+      this.#bytes = await encoded;
+    } catch (thrown) {
+      this.#encodingError = errorOf(thrown);
+    }
+    this.isEncoding = false;
+  }
+
+  /** Fills an empty batch with the records and the sequence of a failed one. No caller waits for them. */
+  restore({ bytes, count, identity, baseSequence }: DoubtfulBatch): void {
+    this.#takeBuilder();
+    this.#bytes = bytes;
+    this.#count = count;
+    this.#sets = [];
+    this.identity = identity;
+    this.baseSequence = baseSequence;
+    this.mayBeWritten = true;
+    this.isRestored = true;
+  }
+
+  /** Takes the sequence of a failed batch if it has the same records. Returns whether it has. */
+  repeat({ bytes, count, identity, baseSequence }: DoubtfulBatch, pool: BufferPool): boolean {
+    if (count !== this.#count || this.#encodingError !== undefined) return false;
+    this.#bytes ??= this.#takeBuilder().finish();
+    if (!haveSameRecords(bytes, this.#bytes)) return false;
+    this.seal(identity, baseSequence, pool);
+    this.mayBeWritten = true;
+    return true;
   }
 
   /**
@@ -165,6 +212,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
    * longer needed.
    */
   seal(identity: ProducerIdentity | undefined, baseSequence: number, pool: BufferPool): void {
+    if (this.#encodingError !== undefined) throw this.#encodingError;
     this.isClosed = true;
     const changed = identity !== this.identity || baseSequence !== this.baseSequence;
     this.identity = identity;

@@ -7,6 +7,7 @@ import { brokerError } from "../../errors.ts";
 import { BufferPool } from "./buffer-pool.ts";
 import type { Delivery } from "../records/delivery.ts";
 import { bytesOf, FailedParkedRecord, type FailedRecords } from "./failed-records.ts";
+import type { ProducerIdentity } from "./identity.ts";
 import { Flush } from "./flush.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { partitionOfKey } from "./partitioner.ts";
@@ -19,7 +20,7 @@ import {
   recordTooLarge,
 } from "../records/producer-error.ts";
 import type { ParkedRecord } from "./parked-record.ts";
-import { ProducerTopic, type PartitionQueue, type QueuedBatch } from "./producer-topic.ts";
+import { ProducerTopic, PartitionQueue, type QueuedBatch } from "./producer-topic.ts";
 import { recordBound } from "../records/record-size.ts";
 import { estimateBytes, type RecordSet } from "./record-set.ts";
 
@@ -182,10 +183,47 @@ export class RecordAccumulator {
 
   /** Puts a set into one batch, even if the buffer is full: its caller holds the records in memory anyway. */
   appendSet(queue: PartitionQueue, set: RecordSet): void {
+    const { encode, compression } = set.settings;
+    if (encode !== undefined) {
+      const { open } = queue;
+      if (open !== undefined) open.isClosed = true;
+      const { isTransactional } = this.#format;
+      void this.#newBatch(queue, BATCH_HEADER_BYTES, { ...this.#format, ...set.settings })
+        .encodeSet(set, encode(set.records, { compression, isTransactional }))
+        .then(() => this.#listener.onRecords(true));
+      return;
+    }
     const batch = this.#batchForSet(queue, set);
     const { memoryBytes } = batch;
     batch.appendSet(set);
     this.#metrics.bufferedBytes += batch.memoryBytes - memoryBytes;
+  }
+
+  /** Puts the partition's doubtful batch in front of its next one. A batch of an earlier transaction is forgotten. */
+  restoreDoubtful(queue: PartitionQueue, current: ProducerIdentity | undefined): void {
+    const { doubtful } = queue;
+    const next = queue.pending[0];
+    if (doubtful === undefined || next === undefined || next.isEncoding) return;
+    queue.doubtful = undefined;
+    if (doubtful.identity !== current || next.repeat(doubtful, this.pool)) return;
+    const place = { order: next.order - 1, createdMs: next.createdMs };
+    const batch = new ProducerBatch(queue, next.format, this.pool.take(BATCH_HEADER_BYTES), place);
+    batch.restore(doubtful);
+    queue.putBack(batch);
+    this.#metrics.bufferedBytes += batch.memoryBytes;
+  }
+
+  /** Continues the sequences of a closed producer. Call it before the first record. */
+  takeOver(former: RecordAccumulator): void {
+    for (const { name, metadata, queues } of former.topics.values()) {
+      if (metadata === undefined) continue;
+      const topic = this.topicOf(name);
+      topic.update(metadata);
+      for (const queue of queues)
+        (topic.queues[queue.partition] ??= new PartitionQueue(topic, queue.partition)).takeOver(
+          queue,
+        );
+    }
   }
 
   #batchForSet(queue: PartitionQueue, { records, settings }: RecordSet): QueuedBatch {

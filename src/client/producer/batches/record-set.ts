@@ -1,4 +1,4 @@
-import type { NewField, NewHeader } from "../../../records/build.ts";
+import type { BatchOptions, NewField, NewHeader } from "../../../records/build.ts";
 import type { CompressionCodec } from "../../../records/compression.ts";
 
 /** An encoded record of a {@link RecordSet}. */
@@ -6,7 +6,8 @@ export interface SetRecord {
   readonly key: NewField;
   readonly value: NewField;
   readonly headers: readonly NewHeader[];
-  readonly timestamp: number;
+  /** A bigint needs {@link SetSettings.encode}. */
+  readonly timestamp: number | bigint;
 }
 
 /** The broker's response for a {@link RecordSet}. A number is -1 if it is not known. */
@@ -28,6 +29,10 @@ export interface SetSettings {
   readonly compression: CompressionCodec;
   /** How long the leader waits for its followers. */
   readonly replicationTimeoutMs: number;
+  /** Builds the batch in place of the producer. Such a set shares its batch with no other. */
+  readonly encode?:
+    | ((records: readonly SetRecord[], options: BatchOptions) => Promise<Buffer>)
+    | undefined;
 }
 
 /**

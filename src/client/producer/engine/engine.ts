@@ -283,6 +283,11 @@ export class ProducerEngine {
     }
   }
 
+  /** Continues the sequences of a closed engine. */
+  takeOver(former: ProducerEngine): void {
+    this.#accumulator.takeOver(former.#accumulator);
+  }
+
   #late(
     first: Promise<NewField>,
     topic: TopicLike,

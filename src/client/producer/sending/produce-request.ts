@@ -16,7 +16,7 @@ const byId = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
 /** Topics by name. Since version 12 writing to a partition adds it to the transaction (KIP-890). */
 const byName = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 12);
 /** The last version before that. */
-const beforeImplicit = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11);
+export const beforeImplicit = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11);
 const TOPIC_ID_VERSION = 13;
 /** For so few batches, searching the response costs less than indexing it. */
 const SEARCHED_BATCHES_MAX = 16;

@@ -120,6 +120,7 @@ export class Sender {
     const { accumulator, identities } = this.#parts;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs >= this.#expireAtMs) this.#expire(nowMs);
+    if (identities.mayLackRecords === true) this.#failRefused();
     if (!accumulator.isEmpty) {
       identities.want();
       if (identities.unwritableReason !== undefined) this.failAll(identities.unwritableReason);
@@ -128,12 +129,21 @@ export class Sender {
     this.#watchTime(nowMs);
   }
 
+  #failRefused(): void {
+    const { accumulator, identities } = this.#parts;
+    for (const { topic, partition, error } of identities.refusals?.splice(0) ?? []) {
+      const queue = accumulator.topicOf(topic).queues[partition];
+      if (queue !== undefined) this.#failPending(queue, error);
+    }
+  }
+
   /** Chooses batches for one more request to each broker that can take one. */
   #choose(nowMs: number): boolean {
-    const { accumulator, options } = this.#parts;
+    const { accumulator, identities, options } = this.#parts;
     for (const queue of accumulator.busy) {
+      accumulator.restoreDoubtful(queue, identities.current);
       const batch = queue.pending[0];
-      if (batch === undefined || !this.#maySend(queue, batch, nowMs)) continue;
+      if (batch === undefined || batch.isEncoding || !this.#maySend(queue, batch, nowMs)) continue;
       if (queue.isGone) {
         const { topic, partition } = queue;
         const context = { topic: topic.name, partition };
@@ -467,8 +477,9 @@ export class Sender {
       this.#retry(batch, error, isFirst);
       return;
     }
-    // The transaction can continue without this batch only if the earlier attempt was refused too.
-    if (batch.mayBeWritten && identities.continuesAfter?.(error) === true) {
+    // Later batches can take the place of this one only if the earlier attempt was refused too.
+    const isFinal = !error.retriable && !perhapsWritten.has(code);
+    if (isFinal && batch.mayBeWritten && identities.continuesAfter?.(error) === true) {
       this.#lookFor(batch, error);
       return;
     }
@@ -508,7 +519,7 @@ export class Sender {
   #sortOut(batch: QueuedBatch, error: KafkaError, { recordErrors }: PartitionResponse): boolean {
     const { accumulator, identities, metrics, onGivenUp } = this.#parts;
     const bad = new Set(recordErrors.map(({ batchIndex }) => batchIndex));
-    const isSome = bad.size > 0 && bad.size < batch.count;
+    const isSome = batch.canSplit && bad.size > 0 && bad.size < batch.count;
     if (!isSome || batch.mayBeWritten || batch.isAbandoned || identities.isTransactional)
       return false;
     const [refused, others] = batch.divide((index) => bad.has(index));
@@ -628,6 +639,10 @@ export class Sender {
     }
     if (!isLeftOut) identities.gaveUp(error);
     accumulator.complete(batch);
+    if (!isLeftOut || !batch.mayBeWritten) return;
+    identities.leftInDoubt?.();
+    // The later batches would restore it again and again.
+    if (batch.isRestored) this.#failPending(batch.queue, error);
   }
 
   /** Fails batches that were not acknowledged in time. */
@@ -659,8 +674,6 @@ export class Sender {
     const error = this.#timeout.errorOf(batch);
     metrics.recordsFailed += batch.count;
     onGivenUp(batch, error);
-    // A transaction must not be committed while it is unknown whether it has these records.
-    if (batch.hasSets) this.#parts.identities.refused(error);
     batch.isAbandoned = true;
     accumulator.settled(batch);
   }

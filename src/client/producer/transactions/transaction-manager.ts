@@ -54,16 +54,15 @@ const fatalCodes: ReadonlySet<string> = new Set([
   "CLOSED",
 ]);
 
-/** Codes that concern records or their topic, and say nothing about the transaction. */
-const recordCodes: ReadonlySet<string> = new Set([
-  "MESSAGE_TOO_LARGE",
-  "RECORD_LIST_TOO_LARGE",
-  "INVALID_RECORD",
-  "INVALID_TIMESTAMP",
-  "INVALID_TOPIC_EXCEPTION",
-  "UNSUPPORTED_COMPRESSION_TYPE",
-  "TOPIC_AUTHORIZATION_FAILED",
-  "TIMED_OUT",
+/** Codes that say that the broker has ended the transaction, or may have lost its acknowledged records. */
+const breakingCodes: ReadonlySet<string> = new Set([
+  "PRODUCER_FENCED",
+  "INVALID_PRODUCER_EPOCH",
+  "INVALID_PRODUCER_ID_MAPPING",
+  "INVALID_TXN_STATE",
+  "TRANSACTION_ABORTABLE",
+  "OUT_OF_ORDER_SEQUENCE_NUMBER",
+  "UNKNOWN_PRODUCER_ID",
 ]);
 
 export interface TransactionManagerOptions {
@@ -86,8 +85,9 @@ export class TransactionManager implements IdentitySource {
   readonly transactionalId: string;
   current: ProducerIdentity | undefined;
   fatal: Error | undefined;
-  /** Whether a program may commit after records were refused, as with kafkajs. */
+  /** Whether a program may commit after records or offsets have failed, as with kafkajs. */
   mayLackRecords = false;
+  readonly refusals: NonNullable<IdentitySource["refusals"]> = [];
   readonly #coordinator: TransactionCoordinator;
   readonly #cluster: Cluster;
   readonly #options: TransactionManagerOptions;
@@ -142,14 +142,15 @@ export class TransactionManager implements IdentitySource {
    */
   async init(deadline: Deadline): Promise<void> {
     if (this.fatal !== undefined) throw this.fatal;
-    if (this.#state !== "new") return;
+    const isNew = this.#state === "new";
+    if (!isNew && !(this.#state === "ready" && this.#needsEpoch)) return;
     try {
       await this.#takeIdentity(this.current, deadline);
     } catch (thrown) {
       if (isFatal(thrown) || isFenced(thrown)) this.#fail(thrown);
       throw thrown;
     }
-    this.#move("initialized");
+    if (isNew) this.#move("initialized");
     this.#onChange();
   }
 
@@ -170,6 +171,18 @@ export class TransactionManager implements IdentitySource {
     this.#wanted.clear();
   }
 
+  /** Continues the transaction that a closed producer has left open, in place of {@link init} and {@link begin}. */
+  takeOver(former: TransactionManager): void {
+    this.current = former.current;
+    this.fatal = former.fatal;
+    this.#state = former.#state;
+    this.#version = former.#version;
+    this.#cause = former.#cause;
+    this.#isStarted = former.#isStarted;
+    this.#isKnown = former.#isKnown;
+    this.#needsEpoch = former.#needsEpoch;
+  }
+
   /** Takes no more records. Flush before {@link end}. */
   beginCommit(): void {
     if (this.#state === "broken") throw this.brokenError();
@@ -187,7 +200,8 @@ export class TransactionManager implements IdentitySource {
     if (committed && !this.#hasAllRecords) throw this.brokenError();
     try {
       if (this.#isStarted) await this.#tellOutcome(committed, deadline);
-      if (this.#needsEpoch) await this.#takeIdentity(this.current, deadline);
+      // After a commit `init` takes the epoch, so that its failure is not reported as one of the commit.
+      if (this.#needsEpoch && !committed) await this.#takeIdentity(this.current, deadline);
     } catch (thrown) {
       if (isFenced(thrown) || isForgotten(thrown)) await this.#recover(committed, thrown, deadline);
       else this.#endFailed(committed, thrown);
@@ -264,7 +278,7 @@ export class TransactionManager implements IdentitySource {
       const version = this.#version;
       await this.#coordinator.commitOffsets(current, version, metadata, offsets, deadline);
     } catch (thrown) {
-      this.#failed(thrown);
+      if (!this.continuesAfter(errorOf(thrown))) this.#failed(thrown);
       throw thrown;
     }
   }
@@ -296,15 +310,14 @@ export class TransactionManager implements IdentitySource {
     while (this.#wanted.size > 0 && this.current !== undefined) {
       const wanted = [...this.#wanted];
       this.#isStarted = true;
+      const partitions = wanted.map(([, partition]) => partition);
       try {
-        const partitions = wanted.map(([, partition]) => partition);
         const deadline = this.#cluster.deadline({ timeoutMs: blockTimeoutMs });
         await this.#coordinator.addPartitions(this.current, partitions, deadline);
         this.#isKnown = true;
         for (const [name] of wanted) this.#added.add(name);
       } catch (thrown) {
-        this.#failed(thrown);
-        this.#wanted.clear();
+        this.#notAdded(partitions, errorOf(thrown));
       }
       for (const [name] of wanted) this.#wanted.delete(name);
     }
@@ -312,13 +325,28 @@ export class TransactionManager implements IdentitySource {
     this.#onChange();
   }
 
+  #notAdded(partitions: readonly TopicPartition[], error: Error): void {
+    if (!this.continuesAfter(error)) {
+      this.#failed(error);
+      this.#wanted.clear();
+      return;
+    }
+    // If the error names a topic, the sender asks for the others again.
+    const named = error instanceof KafkaError ? error.context.topic : undefined;
+    for (const one of partitions) {
+      if (one.topic === (named ?? one.topic)) this.refusals.push({ ...one, error });
+    }
+  }
+
   continuesAfter(error: Error): boolean {
-    return (
-      this.mayLackRecords &&
-      this.#isTakingRecords &&
-      error instanceof KafkaError &&
-      recordCodes.has(error.code)
-    );
+    const ends =
+      error instanceof KafkaError && (fatalCodes.has(error.code) || breakingCodes.has(error.code));
+    return this.mayLackRecords && this.#isTakingRecords && !ends;
+  }
+
+  /** A new epoch keeps the batch out of the next transaction. */
+  leftInDoubt(): void {
+    this.#needsEpoch = true;
   }
 
   gaveUp(error: Error): void {

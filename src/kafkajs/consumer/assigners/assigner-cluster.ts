@@ -6,11 +6,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import { describeGroups } from "../../admin/groups.ts";
 import type { GroupDescriptions } from "../../admin/types.ts";
 import type { ClientOwner } from "../../connection/client-owner.ts";
-import {
-  KafkaJSBrokerNotFound,
-  KafkaJSNotImplemented,
-  KafkaJSTopicMetadataNotLoaded,
-} from "../../errors/errors.ts";
+import { KafkaJSBrokerNotFound, KafkaJSTopicMetadataNotLoaded } from "../../errors/errors.ts";
 import { toPartitionMetadata, type PartitionMetadata } from "../../partition-metadata.ts";
 import type { TopicOffsets } from "../../producer/types.ts";
 import { brokerRequests } from "./broker-requests.ts";
@@ -19,8 +15,6 @@ import type { BrokerMetadata, Cluster, CoordinatorMetadata, TopicOffsetQuery } f
 /** How long a topic may be unknown after the request to create it. Later the broker evidently creates no topics. */
 const CREATION_MS = 3_000;
 const CREATION_PAUSE_MS = 50;
-/** The requests of kafkajs's broker class that move records or replicas, and do not help to assign partitions. */
-const ABSENT_REQUESTS = ["fetch", "produce", "alterPartitionReassignments"];
 
 export interface AssignerClusterOptions {
   readonly createsTopics: boolean;
@@ -202,12 +196,7 @@ export class AssignerCluster implements Cluster {
 
   /** `metadata`, `describeGroups` and `offsetFetch` go to the broker that can answer them, which may be another one. */
   #broker(nodeId: number): object {
-    const absent = ABSENT_REQUESTS.map((name) => {
-      const message = `Assigners cannot call broker.${name} in Moldau's drop-in for kafkajs`;
-      return [name, () => Promise.reject(new KafkaJSNotImplemented(message))] as const;
-    });
     return {
-      ...Object.fromEntries(absent),
       ...brokerRequests(this.#owner, nodeId),
       nodeId,
       // The client closes idle connections by itself, and kafkajs would connect again.

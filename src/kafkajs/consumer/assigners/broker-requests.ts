@@ -9,10 +9,14 @@ import { apiCall } from "../../../wire/api-call.ts";
 import type { OptionsOf } from "../../admin/arguments.ts";
 import { runWith, type Run } from "../../admin/call.ts";
 import { describeConfigs } from "../../admin/configs.ts";
-import { listPartitionReassignments } from "../../admin/reassignments.ts";
+import {
+  alterPartitionReassignments,
+  listPartitionReassignments,
+} from "../../admin/reassignments.ts";
 import type { ClientOwner } from "../../connection/client-owner.ts";
 import type { TopicOffsets } from "../../producer/types.ts";
 import { readPosition } from "../arguments.ts";
+import { fetchAt, produceAt, type FetchQuery, type Production } from "./broker-records.ts";
 
 // Until version 9, a request names its topics.
 const offsetCommitCall = apiCall(
@@ -53,6 +57,16 @@ export function brokerRequests(owner: ClientOwner, nodeId: number): object {
       }),
     listOffsets: (query: OffsetsQuery) => offsetsAt(owner, query),
     offsetCommit: (commit: Commit) => offsetCommit(run, nodeId, commit),
+    fetch: (query: FetchQuery) => run((call) => fetchAt(call, nodeId, query)),
+    produce: (production: Production) => run((call) => produceAt(call, nodeId, production)),
+    async alterPartitionReassignments(options: OptionsOf<"alterPartitionReassignments">) {
+      await alterPartitionReassignments(run, options);
+      const responses = options.topics.map(({ topic, partitionAssignment }) => ({
+        topic,
+        partitions: partitionAssignment.map(({ partition }) => ({ partition, errorCode: 0 })),
+      }));
+      return { throttleTime: 0, errorCode: 0, responses };
+    },
     describeConfigs: (options: OptionsOf<"describeConfigs">) => describeConfigs(run, options),
     listPartitionReassignments: (options: OptionsOf<"listPartitionReassignments">) =>
       listPartitionReassignments(run, options),

@@ -77,10 +77,7 @@ export interface ApiVersions {
   [apiKey: number]: { minVersion: number; maxVersion: number };
 }
 
-/**
- * A broker, as assigners get it. It has `nodeId`, `isConnected`, `connect`, `metadata`, `describeGroups` and
- * `offsetFetch`. The other requests of kafkajs's internal class reject with `KafkaJSNotImplemented`.
- */
+/** A broker, as assigners get it. It has the methods that the types of kafkajs declare. */
 // oxlint-disable-next-line typescript/no-explicit-any -- assigners that were typed with kafkajs's class must compile
 export type Broker = any;
 

@@ -3,6 +3,7 @@ import type { AssignedPartition } from "../../../client/consumer/state/assigned-
 import type { FetchedChunk } from "../../../client/consumer/state/fetched-chunk.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import type { RecordBatchView } from "../../../records/record-batch.ts";
+import { contextOf, headersOf } from "../message-fields.ts";
 import type { BatchSummary } from "../events.ts";
 import type { Batch, KafkaMessage } from "../types.ts";
 
@@ -107,20 +108,26 @@ export class FetchedBatch {
     if (this.#size++ === 0) this.#firstRecord = record.offset;
     const context = this.#context;
     this.#freeBytes -= RECORD_OVERHEAD_BYTES + (context === undefined ? record.sizeBytes : 0);
-    return context === undefined ? legacyMessage(record) : messageOf(record, context);
+    return context === undefined
+      ? legacyMessage(record)
+      : messageOf(record, chunk.exactTimestamp, context);
   }
 }
 
 /** A plain object with own properties, because libraries copy messages by spreading. */
-function messageOf(record: ConsumerRecord, batchContext: BatchContext): KafkaMessage {
+function messageOf(
+  record: ConsumerRecord,
+  timestamp: number | bigint,
+  batchContext: BatchContext,
+): KafkaMessage {
   const message = {
     magicByte: 2,
     attributes: 0,
-    timestamp: String(record.timestamp),
+    timestamp: String(timestamp),
     offset: String(record.offset),
     key: record.keyBytes,
     value: record.valueBytes,
-    headers: headersOf(record),
+    headers: record.headers.size === 0 ? {} : headersOf(record.headers),
     isControlRecord: false,
     batchContext,
   };
@@ -163,36 +170,6 @@ class ProgramBatch implements Batch {
   offsetLagLow(): string {
     return this.#summary.offsetLagLow;
   }
-}
-
-function contextOf(header: RecordBatchView) {
-  return {
-    firstOffset: String(header.baseOffset),
-    firstTimestamp: String(header.baseTimestamp),
-    partitionLeaderEpoch: header.partitionLeaderEpoch,
-    inTransaction: header.isTransactional,
-    isControlBatch: false,
-    lastOffsetDelta: header.lastOffsetDelta,
-    producerId: String(header.producerId),
-    producerEpoch: header.producerEpoch,
-    firstSequence: header.baseSequence,
-    maxTimestamp: String(header.maxTimestamp),
-    timestampType: header.timestampType === "LogAppendTime" ? 1 : 0,
-    magicByte: 2,
-  };
-}
-
-/** A repeated header is an array. A value may be null, which kafkajs also delivers despite its types. */
-function headersOf({ headers }: ConsumerRecord): Record<string, Buffer | Buffer[]> {
-  if (headers.size === 0) return {};
-  const byName = new Map<string, Buffer | Buffer[]>();
-  for (const { key, value } of headers) {
-    const known = byName.get(key);
-    if (Array.isArray(known)) known.push(value!);
-    else byName.set(key, known === undefined ? value! : [known, value!]);
-  }
-  // This also makes `__proto__` an ordinary header.
-  return Object.fromEntries(byName);
 }
 
 /** The bytes of a message in format 0 apart from its key and value. Format 1 adds a timestamp. */
