@@ -15,8 +15,9 @@ const ALWAYS_USED =
   /^src\/client\/.*\/(?:admin|consumer|share-consumer|producer|shared-engine|transactional-producers)\.ts$/;
 
 export const LATER_PARTS: Readonly<Record<string, RegExp>> = {
-  producing: /^src\/(?:client|kafkajs)\/producer\//,
-  consuming: /^src\/(?:client|kafkajs)\/(?:consumer|group|reading)\//,
+  producing: /^src\/(?:client|kafkajs)\/producer\/|^src\/records\/build\.ts$/,
+  consuming:
+    /^src\/(?:client|kafkajs)\/(?:consumer|group|reading)\/|^src\/records\/(?:legacy|wide-timestamps)\.ts$/,
   "share-groups": /^src\/client\/share\//,
   administration: /^src\/(?:client|kafkajs)\/admin\//,
 };
