@@ -53,6 +53,8 @@ export const backupRequest = struct("BackupRequest", {
   /** The topics to erase from all earlier points. */
   topics: array("0+", "string"),
   restore: nested("0+", restoreChoice),
+  /** Why a point is made: the command and its subject, such as `topic delete orders`. */
+  reason: string("0+", { tag: 20, taggedVersions: "0+" }),
 });
 export type BackupRequest = ValueOf<typeof backupRequest>;
 
@@ -76,6 +78,8 @@ const describedPoint = struct("DescribedPoint", {
   remainingMs: int64("0+"),
   events: array("0+", historyEvent),
   holds: array("0+", "string"),
+  /** Why the point is kept, such as `hourly`. Older brokers do not say. */
+  reasons: array("0+", "string", { tag: 20, taggedVersions: "0+" }),
 });
 export type DescribedPoint = ValueOf<typeof describedPoint>;
 

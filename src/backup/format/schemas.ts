@@ -71,6 +71,9 @@ const earlierPoint = struct("EarlierPoint", {
   events: array("0+", historyEvent, { tag: 3, taggedVersions: "0+" }),
   /** Whether the next point drops this one, so that it is too late for a new hold. */
   isExpiring: bool("0+", { tag: 4, taggedVersions: "0+" }),
+  requestedFor: string("0+", { tag: 20, taggedVersions: "0+" }),
+  /** How long the point stays because compaction has removed some of its records, or 0. */
+  compactedRetentionMs: int64("0+", { tag: 21, taggedVersions: "0+" }),
 });
 export type EarlierPoint = ValueOf<typeof earlierPoint>;
 
@@ -115,6 +118,8 @@ export const pointSchema = message("RecoveryPoint", traits(2), {
   }),
   /** The `protection.json` of the broker that wrote the point; empty if it has none. */
   protection: string("0+", { tag: 16, taggedVersions: "0+" }),
+  /** The command that asked for the point; empty for a scheduled point. */
+  requestedFor: string("0+", { tag: 20, taggedVersions: "0+" }),
 });
 export type RecoveryPoint = ValueOf<typeof pointSchema>;
 

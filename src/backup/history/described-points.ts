@@ -1,9 +1,11 @@
 import type { CallOptions, ObjectStore } from "../../platform/object-store.ts";
 import type { DescribedPoint } from "../../protocol/backup-request.ts";
 import { parseNumberedKey, pointName } from "../format/keys.ts";
-import { isComplete } from "../format/schemas.ts";
+import { isComplete, type RecoveryPoint } from "../format/schemas.ts";
 import { notInBackup, readHistory } from "./history.ts";
 import { isInForce, listHolds } from "./holds.ts";
+import { reasonsToKeep } from "./retention.ts";
+import { requestReason } from "./thinning.ts";
 
 export interface ListedPoint extends DescribedPoint {
   readonly key: string;
@@ -18,9 +20,12 @@ export async function describePoints(
 ): Promise<ListedPoint[]> {
   let holds = await listHolds(store, call);
   const points: ListedPoint[] = [];
+  let reasons: Map<string, string[]> | undefined;
   for await (const point of readHistory(store, call)) {
     const { key, name, timeMs, isExpiring, remainingMs, events, historyMs } = point;
     if (points.length === 0) holds = holds.filter((hold) => isInForce(hold, historyMs));
+    reasons ??= reasonsByKey(key, point);
+    const held = holds.filter(({ pointKey }) => pointKey === key).map((hold) => hold.name);
     points.push({
       key,
       name,
@@ -29,10 +34,21 @@ export async function describePoints(
       isExpiring,
       remainingMs,
       events,
-      holds: holds.filter(({ pointKey }) => pointKey === key).map((hold) => hold.name),
+      holds: held,
+      reasons: [...(held.length > 0 ? ["held"] : []), ...(reasons.get(key) ?? [])],
     });
   }
   return points;
+}
+
+function reasonsByKey(newestKey: string, newest: RecoveryPoint): Map<string, string[]> {
+  const { earlier, requestedFor } = newest;
+  const kept = reasonsToKeep(earlier, { ...newest, isComplete: isComplete(newest) });
+  const reasons = new Map(
+    [...kept].map(([{ key, isExpiring }, all]) => [key, isExpiring ? [] : all]),
+  );
+  const requested = requestedFor === "" ? [] : [requestReason(requestedFor)];
+  return reasons.set(newestKey, [...requested, "newest"]);
 }
 
 /**

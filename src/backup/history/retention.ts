@@ -11,7 +11,7 @@ export const LOSS_KEPT_DAYS = 7;
 export type PreviousPoint = Pick<
   RecoveryPoint,
   "areTransactionsWhole" | "stale" | "earlier" | "retentionMs"
-> & { readonly key: string };
+> & { readonly key: string; readonly requestedFor?: string };
 
 export interface NextPointFacts extends Pick<
   RecoveryPoint,
@@ -22,6 +22,8 @@ export interface NextPointFacts extends Pick<
   readonly events: readonly HistoryEvent[];
   /** The point from which the cluster was restored, if this is its first point. */
   readonly origin: PreviousPoint | undefined;
+  /** Set if compaction has removed records since the previous point: how long that point stays. */
+  readonly compactedRetentionMs?: number | undefined;
   readonly heldKeys: ReadonlySet<string>;
   /** Points that an operator has asked to forget. */
   readonly forgottenKeys: ReadonlySet<string>;
@@ -56,16 +58,28 @@ export function earlierPoints(previous: PreviousPoint, next: NextPointFacts): Ea
   const entries = withHeldDuplicates(withEvents(previous, next), next.heldKeys).filter(
     ({ key }) => !next.forgottenKeys.has(key) || next.heldKeys.has(key),
   );
-  const wanted = thinOut(
-    entries.filter((entry) => remainingMs(entry, next) > 0),
-    next.historyMs,
-  );
-  const lastComplete = next.isComplete ? undefined : entries.find((entry) => entry.isComplete);
-  return entries.flatMap((entry, index) => {
-    const stays =
-      index === 0 || entry === lastComplete || wanted.has(entry) || next.heldKeys.has(entry.key);
+  const wanted = reasonsToKeep(entries, next);
+  return entries.flatMap((entry) => {
+    const stays = wanted.has(entry) || next.heldKeys.has(entry.key);
     return stays || !entry.isExpiring ? { ...entry, isExpiring: !stays } : [];
   });
+}
+
+/** The entries that stay even without a hold, each with its reasons. */
+export function reasonsToKeep(
+  entries: readonly EarlierPoint[],
+  newest: Pick<NextPointFacts, "historyMs" | "retentionMs" | "isComplete">,
+): Map<EarlierPoint, string[]> {
+  const reasons = thinOut(
+    entries.filter((entry) => remainingMs(entry, newest) > 0),
+    newest.historyMs,
+  );
+  const [previous] = entries;
+  if (previous !== undefined && !reasons.has(previous)) reasons.set(previous, ["recent"]);
+  const lastComplete = newest.isComplete ? undefined : entries.find((entry) => entry.isComplete);
+  if (lastComplete !== undefined)
+    reasons.set(lastComplete, ["last complete", ...(reasons.get(lastComplete) ?? [])]);
+  return reasons;
 }
 
 /** A repeated upload can store one point under two keys, and a hold may name either of them. */
@@ -98,9 +112,12 @@ function withEvents(previous: PreviousPoint, next: NextPointFacts): EarlierPoint
     entries.push(newEntry(origin, next));
   const isDamaged = next.events.some(({ reason }) => reason === Reason.BACKUP_DAMAGED);
   const lastComplete = entries.slice(isDamaged ? 1 : 0).find((entry) => entry.isComplete);
-  return entries.map((entry, index) => {
+  return entries.map((known, index) => {
+    const isLast = index === 0 || known === lastComplete;
+    const { compactedRetentionMs = 0 } = next;
+    const entry = isLast && compactedRetentionMs > 0 ? { ...known, compactedRetentionMs } : known;
     const events = [
-      ...(index === 0 || entry === lastComplete ? next.events : []),
+      ...(isLast ? next.events : []),
       ...(entry.key === origin?.key ? [newEvent(Reason.RESTORE)] : []),
     ];
     if (events.length === 0) return entry;
@@ -124,5 +141,7 @@ function newEntry(point: PreviousPoint, next: NextPointFacts): EarlierPoint {
     retentionMs: Math.max(point.retentionMs, next.retentionMs),
     events: [],
     isExpiring: false,
+    requestedFor: point.requestedFor ?? "",
+    compactedRetentionMs: 0,
   };
 }

@@ -9,13 +9,18 @@ export const DAY_MS = 24 * HOUR_MS;
 const RECENT_POINTS = 24;
 /** Up to each age, the first point in each time slot is kept. */
 const STAGES = [
-  { ageMsMax: HOUR_MS, slotMs: 120_000 },
-  { ageMsMax: DAY_MS, slotMs: HOUR_MS },
-  { ageMsMax: Infinity, slotMs: DAY_MS },
+  { reason: "last hour", ageMsMax: HOUR_MS, slotMs: 120_000 },
+  { reason: "hourly", ageMsMax: DAY_MS, slotMs: HOUR_MS },
+  { reason: "daily", ageMsMax: Infinity, slotMs: DAY_MS },
 ];
 /** An event that recurs in a topic is routine, so only its first and its latest points are kept. */
 const FIRST_REPEATS = 48;
 const LATEST_REPEATS = 24;
+/** The latest requested points that are kept: this many of `backup now`, and as many of other commands. */
+export const REQUESTED_POINTS_MAX = 200;
+export const MANUAL_REQUEST = "backup now";
+/** With the default interval, this covers two days in which a compaction follows every point. */
+export const COMPACTED_POINTS_MAX = 1200;
 const NEVER_ROUTINE: ReadonlySet<string> = new Set([Reason.TOPIC_DELETED, Reason.RESTORE]);
 /**
  * Records are deleted some time after these events, so the next point may have further records that are about
@@ -27,33 +32,62 @@ const DELAYED: ReadonlySet<string> = new Set([
   Reason.BACKUP_DAMAGED,
 ]);
 
-/** Returns the entries to keep. `entries` must be sorted newest first. */
-export function thinOut(entries: readonly EarlierPoint[], historyMs: number): Set<EarlierPoint> {
+/** Returns the entries to keep, each with its reasons. `entries` must be sorted newest first. */
+export function thinOut(
+  entries: readonly EarlierPoint[],
+  historyMs: number,
+): Map<EarlierPoint, string[]> {
   const beforeEvents = lastBeforeEvents(entries);
   const followsDelayedEvent = (index: number): boolean =>
     entries[index + 1]?.events.some(({ reason }) => DELAYED.has(reason)) === true &&
     beforeEvents.has(entries[index + 1]!);
   // The age of a point with events may count from a later time, so it does not represent a slot.
   const regular = entries.filter((entry) => !beforeEvents.has(entry) && !entry.isExpiring);
-  return new Set([
-    ...beforeEvents,
-    ...entries.filter(
-      (entry, index) =>
-        index < RECENT_POINTS || entry.lossFoundMs >= 0 || followsDelayedEvent(index),
-    ),
-    ...firstOfSlots(regular, historyMs),
-    ...firstOfSlots(
-      regular.filter(({ isComplete }) => isComplete),
-      historyMs,
-    ),
-  ]);
+  const complete = regular.filter(({ isComplete }) => isComplete);
+  const reasons = new Map<EarlierPoint, string[]>();
+  const keep = (reason: string, kept: readonly EarlierPoint[]): void => {
+    for (const entry of new Set(kept)) reasons.set(entry, [...(reasons.get(entry) ?? []), reason]);
+  };
+  for (const entry of latestRequested(entries)) keep(requestReason(entry.requestedFor), [entry]);
+  keep("before an event", [...beforeEvents, ...entries.filter((entry) => entry.lossFoundMs >= 0)]);
+  keep(
+    "after an event",
+    entries.filter((_, index) => followsDelayedEvent(index)),
+  );
+  keep("before a compaction", lastBeforeCompactions(entries, historyMs));
+  keep("recent", entries.slice(0, RECENT_POINTS));
+  for (const { reason, ageMsMax, slotMs } of STAGES) {
+    const first = [...firstOfSlots(regular, slotMs), ...firstOfSlots(complete, slotMs)];
+    keep(
+      reason,
+      first.filter(({ replacedAtMs }) => historyMs - replacedAtMs < ageMsMax),
+    );
+  }
+  return reasons;
 }
 
-function firstOfSlots(entries: readonly EarlierPoint[], historyMs: number): EarlierPoint[] {
-  return STAGES.flatMap(({ ageMsMax, slotMs }) => {
-    const slots = new Map(entries.map((entry) => [Math.floor(entry.replacedAtMs / slotMs), entry]));
-    return [...slots.values()].filter(({ replacedAtMs }) => historyMs - replacedAtMs < ageMsMax);
-  });
+export function requestReason(requestedFor: string): string {
+  return `requested by ${requestedFor}`;
+}
+
+/** A script that resets groups or deletes topics must not displace the points that an operator has made. */
+function latestRequested(entries: readonly EarlierPoint[]): EarlierPoint[] {
+  const requested = entries.filter(({ requestedFor }) => requestedFor !== "");
+  const series = Map.groupBy(requested, ({ requestedFor }) => requestedFor === MANUAL_REQUEST);
+  return [...series.values()].flatMap((members) => members.slice(0, REQUESTED_POINTS_MAX));
+}
+
+function lastBeforeCompactions(
+  entries: readonly EarlierPoint[],
+  historyMs: number,
+): EarlierPoint[] {
+  return entries
+    .filter((entry) => historyMs - entry.replacedAtMs < entry.compactedRetentionMs)
+    .slice(0, COMPACTED_POINTS_MAX);
+}
+
+function firstOfSlots(entries: readonly EarlierPoint[], slotMs: number): Iterable<EarlierPoint> {
+  return new Map(entries.map((entry) => [Math.floor(entry.replacedAtMs / slotMs), entry])).values();
 }
 
 /**

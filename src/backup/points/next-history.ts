@@ -15,6 +15,10 @@ export interface HistoryPlan {
   readonly claim: ClaimName;
   readonly periodMs: number;
   readonly retentionMs: number;
+  /** The command that asked for the point. */
+  readonly requestedFor?: string | undefined;
+  /** Set if compaction has removed records since the previous point: how long that point stays. */
+  readonly compactedRetentionMs?: number | undefined;
   /** The holds, which must have been listed after the newest point was read. */
   readonly holds: readonly Hold[];
   /** Set for the point that completes an erasure: the points that it drops. */

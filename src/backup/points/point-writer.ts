@@ -81,6 +81,7 @@ export async function writePoint(
     areTransactionsWhole,
     stale,
     forgottenTopicIds: [],
+    requestedFor: plan.requestedFor ?? "",
     logDefaults: plan.logDefaults,
     protection: plan.protection === undefined ? "" : JSON.stringify(plan.protection),
     metadataOffset: cut.image.provenance.offset,

@@ -6,6 +6,7 @@ import {
 } from "../../backup/history/described-points.ts";
 import { notInBackup } from "../../backup/history/history.ts";
 import { checkHoldName, holdPoint, releaseHold } from "../../backup/history/holds.ts";
+import { MANUAL_REQUEST, requestReason } from "../../backup/history/thinning.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
@@ -14,6 +15,8 @@ import type { BackupContext } from "./backup-context.ts";
 import { Erasure } from "./erasure.ts";
 import type { PointMaker } from "./point-maker.ts";
 import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
+
+const REASON_LENGTH_MAX = 100;
 
 /** Serves the requests of clients about the backup. They are authorized before they get here. */
 export class BackupRequests {
@@ -81,12 +84,17 @@ export class BackupRequests {
     return { bucket: store.url, intervalMs: 2 * periodMs, retentionMs, points };
   }
 
-  async #makePoint({ isDryRun }: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
+  async #makePoint(
+    { isDryRun, reason }: BackupRequest,
+    signal: AbortSignal,
+  ): Promise<BackupAnswer> {
     const { store, retentionMs: remainingMs } = this.#context;
     if (isDryRun) return { bucket: store.url };
-    const { point } = await this.#maker.makeComplete({ signal });
+    const requestedFor = reason.slice(0, REASON_LENGTH_MAX) || MANUAL_REQUEST;
+    const { point } = await this.#maker.makeComplete({ signal, requestedFor });
+    const reasons = [requestReason(requestedFor)];
     const state = { isComplete: true, isExpiring: false, remainingMs, events: [], holds: [] };
-    return { points: [{ ...state, name: pointName(point), timeMs: point.timeMs }] };
+    return { points: [{ ...state, reasons, name: pointName(point), timeMs: point.timeMs }] };
   }
 
   async #hold(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {

@@ -32,6 +32,8 @@ export interface PointMakerOptions {
 }
 
 interface PointOptions extends Pick<CutOptions, "allowsStale" | "signal"> {
+  /** The command that asked for the point, which is then not thinned out. */
+  readonly requestedFor?: string;
   /** Packs that the point must not use. */
   readonly avoidedPacks?: readonly string[];
   /** Set for the point that completes an erasure: the points that it drops. */
@@ -153,6 +155,7 @@ export class PointMaker {
     allowsStale,
     signal,
     avoidedPacks = [],
+    requestedFor,
     forgottenKeys,
   }: PointOptions): Promise<StoredPoint> {
     const { store, periodMs, retentionMs } = this.#context;
@@ -162,7 +165,7 @@ export class PointMaker {
     return new CutCoordinator(this.#context, { plan, allowsStale, send, signal }).run(
       async (cut) => {
         const holds = await listHolds(store, { signal });
-        const history = { periodMs, retentionMs, holds, forgottenKeys };
+        const history = { periodMs, retentionMs, holds, requestedFor, forgottenKeys };
         const stored = await writePoint(this.#context, { ...plan, ...history }, cut, signal);
         const kept = new Set(keptKeys(stored));
         this.#obsoleteHolds = holds.filter(({ pointKey }) => !kept.has(pointKey));
