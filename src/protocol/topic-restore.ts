@@ -1,4 +1,5 @@
 /** The parts of `BackupRequest`, `BackupResponse` and `BucketReport` about restores of topics. */
+import { restoreDifference } from "./restore-difference.ts";
 import { array, bool, int32, int64, string, struct, uuid, type ValueOf } from "./schema.ts";
 
 export const restoreChoice = struct("RestoreChoice", {
@@ -25,7 +26,7 @@ export const topicRestorePlan = struct("TopicRestorePlan", {
   partitions: int32("0+"),
   replicas: int32("0+"),
   settings: array("0+", setting),
-  /** The saved values of the settings that suspend retention; null if the topic had none. */
+  /** The saved values of the settings that suspend cleanup; null if the topic had none. */
   suspended: array("0+", setting),
   offsets: int64("0+"),
   sizeBytes: int64("0+"),
@@ -33,6 +34,7 @@ export const topicRestorePlan = struct("TopicRestorePlan", {
   warnings: array("0+", "string"),
   /** The same restore has begun already, so the client only waits for it. */
   isUnderWay: bool("0+"),
+  differences: array("0+", restoreDifference, { tag: 0, taggedVersions: "0+" }),
 });
 export type TopicRestorePlan = ValueOf<typeof topicRestorePlan>;
 

@@ -7,6 +7,8 @@ import { restoredSettings } from "./restored-settings.ts";
 const TIERED = "remote.storage.enable=true";
 const LOCAL = "remote.storage.enable=false";
 const OFF = "retention.ms=-1 retention.bytes=-1";
+const NEVER = 2n ** 63n - 1n;
+const UNCOMPACTED = `cleanup.policy=compact min.compaction.lag.ms=${NEVER} max.compaction.lag.ms=${NEVER}`;
 const NO_COPY = `${TIERED} remote.log.copy.disable=true`;
 
 const parse = (text: string): Map<string, string> =>
@@ -33,8 +35,14 @@ const rows: [
     `${LOCAL} ${OFF}`,
     "",
   ],
-  ["delete", "cleanup.policy=compact", true, "cleanup.policy=compact", ""],
-  ["delete", "", true, "cleanup.policy=compact", ""],
+  [
+    "delete",
+    "cleanup.policy=compact max.compaction.lag.ms=5",
+    true,
+    UNCOMPACTED,
+    "min.compaction.lag.ms=null max.compaction.lag.ms=5",
+  ],
+  ["delete", "", true, UNCOMPACTED, "min.compaction.lag.ms=null max.compaction.lag.ms=null"],
   ["compact", OFF, false, `cleanup.policy=delete ${LOCAL} ${OFF}`, ""],
   ["delete", `${TIERED} ${OFF}`, false, `${TIERED} ${OFF}`, ""],
   [
@@ -60,7 +68,10 @@ for (const [policy, saved, wasCompacted, restored, suspended] of rows) {
     const result = restoredSettings(config, parse(saved), wasCompacted);
     assert.deepEqual(result.settings, parse(restored));
     assert.equal(
-      result.suspended.map(({ name, value }) => `${name}=${value}`).join(" "),
+      result.suspended
+        .filter(({ value, wanted }) => value !== wanted)
+        .map(({ name, wanted }) => `${name}=${wanted}`)
+        .join(" "),
       suspended,
     );
     assert.equal(validateTopicConfig(config, result.settings), undefined);

@@ -6,16 +6,16 @@ import {
   type TopicOverrides,
 } from "../../config/log-config.ts";
 import { topicSettingsByName } from "../../config/settings/topic-settings.ts";
+import { suspendCleanup } from "../../config/suspended-cleanup.ts";
+import type { SuspendedSetting } from "../../core/restored-topic.ts";
 
 export interface RestoredSettings {
   readonly settings: TopicOverrides;
-  /** The saved values of the settings that were changed to suspend retention; null if unset. */
-  readonly suspended: readonly { readonly name: string; readonly value: string | null }[];
+  readonly suspended: readonly SuspendedSetting[];
 }
 
 /**
- * A restored topic has its saved settings, except that retention is off. Its records are older than they were
- * at the point, so retention could delete them as soon as they are restored.
+ * A restored topic has its saved settings, except that its cleanup is suspended.
  * @param wasCompacted is `undefined` if the point does not tell
  */
 export function restoredSettings(
@@ -35,20 +35,7 @@ export function restoredSettings(
   const config = logConfigOf(broker, settings);
   // Without this setting the controller would tier the new topic by default.
   if (!isTiered(saved) && !config.compact) settings.set(REMOTE_STORAGE_ENABLE, "false");
-  const changes = new Map<string, string>();
-  const limits = [
-    ["retention.ms", config.retentionMs, config.localRetentionMs],
-    ["retention.bytes", config.retentionBytes, config.localRetentionBytes],
-  ] as const;
-  for (const [name, total, local] of config.delete ? limits : []) {
-    // Other brokers may have other defaults, so even an unlimited default is replaced.
-    changes.set(name, "-1");
-    // Local retention defaults to the total retention, so keep its old value, or the disks would fill up.
-    if (config.tiered && total !== -1 && local === total)
-      changes.set(`local.${name}`, config.remoteLogCopyDisable ? "-2" : String(local));
-  }
-  const suspended = [...changes]
-    .filter(([name, value]) => saved.get(name) !== value)
-    .map(([name]) => ({ name, value: saved.get(name) ?? null }));
-  return { settings: new Map([...settings, ...changes]), suspended };
+  const suspended = suspendCleanup(config, settings);
+  for (const { name, value } of suspended) settings.set(name, value);
+  return { settings, suspended };
 }

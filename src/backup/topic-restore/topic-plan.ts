@@ -3,10 +3,9 @@ import { invalidTopicName } from "../../controller/rules/topic-names.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { largest } from "../../core/lists.ts";
 import { countText } from "../../core/quantity-text.ts";
-import { ConfigResourceType, type MetadataImage, type TopicImage } from "../../metadata/image.ts";
+import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import {
   formatRestoreOrder,
-  RESTORE_SETTING,
   restoreOrderOf,
   type RestoreOrder,
 } from "../../metadata/restore-order.ts";
@@ -17,8 +16,8 @@ import { DATA_PREFIX } from "../format/keys.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
 import { listHistory, type HistoryPoint } from "../history/history.ts";
 import { isClusterTopic } from "./deleted-topics.ts";
+import { planNewTopic } from "./new-topic.ts";
 import { choosePoint, type ChosenPoint } from "./point-choice.ts";
-import { restoredSettings } from "./restored-settings.ts";
 import { readSavedOffsets } from "./saved-offsets.ts";
 import { readImage, savedBytes, SavedPoint, type BucketReader } from "./saved-point.ts";
 
@@ -58,29 +57,12 @@ export async function planTopicRestore(
       "Wait for that restore, or cancel it by deleting the topic.",
     );
   await checkObjects(context.store, topic, partitions);
-  const { settings, suspended } = restoredSettings(
-    context.config,
-    saved.image.configsOf(ConfigResourceType.TOPIC, topic.name),
-    wasCompacted(partitions),
-  );
-  const savedReplicas = largest(
-    topic.partitions.map(
-      ({ replicas, removingReplicas }) => replicas.length - removingReplicas.length,
-    ),
-    1,
-  );
-  const replicas = Math.min(savedReplicas, current.brokers.size);
-  const fewerReplicas = `The topic had ${savedReplicas} replicas, but the cluster has only ${countText(replicas, "broker")}.`;
+  const created = await planNewTopic(context, { current, saved, topic, choice, order });
   const plan = {
+    ...created,
     point: point.name,
     timeMs: point.timeMs,
     partitions: partitions.length,
-    replicas,
-    settings: Array.from(
-      new Map(settings).set(RESTORE_SETTING, formatRestoreOrder(order)),
-      ([name, value]) => ({ name, value }),
-    ),
-    suspended,
     offsets: partitions.reduce(
       (sum, { logStartOffset, endOffset }) => sum + endOffset - logStartOffset,
       0,
@@ -89,7 +71,8 @@ export async function planTopicRestore(
     groups: choice.withGroups
       ? [...(await readSavedOffsets(context, saved, topic)).keys()].sort()
       : [],
-    warnings: replicas < savedReplicas ? [...warnings, fewerReplicas] : warnings,
+    warnings: [...warnings, ...created.warnings],
+    differences: [...created.differences],
     isUnderWay: running !== undefined,
   };
   return { plan, order };
@@ -109,12 +92,6 @@ async function findPoint(
     choice,
     async (candidate) => (await readImage(context, candidate)).topic(choice.topic)?.id,
   );
-}
-
-/** Returns `undefined` for points of older versions, which do not store the effective cleanup policy. */
-function wasCompacted(partitions: readonly PartitionBackup[]): boolean | undefined {
-  const known = partitions.find(({ cleanup }) => cleanup.expiryOffset >= 0);
-  return known && known.cleanup.compactionLagMs >= 0;
 }
 
 function checkNames(

@@ -8,7 +8,9 @@ import {
 import { describeGroupConfig } from "../../config/group-config.ts";
 import { describeTopicConfig } from "../../config/topic-config.ts";
 import { ALL_APPLIED_ACLS, APPLIED_ACLS_PREFIX } from "../../core/applied-acls-setting.ts";
+import { ALL_NOTES, CLEANUP_NOTE, formatSuspended } from "../../core/restored-topic.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
+import { storedNotes, suspendedOf } from "../../metadata/topic-notes.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   describeConfigsRequest,
@@ -121,7 +123,11 @@ function describeAppliedAcls(broker: Parts, { names }: DescribeOptions): ConfigD
   if (names?.has(ALL_APPLIED_ACLS) !== true) return [];
   const defaults = broker.metadata.image.configsOf(ConfigResourceType.BROKER, "");
   const records = [...defaults].filter(([name]) => name.startsWith(APPLIED_ACLS_PREFIX));
-  return [[ALL_APPLIED_ACLS, ""] as const, ...records].map(([name, value]) => ({
+  return [[ALL_APPLIED_ACLS, ""] as const, ...records].map(describeRecord);
+}
+
+function describeRecord([name, value]: readonly [string, string]): ConfigDescription {
+  return {
     name,
     value,
     readOnly: true,
@@ -130,7 +136,7 @@ function describeAppliedAcls(broker: Parts, { names }: DescribeOptions): ConfigD
     synonyms: [],
     configType: ConfigType.string,
     documentation: null,
-  }));
+  };
 }
 
 function describeTopic(
@@ -144,12 +150,18 @@ function describeTopic(
       message: `invalid topic name "${name}"`,
     };
   }
-  if (broker.metadata.image.topic(name) === undefined) {
+  const { image } = broker.metadata;
+  const topic = image.topic(name);
+  if (topic === undefined) {
     const errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     return { errorCode, message: `topic ${name} does not exist` };
   }
-  const overrides = broker.metadata.image.configsOf(ConfigResourceType.TOPIC, name);
-  return describeTopicConfig(broker.config, overrides, options);
+  const overrides = image.configsOf(ConfigResourceType.TOPIC, name);
+  const settings = describeTopicConfig(broker.config, overrides, options);
+  if (options.names?.has(ALL_NOTES) !== true) return settings;
+  const notes = new Map(storedNotes(image, topic.id));
+  notes.set(CLEANUP_NOTE, formatSuspended(suspendedOf(image, topic)));
+  return [...settings, ...Array.from(notes, describeRecord)];
 }
 
 /** A broker knows its own settings only. */

@@ -1,7 +1,9 @@
 import { REMOTE_STORAGE_ENABLE } from "../../config/log-config.ts";
 import { isTieredByDefault } from "../../config/tiering/tiered-topic-config.ts";
 import { describeTopicConfig } from "../../config/topic-config.ts";
+import { NOTE_PREFIX } from "../../core/restored-topic.ts";
 import { parseRestoreOrder, RESTORE_SETTING } from "../../metadata/restore-order.ts";
+import { noteRecord } from "../../metadata/topic-notes.ts";
 import { randomUuid } from "../../platform/random.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -153,7 +155,14 @@ function* createTopic(
   effectiveConfigs: EffectiveConfigs,
   quota: MutationQuota | undefined,
 ): Generator<undefined, CreatedTopic | ApiError, undefined> {
-  const configs = createdConfigs(state, topic);
+  const order = parseRestoreOrder(textsOf(topic.configs).get(RESTORE_SETTING));
+  const notes = topic.configs.filter(
+    ({ name }) => order !== undefined && name.startsWith(NOTE_PREFIX),
+  );
+  const configs = createdConfigs(state, {
+    ...topic,
+    configs: topic.configs.filter((config) => !notes.includes(config)),
+  });
   if ("code" in configs) return configs;
   const assigned = assign(state, topic);
   if (!assigned.ok) return assigned.error;
@@ -163,9 +172,9 @@ function* createTopic(
   const records: ClusterRecord[] = [
     { kind: "TopicRecord", version: 0, value: { name: topic.name, topicId: id } },
     ...configs.records,
+    ...notes.map(({ name, value }) => noteRecord(id, name, value)),
   ];
   const metadataVersion = metadataVersionOf(state.image);
-  const order = parseRestoreOrder(textsOf(topic.configs).get(RESTORE_SETTING));
   for (const [index, partition] of newPartitions(state.image, assigned.assignments).entries()) {
     const created = order === undefined ? partition : partitionToRestore(partition, order);
     records.push(partitionRecord(id, index, created, metadataVersion));

@@ -18,6 +18,7 @@ import {
 import { quotaExceeded, type MutationQuota } from "../rules/mutation-quota.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 import { refusedDeletion } from "../rules/remote-log-metadata.ts";
+import { removalRecords } from "../rules/topic-notes.ts";
 
 type TopicResult = DeleteTopicsResponse["responses"][number];
 
@@ -101,7 +102,7 @@ export function decideDeleteTopics(
       responses.push(result(name, topicId, refused));
       continue;
     }
-    records.push({ kind: "RemoveTopicRecord", version: 0, value: { topicId } });
+    records.push(...removalRecords(state.image, topicId));
     responses.push(result(name, topicId, noError));
   }
   return { records, reply: { throttleTimeMs: quota?.throttleTimeMs ?? 0, responses } };

@@ -1,6 +1,7 @@
 import { listDefault } from "../../config/broker-changes.ts";
 import { withTieringKept } from "../../config/tiering/tiered-topic-config.ts";
 import { changeWithoutEffect, type ChangedResource } from "../../config/without-effect.ts";
+import { NOTE_PREFIX } from "../../core/restored-topic.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -14,6 +15,7 @@ import {
   type ConfigResource,
 } from "./config-rules.ts";
 import { apiError, noError, type ApiError, type ControllerState } from "./decision.ts";
+import { resumedRecords } from "./topic-notes.ts";
 import { refusedDuringRestore, withoutRestoreOrder } from "./topic-restore.ts";
 
 /** Operations on a setting (`AlterConfigOp.OpType`). */
@@ -58,6 +60,8 @@ export function changeConfigs(
       records.push(configRecord(resource, change.name, target));
     }
   }
+  const named = new Set(changes.map(({ name }) => name));
+  records.push(...resumedRecords(state.image, resource, (name) => named.has(name)));
   return judged(state, resource, values, records, isNew);
 }
 
@@ -96,10 +100,14 @@ export function replaceConfigs(
     }
   }
   for (const name of before.keys()) {
-    if (wanted.has(name)) continue;
+    // A client cannot see the notes of restored topics, so it does not mean to remove them.
+    if (wanted.has(name) || name.startsWith(NOTE_PREFIX)) continue;
     refused ??= refusedMinInsyncReplicas(state, resource, name, null);
     records.push(configRecord(resource, name, null));
   }
+  records.push(
+    ...resumedRecords(state.image, resource, (name) => wanted.get(name) !== before.get(name)),
+  );
   const outcome = judged(state, resource, wanted, records, false);
   const isSound = outcome.error.code === ErrorCode.NONE;
   return isSound && refused !== undefined ? { error: refused, records: [] } : outcome;

@@ -33,7 +33,8 @@ export function run(
   const choice = { topic, target, point, timeMs, withGroups: options.groups };
   return withCluster(terminal, options, async (cluster) => {
     const plan = await planRestore(cluster, choice);
-    for (const warning of plan.warnings) warn(terminal, warning);
+    const messages = plan.differences.map(({ message }) => message);
+    for (const warning of new Set([...plan.warnings, ...messages])) warn(terminal, warning);
     const exitCode = await carryOut(terminal, options, {
       changes: [
         {
