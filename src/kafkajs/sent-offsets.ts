@@ -5,7 +5,10 @@ export interface SentOffsetsListener {
   readonly groupId: string;
   /** Adds the topic ids and leader epochs with which the consumer has read these offsets, and leaves out those of deleted topics. */
   withTopicIds(offsets: readonly OffsetToCommit[]): readonly OffsetToCommit[];
+  /** Sends offsets while the consumer renews none. */
+  betweenRenewals(send: () => Promise<void>): Promise<void>;
   onSent(offsets: readonly OffsetToCommit[]): void;
+  onCommitted(offsets: readonly OffsetToCommit[]): void;
 }
 
 /**
@@ -25,8 +28,21 @@ export class SentOffsets {
     return this.#of(groupId).reduce((bound, listener) => listener.withTopicIds(bound), offsets);
   }
 
-  publish(groupId: string, offsets: readonly OffsetToCommit[]): void {
+  /** Sends the offsets of a transaction with `request`. Resolves with the function to call when the transaction is committed. */
+  async send(
+    groupId: string,
+    offsets: readonly OffsetToCommit[],
+    request: () => Promise<void>,
+  ): Promise<() => void> {
+    const locked = this.#of(groupId).reduce(
+      (send, listener) => () => listener.betweenRenewals(send),
+      request,
+    );
+    await locked();
     for (const listener of this.#of(groupId)) listener.onSent(offsets);
+    return () => {
+      for (const listener of this.#of(groupId)) listener.onCommitted(offsets);
+    };
   }
 
   #of(groupId: string): SentOffsetsListener[] {

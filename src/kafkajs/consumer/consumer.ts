@@ -198,7 +198,9 @@ class ConsumerLife {
     this.#ignoreSentOffsets = this.#context.sentOffsets.subscribe({
       groupId: this.settings.groupId,
       withTopicIds: (offsets) => this.current?.ledger?.identify(offsets) ?? offsets,
-      onSent: (offsets) => this.current?.ledger?.queue.storedByTransaction(offsets),
+      betweenRenewals: (send) => this.current?.ledger?.queue.lock.send(send) ?? send(),
+      onSent: (offsets) => this.current?.ledger?.sentInTransaction(offsets),
+      onCommitted: (offsets) => this.current?.ledger?.queue.storedByTransaction(offsets),
     });
     return this.current.start();
   }

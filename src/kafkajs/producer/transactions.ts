@@ -104,7 +104,8 @@ class OpenTransaction {
   readonly #pending = new PendingCalls();
   /** The producer's count of written records, less those of this transaction. */
   #recordsBefore: number;
-  #hasOffsets = false;
+  /** One function for each `sendOffsets`, which tells the consumers of the commit. */
+  readonly #offsetListeners: (() => void)[] = [];
   #hasCalls = false;
   #state: "open" | "ending" | "ended" = "open";
   /** The error of the first call that failed. */
@@ -140,7 +141,10 @@ class OpenTransaction {
       send: (record) => this.#add(() => this.#send(batchOf(record))),
       sendBatch: (batch) => this.#add(() => this.#send(batch)),
       sendOffsets: (offsets) => this.#add(() => this.#sendOffsets(offsets)),
-      commit: () => this.#end(() => this.#commit()),
+      commit: async () => {
+        await this.#end(() => this.#commit());
+        for (const onCommitted of this.#offsetListeners) onCommitted();
+      },
       abort: () => this.#end(() => this.#transaction.abort()),
       isActive: () => this.#state === "open" && this.isOngoing,
     };
@@ -201,11 +205,11 @@ class OpenTransaction {
     const offsets = this.#host.sentOffsets.withTopicIds(group, offsetsOf(argument));
     // kafkajs's API does not name the member, so the coordinator cannot check its generation.
     const metadata = { group, memberId: "", generationId: -1, instanceId: null };
-    await this.#inSession((session) =>
-      session.run(() => this.#transaction.commitOffsets({ metadata, offsets })),
+    const request = (): Promise<void> => this.#transaction.commitOffsets({ metadata, offsets });
+    const onCommitted = await this.#inSession((session) =>
+      session.run(() => this.#host.sentOffsets.send(group, offsets, request)),
     );
-    this.#hasOffsets ||= offsets.length > 0;
-    this.#host.sentOffsets.publish(group, offsets);
+    if (offsets.length > 0) this.#offsetListeners.push(onCommitted);
   }
 
   /** Takes no more calls, and waits for the earlier ones. After a failed commit the program can still abort. */
@@ -238,7 +242,9 @@ class OpenTransaction {
       throw new KafkaJSNonRetriableError(message, this.#loss);
     }
     // The coordinator may not know a transaction whose records were all refused, and would then refuse its commit.
-    const isEmpty = !this.#hasOffsets && this.#producer.metrics.recordsSent === this.#recordsBefore;
+    const isEmpty =
+      this.#offsetListeners.length === 0 &&
+      this.#producer.metrics.recordsSent === this.#recordsBefore;
     await (isEmpty ? this.#transaction.abort() : this.#transaction.commit());
     this.#host.logger.error(
       `A transaction was committed although one of its calls failed: ${reason}`,

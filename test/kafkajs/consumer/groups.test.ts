@@ -294,3 +294,24 @@ for (const offset of ["its start", "a marker", "a processed record"]) {
     assert.deepEqual(events, crashes ? ["CRASH"] : []);
   });
 }
+
+test("the offset of an aborted transaction does not replace the start of a partition", async () => {
+  await using scene = await startScene(2);
+  const kafka = scene.kafka("program");
+  const consumer = kafka.consumer({ groupId: GROUP });
+  const producer = kafka.producer({ transactionalId: "t" });
+  await consumer.subscribe({ topic: TOPIC });
+  await consumer.run({ autoCommit: false, eachMessage: handler(() => undefined) });
+  await scene.pass(1_000);
+  for (const [partition, end] of (["abort", "commit"] as const).entries()) {
+    await scene.produce(1, partition);
+    await scene.pass(1_000);
+    const transaction = await producer.transaction();
+    const topics = [{ topic: TOPIC, partitions: [{ partition, offset: "1" }] }];
+    await transaction.sendOffsets({ consumerGroupId: GROUP, topics });
+    await transaction[end]();
+  }
+  await scene.pass(1_000);
+  await Promise.all([consumer.disconnect(), producer.disconnect()]);
+  assert.deepEqual(await scene.committed(), [0, 1]);
+});
