@@ -5,7 +5,7 @@ import {
 } from "../../client/producer/transactional-producer.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Client, ClientOwner } from "../connection/client-owner.ts";
-import { pauseMs } from "../connection/retry.ts";
+import { pauseMs, retrying } from "../connection/retry.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";
 import { protocolError, translateError } from "../errors/translate.ts";
 import { numberOr } from "../number-option.ts";
@@ -50,9 +50,22 @@ export class Session {
   /** Writes the messages of a call, with the engine of a transaction or with that of its `acks`. */
   async send(call: SendCall, engine?: Engine): Promise<RecordMetadata[]> {
     const results = await this.run(() =>
-      this.#writer.write(call, engine ?? this.engines.for(call.acks)),
+      this.#writer.write(this.#withCodecRetries(call), engine ?? this.engines.for(call.acks)),
     );
     return call.acks === 0 ? [] : results;
+  }
+
+  /** As in kafkajs, a registered codec is called again if it marks its error as retriable. */
+  #withCodecRetries(call: SendCall): SendCall {
+    const once = call.settings.encode;
+    if (once === undefined) return call;
+    const options = {
+      retry: this.#owner.retry,
+      platform: this.client.cluster.platform,
+      isRetriable: (error: Error) => Boolean(Reflect.get(error, "retriable")),
+    };
+    const encode: typeof once = (records, batch) => retrying(options, () => once(records, batch));
+    return { ...call, settings: { ...call.settings, encode } };
   }
 
   /** Runs a call that {@link close} waits for. Logs and translates an error of Moldau's client. */

@@ -68,9 +68,12 @@ const programs: Record<string, (scene: Scene) => Promise<unknown>> = {
     const original = codecs[4];
     using _ = { [Symbol.dispose]: () => void (codecs[4] = original) };
     let failures = 1;
+    let calls = 0;
     codecs[4] = () => ({
       compress: ({ buffer }: { buffer: Buffer }) =>
-        compress("zstd", swap(buffer, "secret", "hidden")),
+        ++calls === 2
+          ? Promise.reject(Object.assign(new Error("the key is being loaded"), { retriable: true }))
+          : compress("zstd", swap(buffer, "secret", "hidden")),
       decompress: (bytes: Buffer) =>
         failures-- > 0
           ? Promise.reject(new Error("the key is unavailable"))
