@@ -17,6 +17,8 @@ function entry(key: string, fields: Partial<EarlierPoint> = {}): EarlierPoint {
     retentionMs: 0,
     events: [],
     isExpiring: false,
+    requestedFor: "",
+    compactedRetentionMs: 0,
     ...fields,
   };
 }
@@ -148,7 +150,7 @@ function survivors(
   const entries = Array.from({ length: 200 }, (_, index) =>
     entry(`${index}`, fieldsOf(index) || {}),
   );
-  return [...thinOut(entries, historyMs)]
+  return [...thinOut(entries, historyMs).keys()]
     .map(({ key }) => Number(key))
     .sort((a, b) => a - b)
     .slice(24);
@@ -168,6 +170,8 @@ const thinnings: [string, Parameters<typeof survivors>[0], number[]][] = [
   ["both points around a lowered retention", (at) => at === 90 && event("retention-lowered", "a"), [89, 90, 199]],
   ["both points around a gap", (at) => at === 90 && event("time-gap"), [89, 90, 199]],
   ["both points around a damaged part", (at) => at === 90 && event("backup-damaged", "a"), [89, 90, 199]],
+  ["every requested point", () => ({ requestedFor: "backup now" }), range(24, 200)],
+  ["the point before a compaction", (at) => at === 90 && { compactedRetentionMs: 1 }, [90, 199]],
   ["every point with lost records", () => ({ lossFoundMs: 0 }), range(24, 200)],
   ["every point before a deleted topic", () => event("topic-deleted", "a"), range(24, 200)],
   ["every point before a restore", () => event("restore"), range(24, 200)],
@@ -189,3 +193,26 @@ for (const [slotMs, ageMs] of [
     assert.deepEqual(survivors(inSecondSlot, slotMs + ageMs), [199]);
   });
 }
+
+test("the point before a compaction stays only for its own retention", () => {
+  assert.deepEqual(
+    survivors((at) => at === 90 && { compactedRetentionMs: 5 }, 5),
+    [199],
+  );
+});
+
+test("requested points are bounded, and other commands do not displace those of backup now", () => {
+  const entries = range(0, 300).map((at) =>
+    entry(`${at}`, { requestedFor: at === 250 ? "backup now" : `group reset ${at}` }),
+  );
+  const reasons = thinOut(entries, 0);
+  assert.deepEqual(
+    [199, 200, 250, 299].map((at) => reasons.get(entries[at]!)),
+    [
+      ["requested by group reset 199"],
+      undefined,
+      ["requested by backup now"],
+      ["last hour", "hourly", "daily"],
+    ],
+  );
+});

@@ -92,7 +92,7 @@ export class BackupRequests {
     if (isDryRun) return { bucket: store.url };
     const requestedFor = reason.slice(0, REASON_LENGTH_MAX) || MANUAL_REQUEST;
     const { point } = await this.#maker.makeComplete({ signal, requestedFor });
-    const reasons = [requestReason(requestedFor)];
+    const reasons = [requestReason(requestedFor), "newest"];
     const state = { isComplete: true, isExpiring: false, remainingMs, events: [], holds: [] };
     return { points: [{ ...state, reasons, name: pointName(point), timeMs: point.timeMs }] };
   }
