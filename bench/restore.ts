@@ -11,7 +11,7 @@ import { printConditions, printTable, saveTable, valueText } from "./report.ts";
 
 const SEGMENTS = [1000, 10_000];
 const SEGMENTS_PER_ROUND = 20;
-/** A topic restore syncs 12 times for each segment, which takes minutes on a slow disk. */
+/** A topic restore syncs three files for each segment, which takes minutes on a slow disk. */
 const COMMAND_TIMEOUT_MS = 3_600_000;
 
 /** A simulated broker writes the bucket, because a real one would spend minutes on syncs. */
@@ -64,12 +64,15 @@ async function measure(folder: string, segments: number): Promise<string[]> {
 }
 
 export async function measureRestore(args: string[]): Promise<void> {
-  const { values } = parseArgs({ args, options: { save: { type: "boolean", default: false } } });
+  const { values } = parseArgs({
+    args,
+    options: { save: { type: "boolean", default: false }, segments: { type: "string" } },
+  });
   printConditions("");
   const table = [
     ["segments", "restore, ms", "with start and first tiered read, ms", "`topic restore`, ms"],
   ];
-  for (const segments of SEGMENTS) {
+  for (const segments of values.segments?.split(",").map(Number) ?? SEGMENTS) {
     const scratch = scratchFolder();
     table.push(await measure(scratch.path, segments).finally(() => scratch.remove()));
     console.log(`# ${table.at(-1)!.join(" | ")}`);

@@ -6,17 +6,22 @@ import type { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue
 import { encodeManifest } from "../../tiering/objects/manifest.ts";
 import { objectKey } from "../../tiering/objects/object-keys.ts";
 import { readManifest } from "../../tiering/objects/segment-objects.ts";
+import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import { writeState, type TaskContext } from "../../tiering/tasks/task-context.ts";
-import type { TaskPool } from "../../tiering/tasks/task-pool.ts";
 import { damagedBackup } from "../format/framing.ts";
 import { checkedRecords } from "../verification/checked-objects.ts";
+import { TRANSFERS_MAX, type TransferPool } from "./transfer-pool.ts";
 
-/** Number of segments whose events are written together. After a failure all of them are copied again. */
-const SEGMENTS_PER_ROUND = 16;
+/** The events of a round are written together. After a crash all its segments are copied again. */
+const ROUND_SEGMENTS_MAX = 256;
+const ROUND_BYTES_MAX = 256 * 1024 * 1024;
+/** The events list the leader epochs of their segments, and must fit into one batch. */
+const ROUND_EPOCHS_MAX = 16_384;
+/** A round of large segments still fills the pool. */
+const ROUND_SEGMENTS_MIN = 8;
 
 export interface TransferContext extends TaskContext {
-  /** Limits the downloads of all restores on a broker. */
-  readonly transferPool: TaskPool;
+  readonly transferPool: TransferPool;
 }
 
 interface Transfer {
@@ -34,9 +39,8 @@ export async function transferSegments(
   catalogue: SegmentCatalogue,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let at = 0; at < segments.length; at += SEGMENTS_PER_ROUND) {
-    const transfers = segments
-      .slice(at, at + SEGMENTS_PER_ROUND)
+  for (const round of inRounds(segments)) {
+    const transfers = round
       .map((source): Transfer => ({ source, target: segmentIn(catalogue, source) }))
       .filter(({ target }) => catalogue.stateOf(target.id) !== SegmentState.COPY_FINISHED);
     const targets = transfers.map(({ target }) => target);
@@ -46,15 +50,59 @@ export async function transferSegments(
       unknown.map((segment) => ({ kind: "add", segment })),
       signal,
     );
-    const copies = transfers
-      .filter(({ source, target }) => source !== target)
-      .map((transfer) =>
-        context.transferPool.run(signal, () => copySegment(context, transfer, signal)),
-      );
-    await Promise.allSettled(copies);
-    await Promise.all(copies);
-    await writeState(context, targets, SegmentState.COPY_FINISHED, signal);
+    await copyRound(context, transfers, signal);
   }
+}
+
+function* inRounds(segments: readonly RemoteSegment[]): Generator<RemoteSegment[]> {
+  const round: RemoteSegment[] = [];
+  let [sizeBytes, epochs] = [0, 0];
+  for (const segment of segments) {
+    round.push(segment);
+    sizeBytes += segment.sizeBytes;
+    epochs += segment.leaderEpochs.length;
+    const isLarge = sizeBytes >= ROUND_BYTES_MAX && round.length >= ROUND_SEGMENTS_MIN;
+    if (!isLarge && round.length < ROUND_SEGMENTS_MAX && epochs < ROUND_EPOCHS_MAX) continue;
+    yield round.splice(0);
+    [sizeBytes, epochs] = [0, 0];
+  }
+  if (round.length > 0) yield round;
+}
+
+/**
+ * After a failure no further copy begins. The finished copies are recorded even then, or a round would never
+ * end on an unreliable bucket.
+ */
+async function copyRound(
+  context: TransferContext,
+  transfers: readonly Transfer[],
+  signal: AbortSignal,
+): Promise<void> {
+  const uncopied = new Set(transfers.filter(({ source, target }) => source !== target));
+  const waiting = uncopied.values();
+  let hasFailed = false;
+  const copy = async (transfer: Transfer): Promise<void> => {
+    if (hasFailed) return;
+    try {
+      await copySegment(context, transfer, signal);
+      uncopied.delete(transfer);
+    } catch (error) {
+      hasFailed = true;
+      throw error;
+    }
+  };
+  // Queue no more than the pool can run, so that other partitions get their turns.
+  const copies = Array.from({ length: TRANSFERS_MAX }, async () => {
+    for (const transfer of waiting)
+      await context.transferPool.run(transfer.source.sizeBytes, signal, () => copy(transfer));
+  });
+  await Promise.allSettled(copies);
+  checkRunning(signal);
+  const finished = transfers
+    .filter((transfer) => !uncopied.has(transfer))
+    .map(({ target }) => target);
+  await writeState(context, finished, SegmentState.COPY_FINISHED, signal);
+  await Promise.all(copies);
 }
 
 /** Every leader derives the same id, so an interrupted restore continues with the same objects. */

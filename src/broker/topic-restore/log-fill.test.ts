@@ -9,7 +9,7 @@ import { factsOf } from "../../storage/append.ts";
 import type { Log } from "../../storage/log.ts";
 import { encodeProducerSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import { batchOf, TOPIC_ID } from "../../storage/storage.fixture.ts";
-import { TaskPool } from "../../tiering/tasks/task-pool.ts";
+import { TransferPool } from "../../backup/topic-restore/transfer-pool.ts";
 import { contentOf, ReplicaHost, storedBatches } from "../partition/replica-host.fixture.ts";
 import { LogFill } from "./log-fill.ts";
 
@@ -55,7 +55,7 @@ function fill(
     ...changes,
   };
   const logFill = new LogFill(
-    { store, clock: host.clock, transferPool: new TaskPool(() => 1) },
+    { store, clock: host.clock, transferPool: new TransferPool() },
     log,
     saved,
     signal,

@@ -50,7 +50,9 @@ export class LogFill {
     if (resumeOffset > copyStartOffset) log.truncateTo(resumeOffset);
     else await this.#startEmpty();
     for (const copy of copies.slice(first))
-      await this.#context.transferPool.run(this.#signal, () => this.#appendCopy(copy));
+      await this.#context.transferPool.run(copy.sizeBytes, this.#signal, () =>
+        this.#appendCopy(copy),
+      );
   }
 
   /** Aborts the open transactions, whose coordinators will send no markers, and flushes the log. */

@@ -27,7 +27,7 @@ import { buildBatch } from "../../records/build.ts";
 import { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
 import type { SegmentEvent } from "../../tiering/catalogue/segment-event.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
-import { TaskPool } from "../../tiering/tasks/task-pool.ts";
+import { TransferPool } from "../../backup/topic-restore/transfer-pool.ts";
 import { PointCache } from "./point-cache.ts";
 import type { RestoreContext } from "./restore-context.ts";
 
@@ -77,7 +77,7 @@ export class RestoreScene {
       metadata: this.metadata,
       logger: { ...bucket.context.logger, info: (line: string) => this.infos.push(line) },
       points: new PointCache(bucket.context),
-      transferPool: new TaskPool(() => 1),
+      transferPool: new TransferPool(),
       confirmMetadata: () => this.confirmMetadata(),
       journal: {
         catalogueOf: () => this.catalogue,

@@ -2,6 +2,7 @@ import { parseNumberedKey, pointName } from "../../backup/format/keys.ts";
 import type { RecoveryPoint } from "../../backup/format/schemas.ts";
 import { listDeletedTopics } from "../../backup/topic-restore/deleted-topics.ts";
 import { planTopicRestore } from "../../backup/topic-restore/topic-plan.ts";
+import { TransferPool } from "../../backup/topic-restore/transfer-pool.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { restoreOrderOf } from "../../metadata/restore-order.ts";
 import type {
@@ -13,15 +14,12 @@ import type {
 } from "../../protocol/topic-restore.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
-import { TaskPool } from "../../tiering/tasks/task-pool.ts";
 import type { Partition } from "../partition/partition.ts";
 import { PartitionFills, RETRY_MS_MAX, type FillListener } from "./partition-fills.ts";
 import { PointCache } from "./point-cache.ts";
 import type { RestoreContext } from "./restore-context.ts";
 import { holdSource, RestoreSupervisor } from "./restore-supervisor.ts";
 
-/** Each transfer has up to 8 MiB in memory. */
-const TRANSFERS_MAX = 4;
 const FAILURE_LENGTH_MAX = 2000;
 
 export interface TopicRestoresOptions extends Omit<RestoreContext, "points" | "transferPool"> {
@@ -47,7 +45,7 @@ export class TopicRestores {
     this.#context = {
       ...options,
       points: new PointCache(options),
-      transferPool: new TaskPool(() => TRANSFERS_MAX),
+      transferPool: new TransferPool(),
     };
     this.#tasks = new TaskGroup(options, "restoring from the bucket");
     this.#fills = new PartitionFills(this.#context, this.#tasks, options.fillListener);

@@ -47,10 +47,11 @@ test("an unfinished restore is closed to clients, stays out of the backup, and c
     await cluster.pause(1000);
     heal();
     assert.match(await first, /the restore is delayed/);
+    assert.match(await first, /^Restoring copy: \d+ %, .+ of \S+ KiB$/m);
     assert.match(await second, /█+░+ \d\d % {2}\S+ KiB of/);
     assert.equal((await sending).offset, 1);
     assert.deepEqual((await reading).slice(0, records.length), records);
-    assert.equal(copied.size, 2, "finished segments must not be copied again");
+    assert.equal(copied.size, 1, "finished segments must not be copied again");
   }));
 
 test("a restore names a missing or damaged object, and finishes when it is put back", () =>

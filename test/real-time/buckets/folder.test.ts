@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { FolderLocation } from "../../../src/core/bucket-location.ts";
 import { Calls } from "../../../src/platform/node/buckets/calls.ts";
-import { UPLOADS } from "../../../src/platform/node/buckets/folder-files.ts";
+import { MARKER, UPLOADS } from "../../../src/platform/node/buckets/folder-files.ts";
 import { FolderThread, STEP_TIMEOUT_MS } from "../../../src/platform/node/buckets/folder-thread.ts";
 import { nodeObjectStores } from "../../../src/platform/node/buckets/object-stores.ts";
 import { listKeys, type ObjectStore } from "../../../src/platform/object-store.ts";
@@ -150,6 +150,47 @@ test("a volume that hangs takes one thread, and its calls fail until it answers"
   await clock.advance(1);
   await read();
   assert.equal(steps, 2);
+});
+
+test("waiting calls share a sync and its failure, but never a sync that has begun", async () => {
+  const clock = new SimClock();
+  const thread = new FolderThread(clock);
+  const volume = Promise.withResolvers<void>();
+  const synced: string[] = [];
+  const sync = (folder: string, signal?: AbortSignal): Promise<void> =>
+    new Calls().run("write", { signal }, (call) =>
+      thread.share(call, folder, async () => {
+        synced.push(folder);
+        await volume.promise;
+        if (folder === "broken") throw new Error("EIO");
+      }),
+    );
+  const begun = sync("a");
+  await clock.advance(1);
+  const first = new AbortController();
+  const outcomes = Promise.all([
+    begun,
+    assert.rejects(sync("a", first.signal), { kind: "aborted" }),
+    sync("a"),
+    sync("a"),
+    assert.rejects(sync("broken"), /EIO/),
+    assert.rejects(sync("broken"), /EIO/),
+  ]);
+  first.abort();
+  volume.resolve();
+  await outcomes;
+  assert.deepEqual(synced, ["a", "a", "broken"]);
+});
+
+test("an upload fails if its folder vanishes or loses its marker meanwhile", async (t) => {
+  for (const lost of ["", MARKER]) {
+    const { root, open } = newFolder(t);
+    const store = open();
+    await store.put("t/a", BYTES);
+    const read = async (): Promise<void> => rmSync(join(root, lost), { recursive: true });
+    await assert.rejects(store.put("t/b", { sizeBytes: 1, read }), { kind: "no-bucket" });
+    assert.ok(!existsSync(join(root, lost)));
+  }
 });
 
 test("a folder that may be new is created by its first upload, and only once", async (t) => {

@@ -6,7 +6,7 @@ import {
 } from "../../../client/admin/topic-restore.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
-import type { RunningRestore, TopicRestorePlan } from "../../../protocol/topic-restore.ts";
+import type { TopicRestorePlan } from "../../../protocol/topic-restore.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { parseInstant } from "../../parsing/log-position.ts";
 import type { Difference } from "../../shapes/change.ts";
@@ -14,7 +14,7 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { topicRestore } from "../../specs/topic.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import { drawProgress, progressBar } from "../../terminal/progress.ts";
+import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
@@ -93,6 +93,7 @@ async function showProgress(
   plan: TopicRestorePlan,
 ): Promise<void> {
   const draw = (text: string): void => drawProgress(terminal, text);
+  const report = progressReporter(terminal, `Restoring ${topic}`);
   const shownFailures = new Set([""]);
   draw("The brokers finish the restore even if you stop this command.\n");
   try {
@@ -102,20 +103,14 @@ async function showProgress(
         draw("");
         warn(terminal, `the restore is delayed: ${progress.failure}`);
       }
-      draw(formatProgress(progress));
+      const { restoredBytes, sizeBytes } = progress;
+      if (restoredBytes >= sizeBytes) report(1, "waiting for the replicas");
+      else
+        report(restoredBytes / sizeBytes, `${bytesText(restoredBytes)} of ${bytesText(sizeBytes)}`);
     });
   } finally {
     draw("");
   }
-}
-
-function formatProgress({ restoredBytes, sizeBytes }: RunningRestore): string {
-  const share = sizeBytes === 0 ? 1 : restoredBytes / sizeBytes;
-  const state =
-    share < 1
-      ? `${bytesText(restoredBytes)} of ${bytesText(sizeBytes)}`
-      : "waiting for the replicas";
-  return `${progressBar(share)}  ${state}`;
 }
 
 function warn(terminal: Terminal, text: string): void {

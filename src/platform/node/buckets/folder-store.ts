@@ -81,13 +81,16 @@ export class FolderStore implements ObjectStore {
     await this.#calls.run(`write ${path}`, options, async (call) => {
       let opening: Promise<FileHandle> | undefined;
       try {
-        const file = await this.#writes.run(call, () => (opening = this.#create(call, upload)));
+        await this.#writes.share(call, UPLOADS, () => this.#prepareUploads(call));
+        const file = await this.#writes.run(call, () => (opening = open(upload, "wx", FILE_MODE)));
         await this.#fill(call, file, sourceOf(content));
         await this.#writes.run(call, async () => {
           await file.datasync();
           await file.close();
-          await this.#publish(call, { upload, path });
         });
+        // A rename changes the folder of the uploads, which some file systems would write with each sync.
+        await this.#writes.run(call, () => this.#publish(call, { upload, path }));
+        await this.#writes.share(call, dirname(path), () => this.#syncFolders(call, path));
       } catch (thrown) {
         if (opening !== undefined) {
           this.#writes.cleanUp(async () => {
@@ -154,15 +157,14 @@ export class FolderStore implements ObjectStore {
     for (let folder = dirname(path); folder !== this.#root; folder = dirname(folder)) yield folder;
   }
 
-  async #create(call: Call, upload: string): Promise<FileHandle> {
+  async #prepareUploads(call: Call): Promise<void> {
     await this.#mount.prepare(call.what);
-    const uploads = dirname(upload);
+    const uploads = join(this.#root, UPLOADS);
     await mkdir(uploads, { recursive: true, mode: FOLDER_MODE });
     if (this.#clock.monotonicMs() - this.#sweptAtMs > UPLOAD_IDLE_MS_MAX) {
       this.#sweptAtMs = this.#clock.monotonicMs();
       await removeOlder(uploads, this.#clock.nowMs() - UPLOAD_IDLE_MS_MAX);
     }
-    return open(upload, "wx", FILE_MODE);
   }
 
   async #fill(call: Call, file: FileHandle, source: ObjectSource): Promise<void> {
@@ -182,18 +184,25 @@ export class FolderStore implements ObjectStore {
     { upload, path }: { readonly upload: string; readonly path: string },
   ): Promise<void> {
     for (let attempt = 1; ; attempt++) {
-      await this.#mount.check(call.what);
       try {
-        await mkdir(dirname(path), { recursive: true, mode: FOLDER_MODE });
-        await rename(upload, path);
-        break;
+        if (attempt > 1) await mkdir(dirname(path), { recursive: true, mode: FOLDER_MODE });
+        return await rename(upload, path);
       } catch (thrown) {
-        // Another process has deleted the last object of the folder, and the folder with it.
+        // The folder is new, or another process has deleted its last object, and the folder with it.
         if (codeOf(thrown) !== "ENOENT" || attempt === RENAME_ATTEMPTS_MAX) throw thrown;
       }
+      await this.#mount.check(call.what);
     }
-    // Another process may have made one of these folders without having synced it yet.
-    for (const folder of [...this.#foldersOf(path), this.#root]) await syncFolder(folder);
+  }
+
+  /**
+   * Syncs all folders above a file, because another process may have made one without having synced it yet.
+   * A folder is missing if the object has been deleted again, or if the volume is gone.
+   */
+  async #syncFolders(call: Call, path: string): Promise<void> {
+    for (const folder of [...this.#foldersOf(path), this.#root])
+      await unlessMissing(syncFolder(folder));
+    await this.#mount.check(call.what);
   }
 }
 

@@ -16,21 +16,50 @@ export class FolderThread {
   readonly #clock: Clock;
   readonly #turns = new Semaphore(1);
   readonly #calls = new Set<Call>();
+  /** The shared steps that have not begun, by their names. */
+  readonly #shared = new Map<string, Promise<void>>();
   #isHanging = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  async run<T>(call: Call, step: () => Promise<T>): Promise<T> {
-    if (this.#isHanging) throw hangError(call);
-    this.#calls.add(call);
-    const work = this.#turns.run(() => {
-      call.signal.throwIfAborted();
+  run<T>(call: Call, step: () => Promise<T>): Promise<T> {
+    return this.#await(call, () =>
+      this.#turns.run(() => {
+        call.signal.throwIfAborted();
+        return this.#watch(step);
+      }),
+    );
+  }
+
+  /**
+   * Runs a step once for all calls that ask for its name while it waits for its turn. No call joins a step
+   * that has begun, because a sync covers only the changes that were made before it.
+   */
+  share(call: Call, name: string, step: () => Promise<void>): Promise<void> {
+    return this.#await(call, () => {
+      const work = this.#shared.get(name) ?? this.#runShared(name, step);
+      this.#shared.set(name, work);
+      return work;
+    });
+  }
+
+  async #runShared(name: string, step: () => Promise<void>): Promise<void> {
+    // An idle thread must not begin the step before `share` has noted it.
+    await Promise.resolve();
+    await this.#turns.run(() => {
+      this.#shared.delete(name);
       return this.#watch(step);
     });
+  }
+
+  async #await<T>(call: Call, enqueue: () => Promise<T>): Promise<T> {
+    if (this.#isHanging) throw hangError(call);
+    this.#calls.add(call);
     try {
-      return await untilAborted(work, call.signal);
+      call.signal.throwIfAborted();
+      return await untilAborted(enqueue(), call.signal);
     } catch (thrown) {
       throw thrown instanceof ObjectStoreError ? thrown : fileError(call, thrown);
     } finally {
