@@ -30,6 +30,8 @@ export interface TopicChange extends Planned {
   readonly config: ReadonlyMap<string, string | null>;
   /** The new number of partitions of an existing topic. */
   readonly growTo: number | undefined;
+  /** Says which declared settings wait, because a restore has suspended the cleanup of the topic. */
+  readonly deferral?: string | undefined;
 }
 
 /** The action is `create` while the subject has neither a version nor a level. */

@@ -5,6 +5,7 @@ import { describeConfigs } from "../client/admin/configs.ts";
 import { listTopics, type TopicDescription } from "../client/admin/describe-topics.ts";
 import { isInternalTopic } from "../client/admin/names/internal-topics.ts";
 import { valuesOf } from "../client/admin/outcome.ts";
+import { findSuspended, wantedEntries } from "../client/admin/restored-topics.ts";
 import { findTopicOwners } from "../client/admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../client/cluster/cluster.ts";
 import { KafkaError } from "../client/errors.ts";
@@ -46,10 +47,12 @@ export async function exportCluster(target: Target, path: string): Promise<Expor
   for (const batch of batchesOf(own)) {
     const resources = batch.map(({ name }) => ({ type: "topic", name }) as const);
     const configs = valuesOf(await describeConfigs(cluster, resources, { includeSynonyms: false }));
-    for (const [index, topic] of batch.entries()) {
+    const entries = new Map(batch.map(({ name }, index) => [name, configs[index] ?? []]));
+    const suspended = await findSuspended(cluster, entries);
+    for (const topic of batch) {
       const config = new Map<string, string | bigint>();
-      for (const { name, value, source } of configs[index] ?? []) {
-        if (source !== "topic") continue;
+      const own = wantedEntries(entries.get(topic.name) ?? [], suspended.get(topic.name));
+      for (const { name, value } of own) {
         if (value === null || TEMPORARY_SETTING.test(name)) {
           const reason = value === null ? "secret" : "temporary";
           omissions.push(`The setting ${name} of the topic ${topic.name} is ${reason}.`);

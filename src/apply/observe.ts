@@ -2,9 +2,11 @@ import { describeAcls, type AclBinding } from "../client/admin/acls.ts";
 import type { ConfigEntry } from "../client/admin/config-values.ts";
 import { describeConfigs } from "../client/admin/configs.ts";
 import { describeTopics } from "../client/admin/describe-topics.ts";
+import { describeRestored, findSuspended } from "../client/admin/restored-topics.ts";
 import { topicOwners, type TopicOwners } from "../client/admin/stream-programs/topic-owners.ts";
 import type { CallOptions, Cluster } from "../client/cluster/cluster.ts";
 import { MoldauError } from "../core/errors.ts";
+import type { SuspendedSetting } from "../core/restored-topic.ts";
 import { orMissing, type RegistryClient } from "../schemas/registry-client.ts";
 import type { SchemaText } from "../schemas/schema-format.ts";
 import { problemAt } from "./apply-problem.ts";
@@ -23,6 +25,8 @@ export interface ObservedTopic {
   readonly replicas: readonly number[];
   /** All settings, also the inherited ones; empty if the declaration has no setting. */
   readonly config: ReadonlyMap<string, ConfigEntry>;
+  /** Set if a restore has suspended the cleanup of the topic. */
+  readonly suspended?: readonly SuspendedSetting[] | undefined;
 }
 
 export interface ObservedSubject {
@@ -42,6 +46,8 @@ export interface Observed {
   readonly subjects: ReadonlyMap<string, ObservedSubject>;
   /** The ACLs of all principals; none if the declaration has no principal. */
   readonly acls: readonly AclBinding[];
+  /** The deny rules on copies that a restore has made under another name. */
+  readonly copyDenials?: ReadonlySet<AclBinding>;
 }
 
 const UNKNOWN_TOPIC = "UNKNOWN_TOPIC_OR_PARTITION";
@@ -53,7 +59,23 @@ export async function observe(target: Target, declaration: Declaration): Promise
   const topics = await observeTopics(cluster, declaration.topics);
   const owners = await topicOwners(cluster, [...topics.keys()]);
   const acls = declaration.principals.length === 0 ? [] : await describeAcls(cluster);
-  return { topics, owners, subjects, acls };
+  return { topics, owners, subjects, acls, copyDenials: await findCopyDenials(cluster, acls) };
+}
+
+async function findCopyDenials(
+  cluster: Cluster,
+  acls: readonly AclBinding[],
+): Promise<Set<AclBinding>> {
+  const denials = acls.filter(
+    ({ permission, resourceType, patternType }) =>
+      permission === "deny" && resourceType === "topic" && patternType === "literal",
+  );
+  const byTopic = Map.groupBy(denials, ({ resourceName }) => resourceName);
+  const restored = byTopic.size === 0 ? [] : await describeRestored(cluster, [...byTopic.keys()]);
+  const copies = restored.filter(({ name, value }) =>
+    value?.sources.some((source) => source.name !== name),
+  );
+  return new Set(copies.flatMap(({ name }) => byTopic.get(name) ?? []));
 }
 
 /** Describes the topics that exist, as any broker or as the broker `brokerId` knows them. */
@@ -71,6 +93,8 @@ export async function observeTopics(
       .map(({ name }) => ({ type: "topic", name }) as const);
     const configs = await describeConfigs(cluster, resources, call, brokerId);
     const configOf = new Map(resources.map(({ name }, index) => [name, configs[index]]));
+    const entries = Array.from(configOf, ([name, config]) => [name, config?.value ?? []] as const);
+    const suspended = await findSuspended(cluster, entries, call);
     for (const [index, { name, where }] of batch.entries()) {
       const [topic, config] = [described[index], configOf.get(name)];
       const error = topic?.error ?? config?.error;
@@ -85,6 +109,7 @@ export async function observeTopics(
         isInternal: topic.value.isInternal,
         replicas: topic.value.partitions.map(({ replicas }) => replicas.length),
         config: new Map(config?.value?.map((entry) => [entry.name, entry])),
+        suspended: suspended.get(name),
       });
     }
   }

@@ -2,6 +2,7 @@ import { isSameValue } from "../client/admin/ensure.ts";
 import type { MoldauError } from "../core/errors.ts";
 import { nearest } from "../core/nearest-word.ts";
 import { countText } from "../core/quantity-text.ts";
+import { isCleanupSetting, resumeCleanupCommand } from "../core/restored-topic.ts";
 import { problemAt, refusalAt } from "./apply-problem.ts";
 import type { Difference, TopicChange } from "./change.ts";
 import { placeOf, type DeclaredTopic } from "./declaration.ts";
@@ -24,6 +25,9 @@ export function planTopic(
       return value === null || !isSameValue(entry, value);
     }),
   );
+  const deferred = found.suspended === undefined ? [] : [...config.keys()].filter(isCleanupSetting);
+  for (const setting of deferred) config.delete(setting);
+  const deferral = `The topic ${name} was restored, so it keeps its ${deferred.join(" and ")} until you run "${resumeCleanupCommand(name)}".`;
   const count = found.replicas.length;
   const growTo = partitions !== undefined && partitions > count ? partitions : undefined;
   const differences = [...config].map(([field, value]): Difference => {
@@ -57,6 +61,7 @@ export function planTopic(
     risks,
     refusal,
     isUnchanged,
+    ...(deferred.length > 0 && { deferral }),
   };
 }
 

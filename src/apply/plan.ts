@@ -19,6 +19,11 @@ export function planChanges(
   observed: Observed,
   { pruneAcls = false, identity = UNKNOWN_IDENTITY }: PlanOptions = {},
 ): readonly Change[] {
+  // A file that does not know of a restored copy must not open it to those who are denied its source.
+  const declared = new Set(topics.map(({ name }) => name));
+  const prunable = observed.acls.filter(
+    (acl) => observed.copyDenials?.has(acl) !== true || declared.has(acl.resourceName),
+  );
   return [
     ...topics.map((topic) =>
       planTopic(topic, observed.topics.get(topic.name), observed.owners.get(topic.name)),
@@ -26,7 +31,7 @@ export function planChanges(
     ...subjects.flatMap((subject) => planLevel(subject, observed) ?? []),
     ...subjects.map((subject) => planSchema(subject, observed)),
     ...planAclCreations(principals, observed.acls),
-    ...(pruneAcls ? planAclRemovals(principals, observed.acls, identity) : []),
+    ...(pruneAcls ? planAclRemovals(principals, prunable, identity) : []),
   ];
 }
 

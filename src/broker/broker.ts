@@ -4,6 +4,7 @@ import { allocateProducerIds } from "../controller/decisions/allocate-producer-i
 import type { GroupCoordinator } from "../coordinator/group/group-coordinator.ts";
 import { ShareCoordinator } from "../coordinator/share/share-coordinator.ts";
 import type { TransactionCoordinator } from "../coordinator/transaction/transaction-coordinator.ts";
+import { NOTE_PREFIX } from "../core/restored-topic.ts";
 import type { MetadataDelta } from "../metadata/delta.ts";
 import { ConfigResourceType, type MetadataImage } from "../metadata/image.ts";
 import type { Clock } from "../platform/clock.ts";
@@ -297,7 +298,10 @@ export class Broker implements BrokerParts {
   /** Brings the dynamic settings of this broker and of the cluster up to date. */
   applyBrokerConfigs(image: MetadataImage): void {
     const { BROKER } = ConfigResourceType;
-    this.config.applyDynamic("", image.configsOf(BROKER, ""));
+    const defaults = [...image.configsOf(BROKER, "")].filter(
+      ([name]) => !name.startsWith(NOTE_PREFIX),
+    );
+    this.config.applyDynamic("", new Map(defaults));
     const own = String(this.nodeId);
     this.config.applyDynamic(own, image.configsOf(BROKER, own));
   }

@@ -1,3 +1,4 @@
+import { REPLACES_SETTING } from "../core/restored-topic.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { RESTORE_SETTING } from "../metadata/restore-order.ts";
@@ -142,6 +143,13 @@ function createTopics(
   const creatable = access.toCluster(CREATE, OPTIONAL) ? names : access.topicsFor(CREATE, names);
   const describable = access.topicsFor(DESCRIBE_CONFIGS, names, OPTIONAL);
   const refused = new Set([...names].filter((name) => !creatable.has(name)));
+  const replaced = request.topics.flatMap(({ name, configs }) =>
+    configs.some((config) => config.name === REPLACES_SETTING) ? name : [],
+  );
+  if (replaced.length > 0 && !access.toCluster(AclOperation.DELETE, OPTIONAL)) {
+    const deletable = access.topicsFor(AclOperation.DELETE, new Set(replaced));
+    for (const name of replaced) if (!deletable.has(name)) refused.add(name);
+  }
   return {
     request: { ...request, topics: request.topics.filter(({ name }) => !refused.has(name)) },
     complete: (response) => ({

@@ -1,8 +1,10 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
+import { SEAL_MS } from "../core/restored-topic.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import { decideRemoveExpiredTokens } from "./decisions/delegation-tokens.ts";
 import { decidePreferredElections } from "./decisions/periodic-elections.ts";
 import type { ControllerState, Decision } from "./rules/decision.ts";
+import { decideExpiredNotes } from "./rules/topic-notes.ts";
 
 type Decide = (state: ControllerState) => Decision<boolean>;
 
@@ -35,6 +37,7 @@ export class PeriodicDecisions {
       return { records: [], reply: false };
     };
     this.#schedule(recover, config.get("unclean.leader.election.interval.ms"));
+    this.#schedule(decideExpiredNotes, SEAL_MS / 2);
     if (config.get("delegation.token.secret.key") === null) return;
     const expiryCheckMs = config.get("delegation.token.expiry.check.interval.ms");
     this.#schedule(decideRemoveExpiredTokens, expiryCheckMs);

@@ -1,5 +1,5 @@
 /**
- * The two notes that a cluster keeps about a restored topic: its sources and its suspended cleanup.
+ * The notes that a cluster keeps about a restored topic, such as its sources and its suspended cleanup.
  * In requests they look like settings of the topic. docs/internals/formats.md describes them.
  */
 import type { Uuid } from "./uuid.ts";
@@ -9,6 +9,14 @@ export const NOTE_PREFIX = "moldau.restored.";
 /** DescribeConfigs returns the notes of a topic only if it asks for this name. */
 export const ALL_NOTES = `${NOTE_PREFIX}*`;
 export const CLEANUP_NOTE = `${NOTE_PREFIX}cleanup`;
+/** The name of the recovery point that has the topic which this one has replaced. */
+export const REPLACED_NOTE = `${NOTE_PREFIX}replaced`;
+/** Keeps producers from a topic that is about to be replaced. */
+export const SEAL_NOTE = `${NOTE_PREFIX}seal`;
+/** A seal that is not renewed ends after this time, which is well below the delivery timeout of producers. */
+export const SEAL_MS = 20_000;
+/** In a request for a restore: the id of the topic to replace, a space, and the token of its seal. */
+export const REPLACES_SETTING = "moldau.restore.replaces";
 
 /** The value of a setting has at most 32,767 characters, so a long list of sources has several parts. */
 const PART_LENGTH_MAX = 32_000;
@@ -79,4 +87,15 @@ export function suspendedIn(notes: TopicNotes): SuspendedSetting[] {
 /** The command with which an operator allows retention and compaction again. */
 export function resumeCleanupCommand(topic: string): string {
   return `moldau topic resume-cleanup ${topic}`;
+}
+
+export function undoReplaceCommand(topic: string, point: string): string {
+  return `moldau topic restore ${topic} --point ${point} --groups --replace`;
+}
+
+/** Whether a change of this setting can make a topic with suspended cleanup lose records. */
+export function isCleanupSetting(name: string): boolean {
+  return /^(cleanup\.policy|(local\.)?retention\.|m(in|ax)\.compaction\.lag|remote\.(storage|log)\.)/.test(
+    name,
+  );
 }

@@ -43,6 +43,8 @@ export class MetadataDelta {
   readonly #scram: PersistentMapDraft<ScramImage>;
   readonly #tokens: PersistentMapDraft<DelegationTokenImage>;
   readonly #changedConfigs = new Map<string, ConfigResourceImage>();
+  /** The settings that no image has yet, which further records change without a copy. */
+  readonly #configDrafts = new Map<string, Map<string, string>>();
   readonly #changedBrokers = new Set<number>();
   readonly #changedControllers = new Set<number>();
   readonly #changedFeatures = new Set<string>();
@@ -206,6 +208,7 @@ export class MetadataDelta {
 
   /** The image with all records so far. More records may be applied afterwards. */
   apply(provenance: Provenance): MetadataImage {
+    this.#configDrafts.clear();
     const base = this.base;
     const features: FeaturesImage =
       this.#changedFeatures.size === 0
@@ -251,8 +254,8 @@ export class MetadataDelta {
 
   #applyConfig(value: ClusterRecordValue<"ConfigRecord">): void {
     const key = configKey(value.resourceType, value.resourceName);
-    const before = this.#configs.get(key);
-    const values = new Map(before?.values);
+    const values = this.#configDrafts.get(key) ?? new Map(this.#configs.get(key)?.values);
+    this.#configDrafts.set(key, values);
     if (value.value === null) values.delete(value.name);
     else values.set(value.name, value.value);
     const resource = { type: value.resourceType, name: value.resourceName, values };
@@ -263,6 +266,7 @@ export class MetadataDelta {
 
   #removeConfigs(type: number, name: string): void {
     const key = configKey(type, name);
+    this.#configDrafts.delete(key);
     if (!this.#configs.delete(key)) return;
     this.#changedConfigs.set(key, { type, name, values: new Map() });
   }

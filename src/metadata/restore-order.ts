@@ -5,8 +5,11 @@
 import type { Uuid } from "../core/uuid.ts";
 import { MetadataDelta } from "./delta.ts";
 import { ConfigResourceType, type MetadataImage } from "./image.ts";
+import { notedTopicIds, removalRecords, sealOf, sealRecord } from "./topic-notes.ts";
 
 export const RESTORE_SETTING = "moldau.restore";
+/** Running clients may have seen later leader epochs than the point has, and ignore lower ones. */
+export const TOPIC_EPOCH_GAP = 10_000;
 
 const ORDER =
   /^(moldau\/points\/[\w-]{1,64}\.point) ([\w-]{22}) (\d{1,9}) (\d{1,15}) (true|false)$/;
@@ -48,9 +51,14 @@ export function withoutRestoringTopics(image: MetadataImage): MetadataImage {
   const restoring = [...image.topicsByName.values()].filter(
     ({ name }) => restoreOrderOf(image, name) !== undefined,
   );
-  if (restoring.length === 0) return image;
+  // A cluster that is restored from the point must accept records.
+  const sealed = notedTopicIds(image).filter((id) => sealOf(image, id) !== undefined);
+  const records = [
+    ...restoring.flatMap(({ id }) => removalRecords(image, id)),
+    ...sealed.map((id) => sealRecord(id, null)),
+  ];
+  if (records.length === 0) return image;
   const delta = new MetadataDelta(image);
-  for (const { id: topicId } of restoring)
-    delta.applyRecord({ kind: "RemoveTopicRecord", version: 0, value: { topicId } });
+  for (const record of records) delta.applyRecord(record);
   return delta.apply(image.provenance);
 }

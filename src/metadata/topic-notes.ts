@@ -6,6 +6,9 @@
 import {
   CLEANUP_NOTE,
   formatSuspended,
+  NOTE_PREFIX,
+  REPLACED_NOTE,
+  SEAL_NOTE,
   sourceNoteName,
   sourcesIn,
   suspendedIn,
@@ -45,7 +48,7 @@ export function storedNotes(image: MetadataImage, topicId: Uuid): TopicNotes {
   };
   let part = 0;
   while (read(sourceNoteName(part))) part++;
-  read(CLEANUP_NOTE);
+  for (const name of [CLEANUP_NOTE, REPLACED_NOTE, SEAL_NOTE]) read(name);
   return notes;
 }
 
@@ -70,4 +73,40 @@ export function wantedSettings(image: MetadataImage, topic: TopicImage): Map<str
     else settings.set(name, wanted);
   }
   return settings;
+}
+
+/** While a topic is sealed, its leaders accept no records, so that a point can save all of them. */
+export interface Seal {
+  /** Stays the same for as long as the topic is sealed without a break. */
+  readonly token: number;
+  readonly renewedAtMs: number;
+}
+
+export function sealRecord(topicId: Uuid, seal: Seal | null): ClusterRecord {
+  return noteRecord(topicId, SEAL_NOTE, seal && `${seal.token} ${seal.renewedAtMs}`);
+}
+
+export function sealOf(image: MetadataImage, topicId: Uuid): Seal | undefined {
+  const text = image.configsOf(ConfigResourceType.BROKER, "").get(`${SEAL_NOTE}.${topicId}`);
+  const [token, renewedAtMs = 0] = text?.split(" ").map(Number) ?? [];
+  return token === undefined ? undefined : { token, renewedAtMs };
+}
+
+/** The ids of the topics that have notes. If Apache Kafka has deleted a topic, its id is still listed. */
+export function notedTopicIds(image: MetadataImage): Uuid[] {
+  const names = [...image.configsOf(ConfigResourceType.BROKER, "").keys()];
+  const notes = names.filter((name) => name.startsWith(NOTE_PREFIX));
+  return [...new Set(notes.map((name) => name.slice(name.lastIndexOf(".") + 1)))];
+}
+
+export function noteRemovals(image: MetadataImage, topicId: Uuid): ClusterRecord[] {
+  return Array.from(storedNotes(image, topicId).keys(), (name) => noteRecord(topicId, name, null));
+}
+
+/** The records that delete a topic with its notes. */
+export function removalRecords(image: MetadataImage, topicId: Uuid): ClusterRecord[] {
+  return [
+    { kind: "RemoveTopicRecord", version: 0, value: { topicId } },
+    ...noteRemovals(image, topicId),
+  ];
 }

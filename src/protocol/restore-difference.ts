@@ -17,6 +17,7 @@ export const DIFFERENCE_KINDS = {
 
   "more-readers": "A principal or group can read the records, but could not before.",
   "fewer-readers": "A principal could read the records, but cannot any more.",
+  "pattern-unknown": "A group may subscribe by a pattern that matches the new name.",
   "acl-added": "The restore creates an ACL, so that the topic keeps its readers.",
   "schema-missing": "The registry lacks a schema or subject that the records had.",
   "setting-changed": "A setting or the number of replicas differs.",

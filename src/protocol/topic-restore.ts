@@ -11,13 +11,19 @@ export const restoreChoice = struct("RestoreChoice", {
   /** No later point is chosen; −1 for no limit. */
   timeMs: int64("0+", { default: -1 }),
   withGroups: bool("0+"),
+  /** An older broker ignores this, and so refuses a target that exists. */
+  replace: bool("0+", { tag: 0, taggedVersions: "0+" }),
 });
-export type RestoreChoice = ValueOf<typeof restoreChoice>;
+export type RestoreChoice = Omit<ValueOf<typeof restoreChoice>, "replace"> & {
+  readonly replace?: boolean;
+};
 
 const setting = struct("RestoreSetting", {
   name: string("0+"),
   value: string("0+", { nullableVersions: "0+" }),
 });
+
+const savedSchema = struct("SavedSchema", { subject: string("0+"), id: int32("0+") });
 
 /** The restore begins when the client creates the topic that this plan describes. */
 export const topicRestorePlan = struct("TopicRestorePlan", {
@@ -35,6 +41,12 @@ export const topicRestorePlan = struct("TopicRestorePlan", {
   /** The same restore has begun already, so the client only waits for it. */
   isUnderWay: bool("0+"),
   differences: array("0+", restoreDifference, { tag: 0, taggedVersions: "0+" }),
+  /** The topic that the restore replaces, or the zero id. */
+  replacedId: uuid("0+", { tag: 1, taggedVersions: "0+" }),
+  /** If the topic with the target's name has replaced another one: the point that has that other topic. */
+  undoPoint: string("0+", { tag: 2, taggedVersions: "0+" }),
+  /** The schemas of the point that the records may use. */
+  schemas: array("0+", savedSchema, { tag: 3, taggedVersions: "0+" }),
 });
 export type TopicRestorePlan = ValueOf<typeof topicRestorePlan>;
 
@@ -69,6 +81,20 @@ const refill = struct("Refill", {
   offset: int64("0+"),
 });
 
+/** A topic that was restored or is about to be replaced. */
+const notedTopic = struct("NotedTopic", {
+  name: string("0+"),
+  isSuspended: bool("0+"),
+  /** The principals that can read the topic, although its source is denied to them. */
+  deniedReaders: array("0+", "string"),
+  /** −1 unless the topic is sealed. */
+  sealToken: int64("0+"),
+  partitions: int32("0+"),
+  /** The sealed partitions that the broker leads, and whose records are all replicated and committed. */
+  settledPartitions: array("0+", "int32"),
+});
+export type NotedTopic = ValueOf<typeof notedTopic>;
+
 export const restoreReport = struct("RestoreReport", {
   /** False if the broker makes no backups or is too old, and so cannot fill a partition. */
   isSupported: bool("0+"),
@@ -77,5 +103,6 @@ export const restoreReport = struct("RestoreReport", {
   refills: array("0+", refill),
   /** The names of the kept points after which the cluster has lost records or disks. */
   pointsBeforeLoss: array("0+", "string"),
+  noted: array("0+", notedTopic, { tag: 0, taggedVersions: "0+" }),
 });
 export type RestoreReport = ValueOf<typeof restoreReport>;

@@ -6,6 +6,7 @@ import type { RecoveryPoint } from "../format/schemas.ts";
 import type { ListedPoint } from "../history/described-points.ts";
 import type { ReadContext } from "../points/kept-points.ts";
 import { refuseHeld } from "./erasure-rules.ts";
+import { findSavedCopies } from "./restored-copies.ts";
 
 /** A point that an erasure drops, or from which it removes topics. */
 export interface AffectedPoint {
@@ -15,6 +16,8 @@ export interface AffectedPoint {
   readonly isDropped: boolean;
   /** The names of the topics that the point loses, by their ids. */
   readonly topics: ReadonlyMap<Uuid, string>;
+  /** For those of the topics that were restored from erased ones: the names of these sources. */
+  readonly copies: ReadonlyMap<Uuid, readonly string[]>;
 }
 
 interface Selection {
@@ -44,13 +47,31 @@ export async function findAffected(
     const records =
       point && (await unlessLost(readMetadata(store, { ...point, forgottenTopicIds: [] }, call)));
     if (records === undefined && !isDropped && !listed.isExpiring) throw unknownTopics(listed);
+    const copies = findSavedCopies(records ?? [], wanted);
     const topics = new Map(
-      [...topicNames(records ?? [])].filter(([, name]) => isDropped || wanted.has(name)),
+      [...topicNames(records ?? [])].filter(
+        ([id, name]) => isDropped || wanted.has(name) || copies.has(id),
+      ),
     );
-    if (isDropped || topics.size > 0) affected.push({ listed, point, isDropped, topics });
+    if (isDropped || topics.size > 0) affected.push({ listed, point, isDropped, topics, copies });
   }
   refuseHeld(affected.map(({ listed }) => listed));
   return affected;
+}
+
+/** Names the restored copies whose history is erased with that of `topics`. */
+export function warnOfErasedCopies(
+  affected: readonly AffectedPoint[],
+  topics: readonly string[],
+): string[] {
+  const warnings = affected.flatMap((point) =>
+    [...point.copies].flatMap(([id, [source]]) => {
+      const name = point.topics.get(id);
+      if (name === undefined || topics.includes(name)) return [];
+      return `the topic ${name} was restored from ${source}, so its whole history is erased too`;
+    }),
+  );
+  return [...new Set(warnings)];
 }
 
 function unknownTopics({ name }: ListedPoint): MoldauError {

@@ -66,7 +66,7 @@ export class SegmentErasure {
   }
 
   /** Notes the segments of a point before it is forgotten. The point may be damaged. */
-  async note({ point, topics }: AffectedPoint): Promise<void> {
+  async note({ point, topics }: Omit<AffectedPoint, "copies">): Promise<void> {
     if (point === undefined) return;
     for (const [id, name] of topics) this.#topics.set(id, name);
     const read = async (): Promise<void> => {

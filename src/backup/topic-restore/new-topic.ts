@@ -1,12 +1,16 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
+import { aclSettings } from "../../controller/decisions/restore-topic.ts";
+import { decideReaders } from "../../controller/rules/restored-readers.ts";
 import { largest } from "../../core/lists.ts";
 import { countText } from "../../core/quantity-text.ts";
+import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
 import {
   CLEANUP_NOTE,
   formatSuspended,
   resumeCleanupCommand,
   sourceNotes,
 } from "../../core/restored-topic.ts";
+import { ZERO_UUID } from "../../core/uuid.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import {
   formatRestoreOrder,
@@ -16,12 +20,21 @@ import {
 import { wantedSettings } from "../../metadata/topic-notes.ts";
 import { differenceOf } from "../../protocol/restore-difference.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../protocol/topic-restore.ts";
+import { unlessLost } from "../format/framing.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
+import { replacedTopic, replacementDifferences, undoPointOf } from "./replaced-topic.ts";
 import { restoredSettings } from "./restored-settings.ts";
 import type { BucketReader, SavedPoint } from "./saved-point.ts";
+import { readSavedSchemas } from "./saved-schemas.ts";
+import { settingDifferences } from "./setting-differences.ts";
 import { restoredSources } from "./topic-sources.ts";
 
-export interface PlannedRestore {
+const UNKNOWN_SCHEMAS = differenceOf("schema-missing", {
+  subject: SCHEMAS_TOPIC,
+  message: `Schemas may be missing. They cannot be compared, because ${SCHEMAS_TOPIC} is damaged in the recovery point.`,
+});
+
+interface PlannedRestore {
   readonly current: MetadataImage;
   readonly saved: SavedPoint;
   /** The topic in the recovery point. */
@@ -32,57 +45,96 @@ export interface PlannedRestore {
 
 type NewTopic = Pick<
   TopicRestorePlan,
-  "replicas" | "settings" | "suspended" | "warnings" | "differences"
+  | "replicas"
+  | "settings"
+  | "suspended"
+  | "warnings"
+  | "differences"
+  | "replacedId"
+  | "undoPoint"
+  | "schemas"
 >;
 
 /** Describes the topic that a restore creates, and how it differs from its source apart from the records. */
 export async function planNewTopic(
   context: BucketReader & { readonly config: BrokerConfig },
-  { current, saved, topic, choice, order }: PlannedRestore,
+  restore: PlannedRestore,
 ): Promise<NewTopic> {
+  const { config } = context;
+  const { current, saved, topic, choice, order } = restore;
   const { target } = choice;
   const partitions = saved.partitions(topic);
-  const { settings, suspended } = restoredSettings(
-    context.config,
-    wantedSettings(saved.image, topic),
-    wasCompacted(partitions),
-  );
-  const sources = restoredSources(
-    saved.image,
-    topic,
-    partitions.map(({ endOffset }) => endOffset),
-  );
-  const savedReplicas = largest(
-    topic.partitions.map(
-      ({ replicas, removingReplicas }) => replicas.length - removingReplicas.length,
-    ),
-    1,
-  );
-  const replicas = Math.min(savedReplicas, current.brokers.size);
-  const fewerReplicas = `The topic had ${savedReplicas} replicas, but the cluster has only ${countText(replicas, "broker")}.`;
-  const warnings = replicas < savedReplicas ? [fewerReplicas] : [];
+  const own = wantedSettings(saved.image, topic);
+  const { settings, suspended } = restoredSettings(config, own, wasCompacted(partitions));
+  const endOffsets = partitions.map(({ endOffset }) => endOffset);
+  const sources = restoredSources(saved.image, topic, endOffsets);
+  const names = [topic.name, ...sources.slice(1).map(({ name }) => name)] as const;
+  const readers = decideReaders({
+    saved: saved.image,
+    current,
+    sources: names,
+    target,
+    hasAuthorizer: config.get("authorizer.class.name") !== "",
+    isOpenByDefault: config.get("allow.everyone.if.no.acl.found"),
+  });
+  const { replicas, differences } = planReplicas(restore);
+  const replaced = replacedTopic(current, choice);
+  const schemas = await unlessLost(readSavedSchemas(context, saved, names));
   const requested = new Map([
     ...settings,
     ...sourceNotes(sources),
+    ...aclSettings(readers.added),
     [CLEANUP_NOTE, formatSuspended(suspended)],
     [RESTORE_SETTING, formatRestoreOrder(order)],
   ]);
+  // Older clients show only the warnings.
+  const warned = [...differences, ...readers.differences];
   return {
     replicas,
     settings: Array.from(requested, ([name, value]) => ({ name, value })),
     suspended: suspended.flatMap(({ name, value, wanted }) =>
       value === wanted ? [] : { name, value: wanted },
     ),
-    warnings,
+    replacedId: replaced?.id ?? ZERO_UUID,
+    undoPoint: undoPointOf(current, target),
+    schemas: schemas ?? [],
+    warnings: warned.map(({ message }) => message),
     differences: [
-      ...warnings.map((message) =>
-        differenceOf("setting-changed", { subject: "replicas", message }),
-      ),
+      ...(replaced === undefined
+        ? []
+        : replacementDifferences(current, replaced, partitions.length)),
+      ...warned,
+      ...(schemas === undefined ? [UNKNOWN_SCHEMAS] : []),
+      ...settingDifferences({
+        broker: config,
+        saved: own,
+        savedDefaults: saved.point.logDefaults,
+        replaced: replaced && wantedSettings(current, replaced),
+      }),
       differenceOf("cleanup-suspended", {
         subject: target,
         message: `No record of ${target} expires or is compacted until you run "${resumeCleanupCommand(target)}".`,
       }),
     ],
+  };
+}
+
+function planReplicas({
+  current,
+  topic,
+}: PlannedRestore): Pick<NewTopic, "replicas" | "differences"> {
+  const saved = largest(
+    topic.partitions.map(
+      ({ replicas, removingReplicas }) => replicas.length - removingReplicas.length,
+    ),
+    1,
+  );
+  const { size } = current.brokers;
+  if (saved <= size) return { replicas: saved, differences: [] };
+  const message = `The topic had ${saved} replicas, but the cluster has only ${countText(size, "broker")}.`;
+  return {
+    replicas: size,
+    differences: [differenceOf("setting-changed", { subject: "replicas", message })],
   };
 }
 

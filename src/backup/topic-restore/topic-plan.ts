@@ -3,10 +3,12 @@ import { invalidTopicName } from "../../controller/rules/topic-names.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { largest } from "../../core/lists.ts";
 import { countText } from "../../core/quantity-text.ts";
+import type { Uuid } from "../../core/uuid.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import {
   formatRestoreOrder,
   restoreOrderOf,
+  TOPIC_EPOCH_GAP,
   type RestoreOrder,
 } from "../../metadata/restore-order.ts";
 import { listKeys, type ObjectStore } from "../../platform/object-store.ts";
@@ -18,11 +20,9 @@ import { listHistory, type HistoryPoint } from "../history/history.ts";
 import { isClusterTopic } from "./deleted-topics.ts";
 import { planNewTopic } from "./new-topic.ts";
 import { choosePoint, type ChosenPoint } from "./point-choice.ts";
+import { skippingReplaced } from "./replaced-topic.ts";
 import { readSavedOffsets } from "./saved-offsets.ts";
 import { readImage, savedBytes, SavedPoint, type BucketReader } from "./saved-point.ts";
-
-/** Running clients may have seen later leader epochs than the point has, and ignore lower ones. */
-const TOPIC_EPOCH_GAP = 10_000;
 
 export interface PlanContext extends BucketReader {
   readonly config: BrokerConfig;
@@ -36,7 +36,9 @@ export async function planTopicRestore(
 ): Promise<{ readonly plan: TopicRestorePlan; readonly order: RestoreOrder }> {
   const running = restoreOrderOf(current, choice.target);
   checkNames(current, choice, running);
-  const { point, warnings } = await findPoint(context, choice, running);
+  const { point, warnings } = await skippingReplaced(current, choice, (skippedId) =>
+    findPoint(context, choice, running, skippedId),
+  );
   const saved = await SavedPoint.read(context, point);
   const topic = saved.image.topic(choice.topic)!;
   const partitions = saved.partitions(topic);
@@ -82,21 +84,21 @@ async function findPoint(
   context: PlanContext,
   choice: RestoreChoice,
   running: RestoreOrder | undefined,
+  skippedId: Uuid | undefined,
 ): Promise<ChosenPoint<HistoryPoint>> {
   const history = await listHistory(context.store);
   // A repeated command refers to the running restore, even if there are newer points now.
   const isRepeat = running !== undefined && choice.point === "" && choice.timeMs < 0;
   const points = isRepeat ? history.filter(({ key }) => key === running.pointKey) : history;
-  return choosePoint(
-    points,
-    choice,
-    async (candidate) => (await readImage(context, candidate)).topic(choice.topic)?.id,
-  );
+  return choosePoint(points, choice, async (candidate) => {
+    const id = (await readImage(context, candidate)).topic(choice.topic)?.id;
+    return id === skippedId ? undefined : id;
+  });
 }
 
 function checkNames(
   current: MetadataImage,
-  { topic, target }: RestoreChoice,
+  { topic, target, replace }: RestoreChoice,
   running: RestoreOrder | undefined,
 ): void {
   const invalid = invalidTopicName(topic) ?? invalidTopicName(target);
@@ -107,10 +109,10 @@ function checkNames(
       `${internal} holds the state of the brokers, and cannot be restored by itself`,
       "For the offsets of groups, restore their topic with --groups.",
     );
-  if (running === undefined && current.topic(target) !== undefined)
+  if (running === undefined && !replace && current.topic(target) !== undefined)
     throw refused(
-      `topic ${target} exists, and a restore overwrites no topic`,
-      `Restore it under another name, such as ${target}-old. On the command line, add --as ${target}-old.`,
+      `topic ${target} exists`,
+      `To restore beside it, add --as ${target}-old. To save the present topic and replace it, add --replace.`,
     );
 }
 

@@ -11,6 +11,7 @@ import type { TopicCreator } from "../controller/topic-creator.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import { BrokerPeers, type BrokerPeersOptions } from "../peers/broker-peers.ts";
 import type { BrokerTiering } from "../tiering/broker-tiering.ts";
+import { reportNotedTopics } from "../topic-restore/noted-topics.ts";
 import { TopicRestores, type TopicRestoresOptions } from "../topic-restore/topic-restores.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { BackupRequests } from "./backup-requests.ts";
@@ -151,7 +152,7 @@ export class BrokerBackup {
       pointTimeMs: point?.timeMs,
       completePointTimeMs: this.#maker.completeTimeMs,
       stalePartitions: point?.stale.length,
-      restore: this.restores.report(point),
+      restore: { ...this.restores.report(point), noted: reportNotedTopics(this.#context) },
       verification: this.#selfCheck.figures(),
       copiedBytes: this.steps.copies.copiedBytes,
       errors: this.#group.errors,

@@ -1,7 +1,12 @@
-import { findAffected, type AffectedPoint } from "../../backup/erasure/erasure-plan.ts";
+import {
+  findAffected,
+  warnOfErasedCopies,
+  type AffectedPoint,
+} from "../../backup/erasure/erasure-plan.ts";
 import { selectPoints } from "../../backup/erasure/erasure-rules.ts";
 import { eraseUnusedBytes, packsWithDeleted } from "../../backup/erasure/pack-erasure.ts";
 import { PointUsage } from "../../backup/erasure/point-usage.ts";
+import { findCopies, warnOfLiveCopies } from "../../backup/erasure/restored-copies.ts";
 import { SegmentErasure } from "../../backup/erasure/segment-erasure.ts";
 import { encodeObject } from "../../backup/format/framing.ts";
 import { pointSchema } from "../../backup/format/schemas.ts";
@@ -48,7 +53,8 @@ export class Erasure {
     const segments = new SegmentErasure(context, signal);
     const found = new Set([
       ...(await segments.noteFolders(topics)),
-      ...planned.flatMap((point) => [...point.topics.values()]),
+      ...planned.flatMap((point) => [...point.topics.values(), ...point.copies.values()].flat()),
+      ...[...findCopies(context.metadata.image, new Set(topics)).values()].flat(),
     ]);
     const unknown = topics.find((topic) => !found.has(topic));
     if (unknown !== undefined) throw unknownTopic(unknown);
@@ -57,6 +63,8 @@ export class Erasure {
       .map(
         (topic) => `the topic ${topic} exists, so the records that it has now stay in the backup`,
       );
+    pushAll(warnings, warnOfErasedCopies(planned, topics));
+    pushAll(warnings, warnOfLiveCopies(context.metadata.image, topics));
     if (request.isDryRun) return { points: planned.map(({ listed }) => listed), warnings };
 
     // First make a point without any deleted records, which replaces the forgotten points.
@@ -75,6 +83,7 @@ export class Erasure {
       await segments.note(point);
     const isGeneral = topics.length + request.points.length === 0;
     const remaining = await this.#erase({ clean, affected, segments, isGeneral }, signal);
+    pushAll(remaining, warnOfLiveCopies(context.metadata.image, topics));
     const dropped = affected.filter((point) => point.isDropped).map(({ listed }) => listed.name);
     context.logger.info("erased records from the backup, as a client asked", {
       topics: topics.join(),

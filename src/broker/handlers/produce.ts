@@ -405,6 +405,9 @@ class Appends {
     const replacement = this.#broker.tiering?.ownership?.claim.replacement;
     if (replacement !== undefined)
       return refuse(index, ErrorCode.POLICY_VIOLATION, replacement.message);
+    // Every producer retries after this error, and then writes to the topic that replaces this one.
+    if (partition.sealToken !== undefined && !continuesTransaction(partition, records))
+      return refuse(index, ErrorCode.NOT_ENOUGH_REPLICAS, "a restore is replacing the topic");
     const outside = this.#checkTransaction(partition, records);
     if (outside !== undefined) return outside;
     const nowMs = this.#broker.clock.nowMs();
@@ -524,6 +527,20 @@ function transactionalProducer(records: Buffer): BatchProducer | undefined {
     if (error instanceof UnsafeIntegerError) return undefined;
     throw error;
   }
+}
+
+/** A sealed topic is saved only after its open transactions, so these must be able to finish. */
+function continuesTransaction({ log }: Partition, records: Buffer): boolean {
+  const id = transactionalProducer(records)?.producerId;
+  return (
+    id !== undefined &&
+    log
+      .activeProducers()
+      .some(
+        ({ producerId, currentTransactionStartOffset }) =>
+          producerId === id && currentTransactionStartOffset >= 0,
+      )
+  );
 }
 
 /** The response, when every append is acknowledged or refused. */

@@ -2,6 +2,7 @@ import { MoldauError } from "../../core/errors.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import { DIRECTORY_UNASSIGNED, type Uuid } from "../../core/uuid.ts";
 import { restoreOrderOf } from "../../metadata/restore-order.ts";
+import { sealOf } from "../../metadata/topic-notes.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { isTiered, logConfigOf, type LogConfig } from "../../config/log-config.ts";
@@ -337,6 +338,7 @@ export class ReplicaManager {
       });
       if (found === undefined)
         partition.folderState = this.#mayHaveRecords.has(name) ? "missing" : "new";
+      partition.sealToken = sealOf(image, partition.topicId)?.token;
       partition.isRestoring = restoreOrderOf(image, topic.name) !== undefined;
       if (partition.isLeader) partition.startLeading();
       let partitions = this.#topics.get(topic.name);
@@ -459,6 +461,7 @@ export class ReplicaManager {
     for (const partition of this.#topics.get(topic.name) ?? []) {
       if (partition === undefined) continue;
       if (partition.log.config !== config) partition.log.config = config;
+      partition.sealToken = sealOf(image, partition.topicId)?.token;
       if (!partition.isRestoring || restoreOrderOf(image, topic.name) !== undefined) continue;
       partition.isRestoring = false;
       this.#options.directories.update(partition);

@@ -31,7 +31,7 @@ test("a broker without tiered partitions or a backup reports neutral values", ()
       example: "",
       retainedPartitions: [],
     },
-    restore: { isSupported: false, running: [], refills: [], pointsBeforeLoss: [] },
+    restore: { isSupported: false, noted: [], running: [], refills: [], pointsBeforeLoss: [] },
   });
 });
 

@@ -56,6 +56,7 @@ export function reportBucket(state: BucketState): BucketReport {
     verification: backup?.verification ?? NOT_VERIFIED,
     restore: backup?.restore ?? {
       isSupported: false,
+      noted: [],
       running: [],
       refills: [],
       pointsBeforeLoss: [],

@@ -2,8 +2,10 @@ import { epochAt } from "../../backup/copying/log-cut.ts";
 import { readCopy } from "../../backup/format/points.ts";
 import type { PartitionBackup, RecordCopy } from "../../backup/format/schemas.ts";
 import type { TransferContext } from "../../backup/topic-restore/segment-transfer.ts";
+import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
 import { endMarkerBatch } from "../../coordinator/runtime/end-marker.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
+import { buildBatch } from "../../records/build.ts";
 import { batchSizeAt, lastOffsetAt, stampBatch } from "../../records/record-batch.ts";
 import type { Log } from "../../storage/log.ts";
 import { decodeProducerSnapshot } from "../../storage/producers/producer-snapshot.ts";
@@ -55,8 +57,12 @@ export class LogFill {
       );
   }
 
-  /** Aborts the open transactions, whose coordinators will send no markers, and flushes the log. */
-  async finish(leaderEpoch: number, timeMs: number): Promise<void> {
+  /** Aborts the open transactions, whose coordinators will send no markers, appends `added`, and flushes the log. */
+  async finish(
+    leaderEpoch: number,
+    timeMs: number,
+    added: readonly StoredRecord[] = [],
+  ): Promise<void> {
     const log = this.#log;
     const { endOffset, logStartOffset } = this.#saved;
     const abort = (producer: Producer, offset: number): void => {
@@ -77,6 +83,10 @@ export class LogFill {
     if (log.logEndOffset < endOffset) abort(UNUSED_PRODUCER, endOffset - 1);
     for (const producer of log.activeProducers())
       if (producer.currentTransactionStartOffset >= 0) abort(producer, log.logEndOffset);
+    for (const record of added) {
+      const place = { baseOffset: log.logEndOffset, partitionLeaderEpoch: leaderEpoch };
+      this.#append(buildBatch([{ ...record, timestamp: timeMs }], place));
+    }
     log.advanceHighWatermark(log.logEndOffset);
     log.advanceLogStartOffset(logStartOffset);
     await log.flush({ complete: true });

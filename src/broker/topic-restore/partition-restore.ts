@@ -5,6 +5,7 @@ import type { RestoreOrder } from "../../metadata/restore-order.ts";
 import type { Partition } from "../partition/partition.ts";
 import { LogFill } from "./log-fill.ts";
 import { loadCatalogue, restoreStalled, type RestoreContext } from "./restore-context.ts";
+import { skippedSchemaIds } from "./skipped-schema-ids.ts";
 
 /** Fills a partition of a topic that is being restored. It never leaves out a damaged object. */
 export async function restorePartition(
@@ -28,7 +29,8 @@ export async function restorePartition(
   }
   const fill = new LogFill(context, partition.log, saved, signal);
   await fill.download();
-  await fill.finish(partition.leaderEpoch, source.point.timeMs);
+  const added = await skippedSchemaIds(context, partition, saved);
+  await fill.finish(partition.leaderEpoch, source.point.timeMs, added);
 }
 
 export function sourceTopic({ image }: SavedPoint, { sourceId }: RestoreOrder): TopicImage {

@@ -103,7 +103,7 @@ export class TopicRestores {
     for (const { task } of this.#led.values()) task?.stop();
   }
 
-  report(newest: RecoveryPoint | undefined): RestoreReport {
+  report(newest: RecoveryPoint | undefined): Omit<RestoreReport, "noted"> {
     const { image } = this.#context.metadata;
     const ledByTopic = Map.groupBy(this.#led.keys(), ({ topic }) => topic);
     const running = [...image.topicsByName.values()].flatMap(({ name: topic, partitions }) => {

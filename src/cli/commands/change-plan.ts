@@ -15,6 +15,8 @@ export interface Change {
   readonly name: string;
   readonly action: ChangeAction;
   readonly differences: readonly Difference[];
+  /** Further fields of the item in the formats that programs read. */
+  readonly details?: Readonly<Record<string, unknown>>;
   /** Says what the change destroys beyond its own name. Such a change always needs a confirmation. */
   readonly loss?: string | readonly string[] | undefined;
   /** A side effect that needs no confirmation. It is left out of the formats that programs read. */
@@ -39,6 +41,8 @@ export interface Plan<C extends Change = Change> {
   readonly question?: string;
   /** Makes the changes that are not settled; resolves with their outcomes in the same order. */
   readonly apply: (changes: readonly C[]) => Promise<readonly Outcome[]>;
+  /** Shows the plan before the changes are made, also with `--yes`. */
+  readonly isShownFirst?: boolean;
   /** A table to show instead of the list of differences. */
   readonly view?: (wide: boolean) => string;
   /** The preview has figures that count offsets instead of records. */
@@ -95,6 +99,8 @@ export async function carryOut<C extends Change>(
     await write(terminal.stderr, planText(terminal, plan));
     if (plan.countsOffsets) await write(terminal.stderr, COUNTS_OFFSETS);
     if (!(await confirm(terminal, question))) return ExitCode.failed;
+  } else if (plan.isShownFirst === true && forPeople) {
+    await write(terminal.stderr, planText(terminal, plan));
   }
   const outcomes = open.length === 0 ? [] : await plan.apply(open);
   const outcomeOf = new Map(open.map((change, index) => [change, outcomes[index]]));
@@ -123,6 +129,7 @@ function itemOf(change: Change, result: ChangeResult, outcome: Outcome): ChangeI
     action,
     result: settled?.result ?? result,
     differences: outcome.differences ?? change.differences,
+    ...change.details,
     ...(problem === undefined ? {} : { error: problem.message, code: problem.code }),
   };
 }

@@ -221,6 +221,7 @@ export const topicRestore = command({
     }),
     point: text({ takes: "name", about: "take this recovery point, such as 1.42" }),
     as: text({ takes: "name", about: "give the restored topic another name" }),
+    replace: flag({ about: "if a topic has that name, save it in the backup and replace it" }),
     groups: flag({ about: "also restore the offsets that groups had in the topic" }),
     ...changeOptions,
     ...outputOptions,
@@ -229,6 +230,25 @@ export const topicRestore = command({
   examples: [
     ["moldau topic restore orders --groups", "undo a deletion"],
     ["moldau topic restore orders --at 2h --as orders-old", "as it was two hours ago"],
+    ["moldau topic restore orders --at 2h --groups --replace", "undo a bad write"],
+  ],
+  changes: true,
+  shape: async () => (await import("../shapes/restore-change.ts")).restoreChangeShape,
+});
+
+export const topicResumeCleanup = command({
+  name: "topic resume-cleanup",
+  about: "Allow retention and compaction again after a restore",
+  args: [{ ...topicNames, name: "[topic...]" }],
+  options: {
+    all: flag({ about: "all topics whose cleanup is suspended" }),
+    ...changeOptions,
+    ...outputOptions,
+    ...connectionOptions,
+  },
+  examples: [
+    ["moldau topic resume-cleanup orders", "asks for confirmation"],
+    ["moldau topic resume-cleanup --all --dry-run", "list the suspended settings"],
   ],
   changes: true,
   shape: changeShape,

@@ -4,6 +4,7 @@ import { describeConfigs } from "./configs.ts";
 import { describeTopics } from "./describe-topics.ts";
 import { only } from "./outcome.ts";
 import { callOptions } from "./requests/routes.ts";
+import { findSuspended, wantedEntries } from "./restored-topics.ts";
 import { createTopics } from "./topics.ts";
 
 /**
@@ -22,7 +23,8 @@ export async function createTopicLike(
     describeConfigs(cluster, [resource], bounds),
   ]);
   const { partitions, replicationFactor } = only(topics);
-  const own = only(settings).filter((entry) => entry.source === "topic");
+  const suspended = await findSuspended(cluster, [[source, only(settings)]], bounds);
+  const own = wantedEntries(only(settings), suspended.get(source));
   const [created] = await createTopics(
     cluster,
     [

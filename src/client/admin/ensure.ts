@@ -1,3 +1,4 @@
+import { isCleanupSetting, resumeCleanupCommand } from "../../core/restored-topic.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
@@ -12,6 +13,7 @@ import { alterConfigs, describeConfigs } from "./configs.ts";
 import { describeTopics, type TopicDescription } from "./describe-topics.ts";
 import { only } from "./outcome.ts";
 import { callOptions } from "./requests/routes.ts";
+import { describeRestored } from "./restored-topics.ts";
 import { createPartitions, createTopics } from "./topics.ts";
 
 /** A difference between a topic and its declaration. */
@@ -83,9 +85,10 @@ export async function ensureTopic(
     // Another program has created it. Wait until a broker knows the topic.
     found = await describe(cluster, topic.name, deadline);
   }
+  const settings = await configDifferences(cluster, topic, deadline);
   const differences = [
     ...shapeDifferences(topic, found),
-    ...(await configDifferences(cluster, topic, deadline)),
+    ...(await withoutSuspended(cluster, topic.name, settings, { ...options, deadline })),
   ];
   if (differences.length === 0) {
     return { topic: topic.name, result: "unchanged", differences };
@@ -146,6 +149,25 @@ async function configDifferences(
     if (entry !== undefined && isSameValue(entry, wanted)) return [];
     return [{ what, wanted, found: entry?.value ?? null }];
   });
+}
+
+/** The start of an application must neither fail because of a restore, nor let the restored records expire. */
+async function withoutSuspended(
+  cluster: Cluster,
+  topic: string,
+  differences: readonly TopicDifference[],
+  { alter, deadline }: EnsureOptions & { readonly deadline: Deadline },
+): Promise<readonly TopicDifference[]> {
+  if (!differences.some(({ what }) => isCleanupSetting(what))) return differences;
+  const { suspended } = only(await describeRestored(cluster, [topic], callOptions(deadline)));
+  if (suspended.length === 0) return differences;
+  cluster.logger.warn("the cleanup of a restored topic stays suspended", {
+    topic,
+    remedy: resumeCleanupCommand(topic),
+  });
+  return differences.filter(({ what }) =>
+    alter === true ? !isCleanupSetting(what) : suspended.every(({ name }) => name !== what),
+  );
 }
 
 const INTEGER = /^\s*[+-]?\d{1,30}\s*$/;

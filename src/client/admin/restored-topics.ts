@@ -1,14 +1,19 @@
 /** Reads the sources and the suspended cleanup of restored topics, and resumes their cleanup. */
+import { pushAll } from "../../core/lists.ts";
 import {
   ALL_NOTES,
+  isCleanupSetting,
   sourcesIn,
   suspendedIn,
   type SuspendedSetting,
   type TopicSource,
 } from "../../core/restored-topic.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { alterConfigs, describeConfigs } from "./configs.ts";
+import type { ConfigEntry } from "./config-values.ts";
+import { alterConfigs, describeConfigs, type ConfigAlteration } from "./configs.ts";
 import { only, type Outcome } from "./outcome.ts";
+
+const TOPICS_PER_REQUEST_MAX = 100;
 
 /** Both lists are empty for a topic that was not restored, and if Apache Kafka responds. */
 export interface RestoredTopic {
@@ -41,9 +46,68 @@ export async function describeRestored(
 }
 
 /** Gives the suspended settings their wanted values. The controller then removes the mark. */
-export async function resumeCleanup(cluster: Cluster, topic: string): Promise<void> {
-  const { suspended } = only(await describeRestored(cluster, [topic]));
-  if (suspended.length === 0) return;
-  const changes = suspended.map(({ name, wanted }) => ({ name, value: wanted }));
-  only(await alterConfigs(cluster, [{ resource: { type: "topic", name: topic }, changes }]));
+export async function resumeCleanup(
+  cluster: Cluster,
+  topics: readonly (Pick<RestoredTopic, "suspended"> & { readonly name: string })[],
+): Promise<Outcome[]> {
+  const alterations = topics.map(({ name, suspended }): ConfigAlteration => ({
+    resource: { type: "topic", name },
+    changes: suspended.map((setting) => ({ name: setting.name, value: setting.wanted })),
+  }));
+  const outcomes: Outcome[] = [];
+  while (alterations.length > 0)
+    pushAll(outcomes, await alterConfigs(cluster, alterations.splice(0, TOPICS_PER_REQUEST_MAX)));
+  return outcomes;
+}
+
+/**
+ * The suspended settings of those topics that have any. Only topics whose own settings stop
+ * retention or compaction cost a further request.
+ * @param settings all settings of each topic
+ */
+export async function findSuspended(
+  cluster: Cluster,
+  settings: Iterable<readonly [topic: string, entries: readonly ConfigEntry[]]>,
+  options: CallOptions = {},
+): Promise<Map<string, readonly SuspendedSetting[]>> {
+  const stopsCleanup = ({ name, source, value }: ConfigEntry): boolean =>
+    source === "topic" &&
+    isCleanupSetting(name) &&
+    (value === "-1" || Number(value) >= Number.MAX_SAFE_INTEGER);
+  const topics = [...settings].flatMap(([topic, entries]) =>
+    entries.some(stopsCleanup) ? topic : [],
+  );
+  const found = new Map<string, readonly SuspendedSetting[]>();
+  for (const outcome of topics.length === 0
+    ? []
+    : await describeRestored(cluster, topics, options)) {
+    // A broker that does not know a new topic yet cannot tell whether it was restored.
+    const { suspended } =
+      outcome.value ?? (await describeWhenKnown(cluster, outcome.name, options));
+    if (suspended.length > 0) found.set(outcome.name, suspended);
+  }
+  return found;
+}
+
+function describeWhenKnown(
+  cluster: Cluster,
+  topic: string,
+  options: CallOptions,
+): Promise<RestoredTopic> {
+  return cluster
+    .deadline(options)
+    .retry(async () => only(await describeRestored(cluster, [topic], options)));
+}
+
+/** A topic's own settings as they are once its cleanup has resumed. */
+export function wantedEntries(
+  entries: readonly ConfigEntry[],
+  suspended: readonly SuspendedSetting[] = [],
+): ConfigEntry[] {
+  return entries.flatMap((entry) => {
+    const wanted = suspended.find(({ name }) => name === entry.name)?.wanted;
+    return entry.source !== "topic" || wanted === null
+      ? []
+      : { ...entry, value: wanted ?? entry.value };
+  });
 }

@@ -1,5 +1,7 @@
 /** Restores one topic from the backup. The brokers do the work, and finish it without the client. */
 import { MoldauError } from "../../core/errors.ts";
+import { CLEANUP_NOTE, resumeCleanupCommand } from "../../core/restored-topic.ts";
+import { ZERO_UUID } from "../../core/uuid.ts";
 import { BackupAction } from "../../protocol/backup-request.ts";
 import type { BucketReport } from "../../protocol/bucket-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -15,7 +17,12 @@ import { requestBackup } from "./backup.ts";
 import { listGroups } from "./groups.ts";
 import { describeLogDirsAt } from "./log-dirs.ts";
 import { callOptions, everyBroker } from "./requests/routes.ts";
-import { createTopics } from "./topics.ts";
+import { checkCreation, createRestored, type Creation } from "./restore/restore-creation.ts";
+import { schemaDifferences } from "./restore/schema-differences.ts";
+import { subscriberDifferences } from "./restore/subscriber-differences.ts";
+
+const CREATIONS_MAX = 3;
+const READER_KINDS = ["more-readers", "fewer-readers", "acl-added"];
 
 /** @throws MoldauError BACKUP_UNAVAILABLE if the cluster makes no backups */
 export async function listDeletedTopics(
@@ -35,33 +42,79 @@ export async function planRestore(
   if (plan.isUnderWay) return plan;
   await checkBrokers(cluster);
   await checkGroups(cluster, plan);
-  await create(cluster, choice.target, plan, { validateOnly: true });
-  return plan;
+  const error = await checkCreation(cluster, choice.target, plan);
+  if (error !== undefined && !isOvertaken(choice, error)) throw error;
+  const differences = [
+    ...plan.differences,
+    ...(await schemaDifferences(cluster, choice, plan)),
+    ...(await subscriberDifferences(cluster, choice)),
+  ];
+  return { ...plan, differences };
 }
 
-/** Begins a restore from the point that {@link planRestore} has chosen. */
+/**
+ * Begins a restore from the point that {@link planRestore} has chosen. Resolves with the point that has
+ * the replaced topic, or with an empty string if the name was free.
+ */
 export async function startRestore(
   cluster: Cluster,
   choice: RestoreChoice,
   planned: TopicRestorePlan,
-): Promise<void> {
-  if (planned.isUnderWay) return;
-  const plan = await prepare(cluster, { ...choice, point: planned.point }, { isDryRun: false });
-  if (!plan.isUnderWay) await create(cluster, choice.target, plan, { validateOnly: false });
+): Promise<string> {
+  if (planned.isUnderWay) return planned.undoPoint;
+  const { undoPoint, replacedId } = await begin(cluster, choice, planned);
   // Until a broker knows the topic, the restore would look as if it had finished.
   const deadline = cluster.deadline();
   await deadline.retry(async () => {
     const [topic] = await cluster.metadataOf([choice.target], callOptions(deadline));
-    if (topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    const isReplaced = replacedId !== ZERO_UUID && topic?.topicId === replacedId;
+    if (isReplaced || topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       throw brokerError(ErrorCode.LEADER_NOT_AVAILABLE, { topic: choice.target });
+  });
+  return undoPoint;
+}
+
+async function begin(
+  cluster: Cluster,
+  choice: RestoreChoice,
+  planned: TopicRestorePlan,
+): Promise<Pick<TopicRestorePlan, "undoPoint" | "replacedId">> {
+  let last: Creation | undefined;
+  for (let attempt = 1; ; attempt++) {
+    const plan = await prepare(cluster, { ...choice, point: planned.point }, { isDryRun: false });
+    // If only the response was lost, the last attempt has replaced the topic.
+    if (plan.isUnderWay || (plan.undoPoint !== "" && plan.undoPoint === last?.undoPoint))
+      return { undoPoint: plan.undoPoint, replacedId: ZERO_UUID };
+    checkSameReaders(planned, plan);
+    last = await createRestored(cluster, choice.target, plan, () => bucketReports(cluster));
+    if (last.error === undefined) return { undoPoint: last.undoPoint, replacedId: plan.replacedId };
+    if (!isOvertaken(choice, last.error) || attempt === CREATIONS_MAX) throw last.error;
+  }
+}
+
+/** A producer or the registry has created the name since the plan, so the next attempt replaces that topic. */
+function isOvertaken({ replace }: RestoreChoice, { code }: MoldauError): boolean {
+  return replace === true && code === "TOPIC_ALREADY_EXISTS";
+}
+
+function checkSameReaders(confirmed: TopicRestorePlan, { differences }: TopicRestorePlan): void {
+  const known = new Set(confirmed.differences.map(({ message }) => message));
+  const added = differences.find(
+    ({ kind, message }) => READER_KINDS.includes(kind) && !known.has(message),
+  );
+  if (added === undefined) return;
+  throw new MoldauError(`the ACLs have changed since the plan was made: ${added.message}`, {
+    code: "TOPIC_RESTORE_REFUSED",
+    remedy: "Repeat the command.",
   });
 }
 
-/** The command that gives a restored topic its former retention, if the restore suspends any. */
+/** The command that gives a restored topic its former cleanup. Older brokers do not mark what they suspend. */
 export function retentionCommand(
   topic: string,
-  { suspended }: TopicRestorePlan,
+  { settings, suspended }: TopicRestorePlan,
 ): string | undefined {
+  if (settings.some(({ name }) => name === CLEANUP_NOTE)) return resumeCleanupCommand(topic);
   const flags = suspended.map(({ name, value }) =>
     value === null ? `--unset ${name}` : `-c ${name}=${value.trim()}`,
   );
@@ -133,18 +186,4 @@ async function checkGroups(cluster: Cluster, plan: TopicRestorePlan): Promise<vo
       remedy: "Stop its members, or restore the topic without the offsets of groups.",
     },
   );
-}
-
-async function create(
-  cluster: Cluster,
-  name: string,
-  plan: TopicRestorePlan,
-  options: { readonly validateOnly: boolean },
-): Promise<void> {
-  const config = Object.fromEntries(
-    plan.settings.map((setting) => [setting.name, setting.value ?? ""]),
-  );
-  const topic = { name, partitions: plan.partitions, replicationFactor: plan.replicas, config };
-  const [outcome] = await createTopics(cluster, [topic], { ...options, waitForLeaders: false });
-  if (outcome?.error !== undefined) throw outcome.error;
 }

@@ -1,8 +1,6 @@
 import { REMOTE_STORAGE_ENABLE } from "../../config/log-config.ts";
 import { isTieredByDefault } from "../../config/tiering/tiered-topic-config.ts";
 import { describeTopicConfig } from "../../config/topic-config.ts";
-import { NOTE_PREFIX } from "../../core/restored-topic.ts";
-import { parseRestoreOrder, RESTORE_SETTING } from "../../metadata/restore-order.ts";
 import { noteRecord } from "../../metadata/topic-notes.ts";
 import { randomUuid } from "../../platform/random.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -23,6 +21,7 @@ import {
   metadataVersionOf,
   NEW_PARTITIONS_MAX,
   RECORDS_PER_REQUEST_MAX,
+  stateAfter,
   tooManyRecords,
   type ApiError,
   type ControllerState,
@@ -38,6 +37,7 @@ import {
 } from "../rules/assignment.ts";
 import { invalidTopicName, TopicNameCollisions } from "../rules/topic-names.ts";
 import { partitionToRestore } from "../rules/topic-restore.ts";
+import { decideRestore, type RestoreSteps } from "./restore-topic.ts";
 
 type CreatableTopic = CreateTopicsRequest["topics"][number];
 type TopicResult = CreateTopicsResponse["topics"][number];
@@ -78,11 +78,12 @@ export function* decideCreateTopics(
     if (answered.size > 0) yield;
     answered.add(topic.name);
     const repeated = (times.get(topic.name) ?? 0) > 1;
-    const refused = repeated
-      ? apiError("INVALID_REQUEST", "Duplicate topic name.")
-      : (excess ?? refusedName(state, topic.name, collisions));
+    const refused = repeated ? apiError("INVALID_REQUEST", "Duplicate topic name.") : excess;
+    const restore = refused ?? decideRestore(state, topic, request);
     const created =
-      refused ?? (yield* createTopic(state, withDefaults(state, topic), effectiveConfigs, quota));
+      restore !== undefined && "code" in restore
+        ? restore
+        : yield* createTopic(state, topic, { restore, collisions, effectiveConfigs, quota });
     if ("code" in created) {
       topics.push(failure(topic.name, created));
       continue;
@@ -132,7 +133,7 @@ function refusedName(
     return apiError("TOPIC_ALREADY_EXISTS", `Topic '${name}' already exists.`);
   }
   const existing = collisions.of(name);
-  if (existing !== undefined) {
+  if (existing !== undefined && existing !== name) {
     const message = `Topic '${name}' collides with existing topic: ${existing}`;
     return apiError("INVALID_TOPIC_EXCEPTION", message);
   }
@@ -149,20 +150,24 @@ function textsOf(configs: CreatableTopic["configs"]): Map<string, string> {
   return new Map(configs.map(({ name, value }) => [name, value ?? ""]));
 }
 
+interface Creation {
+  readonly restore: RestoreSteps | undefined;
+  readonly collisions: TopicNameCollisions;
+  readonly effectiveConfigs: EffectiveConfigs;
+  readonly quota: MutationQuota | undefined;
+}
+
 function* createTopic(
-  state: ControllerState,
-  topic: CreatableTopic,
-  effectiveConfigs: EffectiveConfigs,
-  quota: MutationQuota | undefined,
+  before: ControllerState,
+  requested: CreatableTopic,
+  { restore, collisions, effectiveConfigs, quota }: Creation,
 ): Generator<undefined, CreatedTopic | ApiError, undefined> {
-  const order = parseRestoreOrder(textsOf(topic.configs).get(RESTORE_SETTING));
-  const notes = topic.configs.filter(
-    ({ name }) => order !== undefined && name.startsWith(NOTE_PREFIX),
-  );
-  const configs = createdConfigs(state, {
-    ...topic,
-    configs: topic.configs.filter((config) => !notes.includes(config)),
-  });
+  const { order, notes = [], records: earlier = [] } = restore ?? {};
+  const state = earlier.length === 0 ? before : stateAfter(before, earlier);
+  const refused = refusedName(state, requested.name, collisions);
+  if (refused !== undefined) return refused;
+  const topic = withDefaults(state, { ...requested, configs: (restore ?? requested).configs });
+  const configs = createdConfigs(state, topic);
   if ("code" in configs) return configs;
   const assigned = assign(state, topic);
   if (!assigned.ok) return assigned.error;
@@ -170,6 +175,7 @@ function* createTopic(
   if (assigned.assignments.length > PARTITIONS_PER_STEP) yield;
   const id = randomUuid(state.random);
   const records: ClusterRecord[] = [
+    ...earlier,
     { kind: "TopicRecord", version: 0, value: { name: topic.name, topicId: id } },
     ...configs.records,
     ...notes.map(({ name, value }) => noteRecord(id, name, value)),

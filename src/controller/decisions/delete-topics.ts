@@ -1,5 +1,6 @@
 import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
+import { removalRecords } from "../../metadata/topic-notes.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   deleteTopicsRequest,
@@ -18,7 +19,6 @@ import {
 import { quotaExceeded, type MutationQuota } from "../rules/mutation-quota.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 import { refusedDeletion } from "../rules/remote-log-metadata.ts";
-import { removalRecords } from "../rules/topic-notes.ts";
 
 type TopicResult = DeleteTopicsResponse["responses"][number];
 

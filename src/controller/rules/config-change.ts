@@ -1,7 +1,7 @@
 import { listDefault } from "../../config/broker-changes.ts";
 import { withTieringKept } from "../../config/tiering/tiered-topic-config.ts";
 import { changeWithoutEffect, type ChangedResource } from "../../config/without-effect.ts";
-import { NOTE_PREFIX } from "../../core/restored-topic.ts";
+import { NOTE_PREFIX, SEAL_NOTE } from "../../core/restored-topic.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -15,7 +15,7 @@ import {
   type ConfigResource,
 } from "./config-rules.ts";
 import { apiError, noError, type ApiError, type ControllerState } from "./decision.ts";
-import { resumedRecords } from "./topic-notes.ts";
+import { changeSeal, resumedRecords } from "./topic-notes.ts";
 import { refusedDuringRestore, withoutRestoreOrder } from "./topic-restore.ts";
 
 /** Operations on a setting (`AlterConfigOp.OpType`). */
@@ -43,6 +43,10 @@ export function changeConfigs(
   changes: readonly ConfigChange[],
   isNew = false,
 ): ConfigOutcome {
+  const [first] = changes;
+  const isExistingTopic = resource.type === ConfigResourceType.TOPIC && !isNew;
+  if (isExistingTopic && changes.length === 1 && first?.name === SEAL_NOTE)
+    return changeSeal(state, resource.name, first.value);
   const values = new Map(state.image.configsOf(resource.type, resource.name));
   const records: ClusterRecord[] = [];
   for (const change of changes) {

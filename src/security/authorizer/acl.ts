@@ -37,7 +37,10 @@ const implied: ReadonlyMap<number, ReadonlySet<number>> = new Map([
 ]);
 
 /** Whether an ACL is about an operation, whatever it says about it. */
-export function concerns(acl: Acl, operation: number): boolean {
+export function concerns(
+  acl: Pick<Acl, "operation" | "permissionType">,
+  operation: number,
+): boolean {
   if (acl.operation === operation || acl.operation === AclOperation.ALL) return true;
   if (acl.permissionType !== AclPermissionType.ALLOW) return false;
   return implied.get(operation)?.has(acl.operation) === true;

@@ -36,7 +36,7 @@ test("a deleted tiered topic returns with its offsets, times and settings, and k
       );
       assert.equal((await backup.partition(await backup.next())).endOffset, 181);
 
-      await operator.ok(`${/moldau (topic alter .*)/.exec(printed)?.[1]} --yes`);
+      await operator.ok(`${/  moldau (topic resume-cleanup .*)/.exec(printed)?.[1]} --yes`);
       await tiered.until("retention deletes the records", () => log.logStartOffset >= 180);
     },
   ));

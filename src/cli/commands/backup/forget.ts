@@ -42,7 +42,7 @@ export function run(
         return [{ differences: summarize(erased.points) }];
       },
     });
-    await warn(remaining);
+    await warn(remaining.filter((warning) => !planned.warnings.includes(warning)));
     return remaining.length > 0 ? ExitCode.partial : exitCode;
   });
 }

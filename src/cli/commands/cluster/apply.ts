@@ -50,6 +50,11 @@ export async function run(
     const refusal = refusalOf(changes);
     const isDry = check || options["dry-run"];
     if (refusal !== undefined && !isDry) throw refusal;
+    const label = paintFor(terminal, terminal.stderr).yellow("warning:");
+    for (const change of changes) {
+      if (change.kind === "topic" && change.deferral !== undefined)
+        await write(terminal.stderr, `${label} ${change.deferral}\n`);
+    }
     const outcomes = new Map<Planned, ChangeOutcome | undefined>();
     const exitCode = await carryOut(
       terminal,

@@ -6,6 +6,7 @@ import {
 } from "../../../client/admin/topic-restore.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
+import { undoReplaceCommand } from "../../../core/restored-topic.ts";
 import type { TopicRestorePlan } from "../../../protocol/topic-restore.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { parseInstant } from "../../parsing/log-position.ts";
@@ -30,7 +31,14 @@ export function run(
   const timeMs = at === undefined ? -1 : parseInstant(at, terminal.platform.clock.nowMs(), "at");
   if (at !== undefined && (timeMs < 0 || !Number.isSafeInteger(timeMs)))
     throw usageProblem(`--at: ${at} is out of range`);
-  const choice = { topic, target, point, timeMs, withGroups: options.groups };
+  const choice = {
+    topic,
+    target,
+    point,
+    timeMs,
+    withGroups: options.groups,
+    replace: options.replace,
+  };
   return withCluster(terminal, options, async (cluster) => {
     const plan = await planRestore(cluster, choice);
     const messages = plan.differences.map(({ message }) => message);
@@ -42,11 +50,15 @@ export function run(
           name: target,
           action: "restore",
           differences: differencesOf(plan, options),
+          details: { restoreDifferences: plan.differences },
         },
       ],
       ...(!plan.isUnderWay && { question: `Restore ${target} from recovery point ${plan.point}?` }),
+      isShownFirst: true,
       apply: async () => {
-        await startRestore(cluster, choice, plan);
+        const undoPoint = await startRestore(cluster, choice, plan);
+        const undo = `The replaced topic is saved. To bring it back, run:\n  ${undoReplaceCommand(target, undoPoint)}\n`;
+        if (undoPoint !== "") await write(terminal.stderr, undo);
         await showProgress(terminal, cluster, target, plan);
         return [{}];
       },
@@ -55,7 +67,7 @@ export function run(
     if (exitCode === ExitCode.ok && !options["dry-run"] && command !== undefined)
       await write(
         terminal.stderr,
-        `Retention is off for ${target}. To let its old records expire as before, run:\n  ${command}\n`,
+        `Cleanup is suspended for ${target}. When you have checked its records, run:\n  ${command}\n`,
       );
     return exitCode;
   });

@@ -1,3 +1,4 @@
+import { resumeCleanupCommand } from "../../../core/restored-topic.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import type { BucketReport } from "../../../protocol/bucket-report.ts";
 import { runningRestores } from "../topic-restore.ts";
@@ -11,7 +12,7 @@ export function withoutRestores(facts: ClusterFacts): ClusterFacts {
   return { ...facts, topics: facts.topics.filter(({ name }) => !names.has(name)) };
 }
 
-/** Lost disks, and restores of topics that make no progress. */
+/** Lost disks, restores that make no progress, and restored topics that need the operator. */
 export function restoreProblems(reports: readonly BucketReport[]): HealthProblem[] {
   const stalled = runningRestores(reports)
     .filter(({ failure }) => failure !== "")
@@ -21,7 +22,29 @@ export function restoreProblems(reports: readonly BucketReport[]): HealthProblem
       why: `Clients cannot use the topic yet: ${failure}.`,
       remedy: `${remedy} To cancel the restore, delete the topic.`.trim(),
     }));
-  return [...losses(reports), ...stalled];
+  return [...losses(reports), ...stalled, ...reminders(reports)];
+}
+
+function reminders(reports: readonly BucketReport[]): HealthProblem[] {
+  const noted = reports.flatMap(({ restore }) => restore.noted);
+  const topics = [...new Map(noted.map((topic) => [topic.name, topic])).values()];
+  const problems = topics
+    .filter(({ deniedReaders }) => deniedReaders.length > 0)
+    .map(({ name, deniedReaders }): HealthProblem => ({
+      severity: "warning",
+      title: `The restored topic ${name} lacks a deny rule of its source`,
+      why: `${named(deniedReaders)} can read it, but must not read the topic from which it was restored.`,
+      remedy: `Deny reading ${name} too, or delete that topic.`,
+    }));
+  const suspended = topics.flatMap(({ name, isSuspended }) => (isSuspended ? name : [])).sort();
+  const [first, second] = suspended;
+  if (first === undefined) return problems;
+  return problems.concat({
+    severity: "warning",
+    title: `Cleanup is suspended for ${named(suspended)}`,
+    why: "After a restore no record expires or is compacted, so the topics keep growing.",
+    remedy: `When you have checked the records, run "${resumeCleanupCommand(second === undefined ? first : "--all")}".`,
+  });
 }
 
 function losses(reports: readonly BucketReport[]): HealthProblem[] {

@@ -1,0 +1,75 @@
+import { MoldauError } from "../../../core/errors.ts";
+import {
+  registeredSchema,
+  SCHEMAS_TOPIC,
+  type RegisteredSchema,
+} from "../../../core/registered-schemas.ts";
+import { differenceOf, type RestoreDifference } from "../../../protocol/restore-difference.ts";
+import type { RestoreChoice, TopicRestorePlan } from "../../../protocol/topic-restore.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { latestValues } from "../stream-programs/latest-values.ts";
+
+/** Compares the schemas of the recovery point with those that the registry's topic has now. */
+export async function schemaDifferences(
+  cluster: Cluster,
+  { topic, target }: RestoreChoice,
+  { schemas: saved, point }: TopicRestorePlan,
+): Promise<RestoreDifference[]> {
+  if (target !== SCHEMAS_TOPIC && (saved.length === 0 || topic === SCHEMAS_TOPIC)) return [];
+  let present: RegisteredSchema[];
+  try {
+    const values = await latestValues(cluster, SCHEMAS_TOPIC, Infinity, {});
+    present = [...values.values()].flatMap((value) => registeredSchema(value) ?? []);
+  } catch (error) {
+    if (!(error instanceof MoldauError)) throw error;
+    return [
+      missing(
+        SCHEMAS_TOPIC,
+        `Schemas may be missing, because ${SCHEMAS_TOPIC} cannot be read: ${error.message}.`,
+      ),
+    ];
+  }
+  if (target === SCHEMAS_TOPIC) {
+    return lacking(present, saved).map(([subject, ids]) =>
+      missing(
+        subject,
+        `The registry loses the schemas of ${subject} with the ids ${ids}, so records that use them cannot be decoded.`,
+      ),
+    );
+  }
+  const lost = lacking(saved, present).map(([subject, ids]) =>
+    missing(
+      subject,
+      `The registry no longer has the schemas of ${subject} with the ids ${ids}, which restored records may need. To bring them back, run "moldau topic restore ${SCHEMAS_TOPIC} --point ${point} --replace".`,
+    ),
+  );
+  const renamed = (topic === target ? [] : ["key", "value"]).flatMap((part) => {
+    const [from, to] = [`${topic}-${part}`, `${target}-${part}`];
+    if (
+      !saved.some(({ subject }) => subject === from) ||
+      present.some(({ subject }) => subject === to)
+    )
+      return [];
+    return missing(
+      to,
+      `The subject ${from} is not copied to ${to}. Consumers find schemas by id, but producers may need that subject.`,
+    );
+  });
+  return [...lost, ...renamed];
+}
+
+function lacking(
+  wanted: readonly RegisteredSchema[],
+  found: readonly RegisteredSchema[],
+): [subject: string, ids: string][] {
+  const keys = new Set(found.map(({ id, subject }) => `${id} ${subject}`));
+  const lost = wanted.filter(({ id, subject }) => !keys.has(`${id} ${subject}`));
+  return Array.from(
+    Map.groupBy(lost, ({ subject }) => subject),
+    ([subject, schemas]) => [subject, schemas.map(({ id }) => id).join(", ")],
+  );
+}
+
+function missing(subject: string, message: string): RestoreDifference {
+  return differenceOf("schema-missing", { subject, message });
+}
