@@ -461,7 +461,15 @@ export class ReplicaManager {
     for (const partition of this.#topics.get(topic.name) ?? []) {
       if (partition === undefined) continue;
       if (partition.log.config !== config) partition.log.config = config;
-      partition.sealToken = sealOf(image, partition.topicId)?.token;
+      const sealToken = sealOf(image, partition.topicId)?.token;
+      if (sealToken !== partition.sealToken && partition.partition === 0) {
+        const state =
+          sealToken === undefined
+            ? "accepts records again, because it was not replaced"
+            : "accepts no records, because a restore is about to replace it";
+        this.#options.logger.info(`topic ${topic.name} ${state}`);
+      }
+      partition.sealToken = sealToken;
       if (!partition.isRestoring || restoreOrderOf(image, topic.name) !== undefined) continue;
       partition.isRestoring = false;
       this.#options.directories.update(partition);

@@ -64,7 +64,8 @@ export interface EnsuredTopic {
 
 /**
  * Creates a topic as declared. If it exists, compares the number of partitions, the replication factor, and the
- * settings in the declaration. Calling it again, or from several programs at once, is safe.
+ * settings in the declaration. Calling it again, or from several programs at once, is safe. Cleanup that a restore
+ * has suspended stays suspended, and is no difference.
  *
  * @throws TopicMismatch if it differs, unless the options allow the change
  */

@@ -11,7 +11,7 @@ const undoIn = (printed: string): string =>
   `${/ {2}moldau (topic restore .*)/.exec(printed)?.[1]} --yes`;
 
 test("each record that is acknowledged during a replacement is in the saved topic or in the restored one", () =>
-  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+  withOperator({ brokers: 3, configs: UNTIERED }, async (operator, tiered, backup) => {
     await backup.write("good");
     await backup.next();
     await operator.fails(REPLACE, /earlier topic with the name orders.*--at or --point/s);

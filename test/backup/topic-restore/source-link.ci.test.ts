@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+// Simulated time does not wait for a module that is loaded on first use.
+import "re2js";
+import { isOpen } from "../../../src/apply/change.ts";
+import { exportCluster } from "../../../src/apply/export-cluster.ts";
+import { memoryFiles } from "../../../src/apply/memory-files.ts";
+import { observe } from "../../../src/apply/observe.ts";
+import { planChanges } from "../../../src/apply/plan.ts";
+import { readDeclaration } from "../../../src/apply/read-declaration.ts";
+import { describeRestored } from "../../../src/client/admin/restored-topics.ts";
+import type { Kafka } from "../../../src/client/kafka.ts";
+import { topic } from "../../../src/client/topics/topic.ts";
+import { record, TestRegistry } from "../../../src/registry/registry.fixture.ts";
+import { untilHealth } from "../../tiering/health.fixture.ts";
+import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
+import { withOperator } from "./operator.fixture.ts";
+
+const SECURED = [
+  "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users=User:ANONYMOUS",
+];
+
+/** The names of the things that `moldau apply --prune-acls` would change. */
+async function appliedChanges({ cluster }: Kafka, yaml: string): Promise<string[]> {
+  const declaration = await readDeclaration("a.yaml", memoryFiles([["a.yaml", yaml]]));
+  const changes = planChanges(declaration, await observe({ cluster }, declaration), {
+    pruneAcls: true,
+  });
+  return changes.filter(isOpen).map(({ name }) => name);
+}
+
+test("cleanup stays suspended through apply, ensure and a second restore, until the operator resumes it", () => {
+  const config = {
+    "cleanup.policy": "compact,delete",
+    "retention.ms": 500_000,
+    "max.compaction.lag.ms": 9000,
+  };
+  return withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    await using kafka = await operator.connect();
+    const prices = topic("prices", { config });
+    await kafka.admin.ensure(prices);
+    const exported = async (): Promise<string> =>
+      (await exportCluster(kafka, "a.yaml")).files.get("a.yaml")!;
+    const yaml = await exported();
+    for (let restores = 0; restores < 2; restores++) {
+      await backup.next();
+      await kafka.admin.deleteTopic("prices");
+      await operator.ok("topic restore prices --yes");
+    }
+    const otherPolicy = yaml.replace("compact,delete", "delete");
+    assert.equal(await exported(), yaml);
+    assert.deepEqual(await appliedChanges(kafka, otherPolicy), []);
+    for (const alter of [false, true])
+      assert.equal((await kafka.admin.ensure(prices, { alter })).result, "unchanged");
+    const { log } = tiered.leader("prices");
+    assert.deepEqual(
+      [log.config.retentionMs, log.config.minCompactionLagMs],
+      [-1, Number.MAX_SAFE_INTEGER],
+    );
+    await untilHealth(tiered, "backup", /leanup is suspended for prices/);
+    await operator.fails("topic resume-cleanup", /either the names of topics or --all/);
+    await operator.fails("topic resume-cleanup prices", /confirmation needed/);
+    await operator.ok("topic resume-cleanup --all --yes");
+    assert.match(await operator.ok("topic resume-cleanup prices"), /unchanged/);
+    assert.deepEqual([log.config.retentionMs, log.config.minCompactionLagMs], [500_000, 0]);
+    assert.deepEqual(await appliedChanges(kafka, otherPolicy), ["prices"]);
+  });
+});
+
+test("ACLs and erasures follow the records through several restores", () =>
+  withOperator({ set: SECURED }, async (operator, tiered, backup) => {
+    await backup.write("personal");
+    tiered.roll();
+    await tiered.offloaded();
+    await using kafka = await operator.connect();
+    await operator.ok("acl create ada read topic:*");
+    await operator.ok("acl create bob read topic:orders");
+    await operator.ok("acl create ada all topic:orders --deny");
+    await backup.next();
+    {
+      await using consumer = kafka.consume(/^orders.*/, { group: "all", from: "earliest" });
+      await consumer[Symbol.asyncIterator]().next();
+      assert.match(
+        await operator.ok("topic restore orders --as orders-old --yes"),
+        /Group "all" .*matches orders-old/,
+      );
+    }
+    await backup.write("added", { topic: "orders-old" });
+    await backup.next();
+    const printed = await operator.ok("topic restore orders-old --as scratch --yes");
+    assert.match(
+      printed,
+      /"kind":"acl-added".*denies "all" on scratch to User:ada.*allows "read" on scratch to User:bob/s,
+    );
+    assert.partialDeepStrictEqual(
+      (await describeRestored(kafka.cluster, ["scratch"]))[0]?.value?.sources,
+      [
+        { name: "orders-old", endOffsets: [2] },
+        { name: "orders", endOffsets: [1] },
+      ],
+    );
+    assert.doesNotMatch(String(await appliedChanges(kafka, 'acls: { "User:ada": [] }')), /scratch/);
+    await operator.ok("acl create bob read topic:orders --deny");
+    await untilHealth(tiered, "backup", /scratch lacks a deny rule.*User:bob can read it/s);
+
+    await backup.next();
+    for (const name of ["orders", "orders-old"]) await kafka.admin.deleteTopic(name);
+    const forget = "backup forget --topic orders --yes";
+    await operator.fails(
+      forget,
+      /orders-old was restored from orders.*moldau topic delete scratch/s,
+    );
+    await kafka.admin.deleteTopic("scratch");
+    await operator.ok(forget);
+    assert.deepEqual(
+      [...tiered.bucket.objects].flatMap(([key, { bytes }]) =>
+        Buffer.from(bytes).includes("personal") ? key : [],
+      ),
+      [],
+    );
+  }));
+
+test("the plan names missing schemas, and its command brings them back without reusing an id", () =>
+  withOperator({ configs: UNTIERED }, async (operator) => {
+    const [running, idle] = [0, 1].map(
+      () => new TestRegistry({ connect: () => operator.connect() }),
+    );
+    assert.ok(running !== undefined && idle !== undefined);
+    const id = await running.register("orders-value", record("a"));
+    await running.register("unrelated-value", record("b"));
+    const point = /"after":"(1\.\d+)"/.exec(await operator.ok("backup now"))?.[1];
+    await operator.ok("topic delete _schemas --yes");
+    const laterId = await running.register("later-value", record("c"));
+    const plan = `topic restore orders --point ${point} --as copy --dry-run -o table`;
+    const printed = await operator.ok(plan);
+    assert.match(printed, /no longer has the schemas of orders-value.*not copied to copy-value/s);
+    assert.doesNotMatch(printed, /unrelated/);
+    const advised = /"moldau (topic restore _schemas .*?)"/.exec(printed)?.[1];
+    assert.match(await operator.ok(`${advised} --yes`), /loses the schemas of later-value/);
+    assert.doesNotMatch(await operator.ok(plan), /no longer has/);
+    assert.equal(await running.code(`GET /schemas/ids/${id}`), 200);
+    const nextId = await idle.register("next-value", record("d"));
+    assert.ok(nextId > laterId);
+    assert.equal(await running.register("last-value", record("e")), nextId + 1);
+    for (const { server } of [running, idle]) await server.close();
+  }));
