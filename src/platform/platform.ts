@@ -16,6 +16,8 @@ export interface Platform {
   readonly http?: Http;
   /** For tiered storage and backups. Without them a node cannot have a bucket. */
   readonly objectStores?: ObjectStores;
+  /** Tells a file from its copies. It returns `undefined` if the file cannot be reached. */
+  readonly locateFile?: (path: string) => Record<"host" | "path" | "file", string> | undefined;
   /** Without them the event loop does their work. */
   readonly computeThreads?: ComputeThreads;
 }

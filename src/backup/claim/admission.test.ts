@@ -11,6 +11,8 @@ const UNUSED = { generation: 12, ownerId: "owner" };
 const RUNNING = { isStopped: false };
 const ALIVE = { ...RUNNING, changes: 2, timeMs: 101 };
 const PEER = { brokerId: 20, members: ["this process"] };
+const PLACE = ["one", "/data", "inode 1", "one.shop", "nine.shop"];
+const COPIED = { place: PLACE.with(1, "/copy").with(2, "inode 2") };
 
 /** Both describe a clean restart. Each row says what differs. */
 const FACTS = {
@@ -21,6 +23,7 @@ const FACTS = {
   url: "/my bucket",
   binding: BINDING,
   note: NOTE,
+  place: PLACE,
 };
 const HEARTBEAT = {
   brokerId: 1,
@@ -31,12 +34,30 @@ const HEARTBEAT = {
   binding: formatBinding(BINDING),
   incarnationId: "",
   members: [],
+  place: PLACE,
   changes: 0,
   quietMs: 0,
 };
 
 const ROWS: [string, Partial<AdmissionFacts>, Partial<WatchedHeartbeat>[], Admission["kind"]][] = [
   ["a clean restart", {}, [{}, { brokerId: 20, sequence: 9 }], "admit"],
+  ["a new container", { place: PLACE.with(0, "two") }, [{}], "admit"],
+  ["a copied folder", COPIED, [{}], "other-place"],
+  [
+    "a snapshot in another namespace",
+    { place: PLACE.with(3, "one.test").with(4, "nine.test") },
+    [{}],
+    "other-place",
+  ],
+  ["a moved broker in the owning cluster", COPIED, [{}, PEER], "admit"],
+  ["a moved broker of an earlier version", COPIED, [{ place: [] }], "admit"],
+  ["a new disk in another place", { ...COPIED, note: undefined }, [{}], "admit"],
+  [
+    "a copy of both disk and bucket",
+    { ...COPIED, url: "/copy", isOnlyBroker: true },
+    [{}],
+    "admit",
+  ],
   ["a recent crash", {}, [{ ...RUNNING, quietMs: 20 }], "wait"],
   ["an earlier crash", {}, [{ ...RUNNING, quietMs: 21 }], "admit"],
   ["a crash before a new claim", {}, [{ ...RUNNING, binding: formatBinding(EARLIER) }], "admit"],

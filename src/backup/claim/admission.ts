@@ -6,6 +6,7 @@ import type { Uuid } from "../../core/uuid.ts";
 import { formatBinding, parseBinding, type Binding } from "./binding.ts";
 import type { ClaimNote } from "./claim-file.ts";
 import type { WatchedHeartbeat } from "./heartbeat-watch.ts";
+import { signsOfOtherPlace, type Place } from "./place.ts";
 
 /** A process counts as stopped if its heartbeat has not changed for this many of its intervals. */
 export const QUIET_INTERVALS = 2;
@@ -21,6 +22,7 @@ export interface AdmissionFacts {
   readonly startedAtMs: number;
   readonly isOnlyBroker: boolean;
   readonly url: string;
+  readonly place: Place;
   readonly binding: Binding;
   readonly note: ClaimNote | undefined;
   readonly heartbeats: readonly WatchedHeartbeat[];
@@ -28,6 +30,7 @@ export interface AdmissionFacts {
 
 export type Admission =
   | { readonly kind: "admit" | "wait" | "copied-disk" }
+  | { readonly kind: "other-place"; readonly signs: readonly string[] }
   | { readonly kind: "other-bucket"; readonly expectedUrl: string };
 
 export function decideAdmission(facts: AdmissionFacts): Admission {
@@ -55,7 +58,28 @@ export function decideAdmission(facts: AdmissionFacts): Admission {
   if (isCopiedDisk(facts)) return { kind: "copied-disk" };
   const expectedUrl = findOtherBucket(facts);
   if (expectedUrl !== undefined) return { kind: "other-bucket", expectedUrl };
-  return { kind: unknownProcesses.length > 0 ? "wait" : "admit" };
+  if (unknownProcesses.length > 0) return { kind: "wait" };
+  const signs = findOtherPlace(facts);
+  return signs.length > 0 ? { kind: "other-place", signs } : { kind: "admit" };
+}
+
+/**
+ * Prevents that a clone takes the bucket while its original is stopped or cut off. Only the operator knows
+ * whether the disk was moved or copied. A disk that comes with its own copy of the bucket displaces nobody.
+ */
+function findOtherPlace({
+  brokerId,
+  url,
+  place,
+  binding,
+  note,
+  heartbeats,
+}: AdmissionFacts): string[] {
+  const last = heartbeats.find(
+    (beat) =>
+      beat.brokerId === brokerId && parseBinding(beat.binding)?.generation === binding.generation,
+  );
+  return last === undefined || note?.url !== url ? [] : signsOfOtherPlace(last.place, place);
 }
 
 /**

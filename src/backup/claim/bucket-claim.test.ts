@@ -260,3 +260,29 @@ withOwner("a restore from a copy of the bucket does not count as a replacement",
   for (const on of ["one", "new"])
     await assert.rejects(world.broker({ on, url: TYPO }).check(), MISMATCH);
 });
+
+for (const state of ["stopped", "cut off"]) {
+  test(`a clone in another place needs a new claim while its original is ${state}`, () =>
+    ClaimWorld.run(async (world) => {
+      const [place, elsewhere] = [
+        ["one", "/data"],
+        ["two", "/copy"],
+      ];
+      let owner = world.broker({ place });
+      await owner.check();
+      if (state === "stopped") await owner.stop();
+      const startClone = await world.snapshot();
+      const before = new Map(world.objectStore.objects);
+      await assert.rejects(startClone(elsewhere).check(), {
+        ...COPY,
+        message: /another host name and another data path/,
+      });
+      assert.deepEqual(world.objectStore.objects, before);
+      if (state === "stopped") owner = world.broker({ place });
+      await world.beat(owner, 2);
+      await owner.stop();
+      world.cluster.stored = { generation: 2, ownerId: OWNER };
+      await world.putClaim(world.cluster.stored);
+      await world.broker({ place: elsewhere }).check();
+    }));
+}

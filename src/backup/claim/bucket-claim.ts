@@ -8,10 +8,17 @@ import { FIRST_GENERATION, heartbeatKey, type ClaimName } from "../format/keys.t
 import { heartbeatSchema } from "../format/schemas.ts";
 import { decideAdmission, QUIET_INTERVALS } from "./admission.ts";
 import { formatBinding, type Binding } from "./binding.ts";
-import { ClusterReplacedError, copiedDisk, notReady, otherBucket } from "./claim-errors.ts";
+import {
+  ClusterReplacedError,
+  copiedDisk,
+  notReady,
+  otherBucket,
+  otherPlace,
+} from "./claim-errors.ts";
 import type { ClaimFile, ClaimNote } from "./claim-file.ts";
 import { HeartbeatWatch } from "./heartbeat-watch.ts";
 import { findOwnClaim } from "./own-claim.ts";
+import type { Place } from "./place.ts";
 
 /** The initial backoff between reads of the heartbeats while a process waits for admission. It doubles. */
 const WATCH_MS_MIN = 20;
@@ -41,6 +48,7 @@ export interface BucketClaimOptions extends Pick<
   readonly incarnationId: () => Uuid;
   readonly cluster: ClaimingCluster;
   readonly file: ClaimFile;
+  readonly place: Place;
   readonly heartbeatMs: number;
 }
 
@@ -233,6 +241,8 @@ export class BucketClaim {
     // Wait one interval before failing, because another broker's first heartbeat may not have arrived yet.
     if (admission.kind === "other-bucket" && this.#watch.watchedMs > heartbeatMs)
       throw otherBucket(url, admission.expectedUrl);
+    if (admission.kind === "other-place" && this.#watch.watchedMs > heartbeatMs)
+      throw otherPlace(url, admission.signs);
     if (admission.kind === "wait" && this.#watch.watchedMs === 0)
       logger.info(`changes to ${url} wait until its heartbeats show that no clone uses it`);
     if (admission.kind !== "admit") return undefined;
@@ -266,6 +276,7 @@ export class BucketClaim {
       binding: formatBinding(binding),
       incarnationId: incarnationId(),
       members: cluster.members(),
+      place: this.#options.place,
     };
     await store.put(
       heartbeatKey(binding.ownerId, brokerId),

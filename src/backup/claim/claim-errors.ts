@@ -37,6 +37,16 @@ export function copiedDisk(url: string): MoldauError {
   );
 }
 
+export function otherPlace(url: string, signs: readonly string[]): MoldauError {
+  return new MoldauError(
+    `this broker may be a clone, so it changes nothing in ${url}: since its last heartbeat it has another ${signs.join(" and another ")}`,
+    {
+      code: "BUCKET_USED_BY_COPY",
+      remedy: `Start a clone with rsm.config.read.only=true. If you have moved this broker, start another broker that has not moved, or run "moldau backup claim ${url}".`,
+    },
+  );
+}
+
 export function notReady(reason: string): MoldauError {
   return new MoldauError(`the bucket cannot be changed now: ${reason}`, {
     code: "BUCKET_NOT_CLAIMED",

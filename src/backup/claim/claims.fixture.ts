@@ -59,7 +59,13 @@ export class ClaimWorld extends SimWorld {
   }
 
   /** The machine first loses power, if a broker runs there. */
-  broker({ on = "one", brokerId = 1, url = BUCKET, cluster = this.cluster } = {}): BucketClaim {
+  broker({
+    on = "one",
+    brokerId = 1,
+    url = BUCKET,
+    cluster = this.cluster,
+    place = [""],
+  } = {}): BucketClaim {
     this.host(on).losePower();
     const { clock, disk, random, objectStores } = this.host(on).start().platform;
     const incarnationId = randomUuid(random);
@@ -73,17 +79,18 @@ export class ClaimWorld extends SimWorld {
       incarnationId: () => incarnationId,
       cluster,
       file: new ClaimFile(disk, ""),
+      place,
       heartbeatMs: HEARTBEAT_MS,
     });
   }
 
   /** Copies the disk and the metadata of the machine `one`. The result starts the clone. */
-  async snapshot(): Promise<() => BucketClaim> {
+  async snapshot(): Promise<(place?: string[]) => BucketClaim> {
     const { note } = new ClaimFile(this.host("one").disk, "");
     await new ClaimFile(this.host("clone").disk, "").save(note!);
     const cluster = new TestCluster();
     cluster.stored = this.cluster.stored;
-    return () => this.broker({ on: "clone", cluster });
+    return (place = []) => this.broker({ on: "clone", cluster, place });
   }
 
   async beat(claim: BucketClaim, heartbeats: number): Promise<void> {

@@ -22,6 +22,7 @@ const UNKNOWN_HEARTBEAT: Heartbeat = {
   binding: "",
   incarnationId: ZERO_UUID,
   members: [],
+  place: [],
 };
 
 export async function listClaims(store: ObjectStore, call: CallOptions = {}): Promise<ClaimName[]> {

@@ -55,6 +55,8 @@ export const heartbeatSchema = message("BucketHeartbeat", traits(1), {
   incarnationId: uuid("0+", { tag: 10, taggedVersions: "0+" }),
   /** The incarnation ids of all brokers in the metadata of the writer. */
   members: array("0+", "uuid", { tag: 11, taggedVersions: "0+" }),
+  /** Where the broker runs: its host name, data path, file identity, advertised hosts and controller hosts. */
+  place: array("0+", "string", { tag: 40, taggedVersions: "0+" }),
 });
 export type Heartbeat = ValueOf<typeof heartbeatSchema>;
 

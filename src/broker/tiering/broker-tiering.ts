@@ -35,7 +35,10 @@ const CONFIRM_MS_MAX = 1000;
 export interface BrokerTieringOptions
   extends
     Omit<MetadataTopicOptions, "tasks" | "onChange" | "onReset">,
-    Pick<BucketOwnershipOptions, "disk" | "clusterId" | "incarnationId" | "controller"> {
+    Pick<
+      BucketOwnershipOptions,
+      "disk" | "locateFile" | "clusterId" | "incarnationId" | "controller"
+    > {
   readonly config: BrokerConfig;
   readonly settings: TieringConfig;
   readonly objectStores: ObjectStores;

@@ -1,12 +1,14 @@
 import { BucketClaim } from "../../backup/claim/bucket-claim.ts";
 import { ClaimFile } from "../../backup/claim/claim-file.ts";
 import { refusalOfNewCluster } from "../../backup/claim/own-claim.ts";
+import { placeOf } from "../../backup/claim/place.ts";
 import { HEARTBEAT_MS_MAX } from "../../backup/format/claims.ts";
 import type { TieringConfig } from "../../config/tiering/tiering-config.ts";
 import type { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { Disk } from "../../platform/disk.ts";
 import { ObjectStoreError } from "../../platform/object-store.ts";
+import type { Platform } from "../../platform/platform.ts";
 import { storageSettingsOf } from "../../storage/storage-settings.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
@@ -19,7 +21,8 @@ const HEARTBEATS_PER_BACKUP_INTERVAL = 4;
 const START_MS_MAX = 3000;
 const LAST_HEARTBEAT_MS_MAX = 1000;
 
-export interface BucketOwnershipOptions extends TaskGroupOptions, BrokerClusterOptions {
+export interface BucketOwnershipOptions
+  extends TaskGroupOptions, BrokerClusterOptions, Pick<Platform, "locateFile"> {
   readonly context: TaskContext;
   readonly settings: TieringConfig;
   readonly disk: Disk;
@@ -54,6 +57,7 @@ export class BucketOwnership {
       incarnationId,
       cluster: this.#cluster,
       file: new ClaimFile(disk, storageSettingsOf(config).metadataLogDir),
+      place: placeOf(options, config),
       heartbeatMs: this.#heartbeatMs,
     });
   }

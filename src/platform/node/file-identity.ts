@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 
 export interface FileIdentity {
@@ -10,4 +10,13 @@ export interface FileIdentity {
 export function identityOfFile(path: string): FileIdentity {
   const { ino, birthtimeNs } = statSync(path, { bigint: true });
   return { host: hostname(), file: `${ino}-${birthtimeNs}` };
+}
+
+export function locateFile(path: string): (FileIdentity & { readonly path: string }) | undefined {
+  try {
+    return { ...identityOfFile(path), path: realpathSync(path) };
+  } catch {
+    // The users of the file report its failure.
+    return undefined;
+  }
 }

@@ -1,5 +1,6 @@
 import type { HostPlatform } from "../host-platform.ts";
 import { nodeObjectStores } from "./buckets/object-stores.ts";
+import { locateFile } from "./file-identity.ts";
 import { nodeComputeThreads } from "./compute-threads.ts";
 import { nodeHttpServer } from "./http-server.ts";
 import { nodeHttp } from "./http.ts";
@@ -16,6 +17,7 @@ export const nodeHostPlatform: HostPlatform = {
   httpServer: nodeHttpServer,
   network: { ...nodePlatform.network, threads: nodeNetworkThreads },
   objectStores: nodeObjectStores,
+  locateFile,
   processMeter: nodeProcessMeter,
   threads: nodeThreads,
   rootCertificates: async () => (await import("node:tls")).rootCertificates,
