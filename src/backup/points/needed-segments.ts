@@ -3,6 +3,7 @@ import type { SegmentName } from "../../tiering/catalogue/remote-segment.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { keptKeys, type StoredPoint } from "./kept-points.ts";
 import { NamedSegments } from "./named-segments.ts";
+import { ReplacedSegments } from "./replaced-segments.ts";
 
 /** A segment is forgotten if no task has asked about it for this many task intervals. */
 const FORGOTTEN_INTERVALS = 1000;
@@ -31,6 +32,7 @@ export class NeededSegments {
   readonly #requests = new Map<Uuid, KeepRequest>();
   /** The point that was found to need each segment. Most segments wait here for days. */
   readonly #neededBy = new Map<Uuid, string>();
+  readonly #replaced: ReplacedSegments;
   #named: NamedSegments;
   #kept: ReadonlySet<string> = new Set();
   #newest: StoredPoint | undefined;
@@ -38,6 +40,7 @@ export class NeededSegments {
 
   constructor(context: Context) {
     this.#context = context;
+    this.#replaced = new ReplacedSegments(context.store);
     this.#named = new NamedSegments(context);
   }
 
@@ -62,6 +65,7 @@ export class NeededSegments {
     // The next point may have started before the segment expired. Only the point after it is sure to reflect
     // the expiry.
     if (this.#round < (request.round ?? Infinity) + 2) return true;
+    if (this.#newest && (await this.#replaced.keeps(this.#newest.point, segment))) return true;
     const kept = this.#kept;
     const key = this.#newest && (await this.#named.findPoint(this.#newest, segment));
     if (key !== undefined && kept === this.#kept && !this.#named.isUnreadable(key)) {

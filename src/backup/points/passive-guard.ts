@@ -2,6 +2,7 @@ import type { SegmentName } from "../../tiering/catalogue/remote-segment.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { findNewestPoint, type PointListing } from "./kept-points.ts";
 import { NeededSegments } from "./needed-segments.ts";
+import { isLeftByRestore } from "./replaced-segments.ts";
 
 type Context = Pick<TaskContext, "store" | "clock" | "intervalMs" | "logger">;
 
@@ -29,6 +30,8 @@ export class PassiveGuard {
       this.#cachedListing = { untilMs: nowMs + intervalMs, result: this.#list(nowMs) };
     const { lastKey, newest } = await this.#cachedListing.result;
     if (lastKey === undefined) return false;
+    // Without new points, the last point of a replaced cluster never expires.
+    if (isLeftByRestore(segment)) return true;
     return newest?.key !== lastKey || this.#needed.keeps(segment);
   }
 
