@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { newestClaims, readClaim, readHeartbeats } from "../../../src/backup/format/claims.ts";
 import { describePoints } from "../../../src/backup/history/described-points.ts";
@@ -9,7 +8,8 @@ import { verifyBackup } from "../../../src/backup/verification/verify.ts";
 import { savedProtection } from "../../../src/controller/protection-file.ts";
 import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
 import type { Backup } from "../points/backed-up-cluster.fixture.ts";
-import { assertOffsets, destroy, restoreNode } from "../restore/lost-cluster.fixture.ts";
+import { assertOffsets, restoreNode } from "../restore/lost-cluster.fixture.ts";
+import { loadSample } from "../restore/sample.fixture.ts";
 import { WEEK_MS, withHistory } from "./history.fixture.ts";
 
 /**
@@ -17,7 +17,7 @@ import { WEEK_MS, withHistory } from "./history.fixture.ts";
  * deleted and forgot the topic `customers`, and held that point. Each line is a key and an object in
  * base64. Buckets of users have these formats, so the file never changes.
  */
-const SAMPLE = new URL("../../fixtures/backup/format-0-history.txt", import.meta.url);
+const SAMPLE = "format-0-history";
 const AUTHORIZER = [
   "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   "super.users=User:ANONYMOUS",
@@ -25,13 +25,7 @@ const AUTHORIZER = [
 
 function withSample(work: (tiered: TieredCluster, backup: Backup) => Promise<void>): Promise<void> {
   return withHistory({}, async (tiered, backup) => {
-    destroy(tiered);
-    await tiered.cluster.pause(60_000);
-    tiered.bucket.objects.clear();
-    for (const line of readFileSync(SAMPLE, "utf8").trim().split("\n")) {
-      const [key = "", content = ""] = line.split(" ");
-      await backup.store.put(key, Buffer.from(content, "base64"));
-    }
+    await loadSample(tiered, backup, SAMPLE);
     await work(tiered, backup);
   });
 }
