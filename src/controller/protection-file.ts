@@ -87,9 +87,13 @@ export function savedProtection({ image, point }: SavedCluster): Protection {
 }
 
 /** Passes the protection of a cluster on to a directory that is restored from its backup. */
-export function inheritProtection(disk: Disk, directory: string, saved: SavedCluster): void {
-  const protection = savedProtection(saved);
+export function inheritProtection(
+  disk: Disk,
+  directory: string,
+  protection: Protection,
+  image: MetadataImage,
+): void {
   // Without the file, the users of an open cluster would count as a sign of logins.
-  if (isProtected(protection) || protection.ignoresAcls === true || saved.image.scram.size > 0)
+  if (isProtected(protection) || protection.ignoresAcls === true || image.scram.size > 0)
     writeProtection(disk, directory, protection);
 }

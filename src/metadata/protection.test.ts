@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { lostProtection, type ListenerProtection, type Protection } from "./protection.ts";
+import {
+  lostProtection,
+  strictestProtection,
+  type ListenerProtection,
+  type Protection,
+} from "./protection.ts";
 
 /** Parses listeners such as `A:tls+login`; those of controllers come after a slash. */
 function protection(text: string): Protection {
@@ -40,3 +45,21 @@ for (const [before, now, lost] of [
     assert.equal(lostProtection(protection(before), protection(now)).join(), lost);
   });
 }
+
+test("settings that fit the strictest of two protections fit both, and none are refused needlessly", () => {
+  const kinds = ["open", "tls", "login", "tls+login"];
+  const all = kinds
+    .flatMap((a) => [`A:${a}`, `A:${a} acls`, `B:${a}`, ...kinds.map((b) => `A:${a} B:${b}`)])
+    .map(protection);
+  const fits = (now: Protection, before: Protection): boolean =>
+    lostProtection(before, now).length === 0;
+  for (const own of [protection(""), ...all]) {
+    for (const other of all) {
+      const strictest = strictestProtection(own, other);
+      const wrong = all.find(
+        (now) => fits(now, strictest) !== (fits(now, own) && fits(now, other)),
+      );
+      assert.equal(wrong && JSON.stringify({ own, other, wrong }), undefined);
+    }
+  }
+});

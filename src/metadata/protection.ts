@@ -101,6 +101,34 @@ export function lostProtection(before: Protection, now: Protection): string[] {
   return before.authorizer && !now.authorizer ? [...lost, "the authorizer"] : lost;
 }
 
+/** A protection that has the measures of both. It keeps the listeners of `own` if they are strict enough. */
+export function strictestProtection(own: Protection, other: Protection): Protection {
+  const authorizer = own.authorizer || other.authorizer;
+  const covers = (now: Protection, before: Protection): boolean =>
+    before.brokerListeners.length === 0 ||
+    (now.brokerListeners.length > 0 && lostProtection(before, { ...now, authorizer }).length === 0);
+  if (covers(own, other)) return { ...own, authorizer };
+  if (covers(other, own)) return { ...other, authorizer };
+  const sides = [own, other].map(({ brokerListeners, unadvertisedListeners = [] }) => [
+    ...brokerListeners,
+    ...unadvertisedListeners,
+  ]);
+  const byName = Map.groupBy(sides.flat(), ({ name }) => name);
+  const needs = (measure: "tls" | "authentication", name: string): boolean =>
+    sides.some(
+      (side) =>
+        side.some((listener) => listener[measure]) &&
+        side.every((listener) => listener.name !== name || listener[measure]),
+    );
+  const brokerListeners = Array.from(byName, ([name, listeners]) => ({
+    name,
+    tls: needs("tls", name),
+    authentication: needs("authentication", name),
+    isLocal: listeners.some(({ isLocal }) => isLocal === true),
+  }));
+  return { ...own, authorizer, brokerListeners, unadvertisedListeners: [] };
+}
+
 /**
  * A listener may lack a measure if it lacked it before, as long as another listener keeps the
  * measure. If such a listener was local, it must stay local.

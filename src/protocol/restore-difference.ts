@@ -21,6 +21,7 @@ export const DIFFERENCE_KINDS = {
   "acl-added": "The restore creates an ACL, so that the topic keeps its readers.",
   "schema-missing": "The registry lacks a schema or subject that the records had.",
   "setting-changed": "A setting or the number of replicas differs.",
+  "topic-changed": "The restore of a cluster undoes the creation, deletion or growth of a topic.",
   "cleanup-suspended": "Retention and compaction are off until the operator allows them.",
   "replaced-records": "The present topic of that name is saved and then deleted.",
 } as const;

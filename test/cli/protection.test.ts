@@ -133,6 +133,36 @@ for (const isSecured of [true, false]) {
   });
 }
 
+test("a node that is restored from an open point needs the protection of the later points", async () => {
+  using machines = new Machines();
+  const open = [
+    ...ALONE,
+    "rsm.config.tier=s3://logs/shop",
+    "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+  ];
+  const secured = [...open, ...logins(), ...AUTHORIZER];
+  const points: string[] = [];
+  for (const settings of [open, secured]) {
+    const node = await machines.start(1, ...settings);
+    await machines.ok("produce orders a --create");
+    points.push(/"after":"(\d+\.\d+)"/.exec(await machines.ok("backup now"))![1]!);
+    await node.close();
+  }
+  const restore = `restore s3://logs/shop --data /data --point ${points[0]}`;
+  machines.loseDisks(1);
+  await machines.ok(`${restore} --read-only`, { on: 1 });
+  await machines.start(1, ...open, "rsm.config.read.only=true");
+  assert.notEqual((await machines.run("topic restore orders --as later --yes")).code, 0);
+  machines.loseDisks(1);
+  assert.match(
+    (await machines.run(restore, { on: 1 })).stderr,
+    /better protected[^]*--secure-folder/,
+  );
+  await assert.rejects(machines.start(1, ...open), /lack authentication.*the authorizer/);
+  await machines.start(1, ...secured);
+  assert.equal(await machines.ok("consume orders -e -o raw"), "a\n");
+});
+
 test("an open listener that is not advertised is refused, unless it may be older than the record", async () => {
   using machines = new Machines();
   const extra = [

@@ -57,6 +57,13 @@ test("--dry-run and --read-only name missing records, and leave the bucket as it
   for (const url of objects.keys()) if (url.endsWith(".pack")) objects.delete(url);
   const before = new Map(objects);
   await assertSays(machines, "--dry-run", 1, /needs --skip-damaged/);
+  assert.partialDeepStrictEqual(
+    await machines.lines(`restore ${BUCKET} --dry-run --skip-damaged --differences`),
+    [
+      { kind: "records-missing", subject: "orders", partition: 0, fromOffset: 0, toOffset: 2 },
+      { kind: "cleanup-suspended", subject: "orders" },
+    ],
+  );
   await assertSays(machines, "--data /copy", 1, /MLD1021/);
   await assertSays(
     machines,

@@ -12,7 +12,7 @@ import {
 } from "../points/saved-topics.fixture.ts";
 import { chooseTarget, type RestoreTarget, type TargetOptions } from "./restore-target.ts";
 import type { RestoreNode } from "./restored-node.ts";
-import type { Owner } from "./takeover.ts";
+import { deriveClaim, type Owner } from "./takeover.ts";
 
 const NO_OWNER: Owner = { claim: undefined, heartbeats: [], isRunning: false };
 const CONTROLLER = 9;
@@ -135,16 +135,41 @@ test("only a missing node of the same restore joins a running cluster", () =>
       );
   }));
 
-test("a missing broker does not replace its stopped cluster, and joins one that has never run", () =>
+test("a missing node does not replace its stopped cluster, and joins one that has never run", () =>
   BucketScene.run(async (scene) => {
     const stopped = { ...(await startFirstBroker(scene)), isRunning: false };
     await assert.rejects(chooseTarget(options(scene, [2, CONTROLLER]), stopped), {
       message: /has run without it/,
       remedy: /start its other nodes/,
     });
-    assert.equal((await chooseTarget(options(scene, [CONTROLLER]), stopped)).isLate, false);
+    for (const point of [undefined, "1.1"])
+      await assert.rejects(
+        chooseTarget(options(scene, [CONTROLLER], { point }), stopped),
+        /may have run without this controller/,
+      );
     assert.equal(
       (await chooseTarget(options(scene, [2]), { ...stopped, heartbeats: [] })).takesOver,
       false,
     );
+  }));
+
+test("a missing node does not replace its cluster after the point of the restore has expired", () =>
+  BucketScene.run(async (scene) => {
+    const stopped = { ...(await startFirstBroker(scene)), isRunning: false };
+    savePoint(scene, 3, { records });
+    for (const id of [2, CONTROLLER])
+      await assert.rejects(chooseTarget(options(scene, [id]), stopped), /run without/);
+    const named = await chooseTarget(options(scene, [CONTROLLER], { point: "1.3" }), stopped);
+    assert.equal(named.takesOver, true);
+  }));
+
+test("a node joins the restore of an earlier version only when that cluster runs", () =>
+  BucketScene.run(async (scene) => {
+    const point = savePoint(scene, 1, { records });
+    const claim = withDefaults(claimSchema, deriveClaim(2, point, "1,2 false"));
+    await writeClaim(scene.context.store, claim);
+    const heartbeats = [withDefaults(heartbeatSchema, { brokerId: 1 })];
+    const late = await chooseTarget(options(scene, [2]), { claim, heartbeats, isRunning: true });
+    const early = await chooseTarget(options(scene, [2]), { ...NO_OWNER, claim });
+    assert.deepEqual([late.claim.generation, early.claim.generation], [2, 3]);
   }));

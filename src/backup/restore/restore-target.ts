@@ -42,14 +42,14 @@ export async function chooseTarget(
     if (late === undefined) throw stillWriting(store.url, owner);
     return late;
   }
-  if (late !== undefined && nodes.some(isBroker))
-    throw restoreRefused(
-      `the cluster ${late.claim.clusterId} was restored with this broker, has run without it, and is stopped now`,
-      "To join it, start its other nodes, and run this restore again. To replace it, first restore a broker that has run.",
-    );
+  if (late !== undefined) throw ranWithout(late.claim, options);
   const plan = await planRestore(store, point);
   if (owner !== undefined && point === undefined) refuseDoubtfulPoint(plan);
   const brokerIds = listBrokers(options, plan);
+  // The point of that restore has expired, so these nodes can only join with empty disks.
+  const missed = owner && point === undefined ? findMissedClaim(options, owner) : undefined;
+  if (missed !== undefined && isSameRestore(missed, brokerIds, options))
+    throw ranWithout(missed, options);
   const mismatched = findNodeWithWrongRole(nodes, brokerIds);
   if (mismatched !== undefined)
     throw restoreRefused(
@@ -57,7 +57,9 @@ export async function chooseTarget(
       "Name all brokers of the new cluster with --broker-ids, on each node.",
     );
   const seed =
-    options.brokerIds === undefined ? randomUuid(platform.random) : sharedSeed(brokerIds, options);
+    options.brokerIds === undefined
+      ? randomUuid(platform.random)
+      : sharedSeeds(brokerIds, options)[0];
   const claim = await nextClaim(store, plan.point, seed);
   const takesOver = owner !== undefined && owner.claim?.ownerId !== claim.ownerId;
   return { plan, claim, brokerIds, isLate: false, takesOver };
@@ -66,20 +68,19 @@ export async function chooseTarget(
 /** The owning cluster as a target, if it comes from the same restore and has so far run without these nodes. */
 async function findStartedRestore(
   options: TargetOptions,
-  { claim, heartbeats }: Owner,
+  owner: Owner,
 ): Promise<RestoreTarget | undefined> {
   const { store, nodes } = options;
-  if (options.brokerIds === undefined || heartbeats.length === 0) return undefined;
-  if (claim === undefined || claim.restoredFrom === null) return undefined;
-  // A broker that has run may have acknowledged records, so it must not come back with older data.
-  if (nodes.some(({ config }) => heartbeats.some(({ brokerId }) => brokerId === config.nodeId)))
-    return undefined;
+  const claim = findMissedClaim(options, owner);
+  if (claim === undefined) return undefined;
   const origin = (await listHistory(store)).find(({ key }) => key === claim.restoredFrom);
   const plan = origin && (await unlessLost(planRestore(store, options.point ?? origin.name)));
   if (plan === undefined) return undefined;
   const brokerIds = listBrokers(options, plan);
-  const { ownerId } = deriveClaim(claim.generation, plan.point, sharedSeed(brokerIds, options));
-  if (ownerId !== claim.ownerId || findNodeWithWrongRole(nodes, brokerIds) !== undefined)
+  if (
+    !isSameRestore({ ...claim, restoredFrom: plan.point.key }, brokerIds, options) ||
+    findNodeWithWrongRole(nodes, brokerIds) !== undefined
+  )
     return undefined;
   // The segments beyond the point now include those of the running cluster.
   return {
@@ -89,6 +90,41 @@ async function findStartedRestore(
     isLate: true,
     takesOver: false,
   };
+}
+
+/** The claim of a restored cluster that has run, if none of these nodes has written to the bucket. */
+function findMissedClaim(
+  { nodes, brokerIds }: TargetOptions,
+  { claim, heartbeats }: Owner,
+): NewClaim | undefined {
+  if (brokerIds === undefined || heartbeats.length === 0 || claim?.restoredFrom === null)
+    return undefined;
+  // A broker that has run may have acknowledged records, so it must not come back with older data.
+  const hasRun = nodes.some(({ config }) =>
+    heartbeats.some(({ brokerId }) => brokerId === config.nodeId),
+  );
+  return hasRun ? undefined : claim;
+}
+
+function isSameRestore(
+  { generation, ownerId, restoredFrom }: NewClaim,
+  brokerIds: readonly number[],
+  options: TargetOptions,
+): boolean {
+  return sharedSeeds(brokerIds, options).some(
+    (seed) => deriveClaim(generation, { key: restoredFrom ?? "" }, seed).ownerId === ownerId,
+  );
+}
+
+/** A controller writes no heartbeats, so the bucket does not show whether it has run. */
+function ranWithout({ clusterId }: NewClaim, { nodes }: TargetOptions): Error {
+  const history = nodes.some(isBroker)
+    ? "was restored with this broker, has run without it"
+    : "was restored, may have run without this controller";
+  return restoreRefused(
+    `the cluster ${clusterId} ${history}, and is stopped now`,
+    "To join it, start its other nodes, and run this restore again. To replace it, first restore a broker that has run.",
+  );
 }
 
 function refuseDoubtfulPoint({ needsChoice, isOutdated, point }: RestorePlan): void {
@@ -118,6 +154,14 @@ function findNodeWithWrongRole(
   return nodes.find((node) => isBroker(node) !== brokerIds.includes(node.config.nodeId));
 }
 
-function sharedSeed(brokerIds: readonly number[], { isReadOnly = false }: TargetOptions): string {
-  return `${brokerIds.join()} ${isReadOnly}`;
+/**
+ * The seed of this version, and that of earlier ones. Those write other metadata, so their nodes must not
+ * begin a quorum with ours. A late node writes no metadata, and joins either.
+ */
+function sharedSeeds(
+  brokerIds: readonly number[],
+  { isReadOnly = false }: TargetOptions,
+): [string, string] {
+  const seed = `${brokerIds.join()} ${isReadOnly}`;
+  return [`${seed} suspended`, seed];
 }

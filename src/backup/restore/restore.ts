@@ -6,6 +6,7 @@ import { logDefaultsOf, type LogDefaults } from "../format/log-defaults.ts";
 import { decideKeptDefaults } from "./kept-defaults.ts";
 import { damagedPack } from "./refusal.ts";
 import type { RestorePlan } from "./restore-plan.ts";
+import { reviewRestore, type RestoreReview } from "./restore-review.ts";
 import { chooseTarget, type RestoreTarget, type TargetOptions } from "./restore-target.ts";
 import { RestoredLogs, type SkippedRecords } from "./restored-logs.ts";
 import {
@@ -26,7 +27,7 @@ export interface RestoreOptions extends TargetOptions {
   /** The `CLUSTER_ID` with which nodes with empty disks will start. */
   readonly configuredClusterId?: string | undefined;
   /** Called when all checks have passed and nothing is written yet. It may throw to cancel the restore. */
-  readonly onPlan?: (target: RestoreTarget) => Promise<void>;
+  readonly onPlan?: (target: RestoreTarget & RestoreReview) => Promise<void>;
   /** Called when the directories are marked as unfinished and the bucket is still unchanged. */
   readonly onBegin?: (clusterId: string) => void;
   /** Called if the old cluster has not stopped cleanly, before its heartbeats are watched. */
@@ -37,7 +38,7 @@ export interface RestoreOptions extends TargetOptions {
   }) => void;
 }
 
-export interface Restored extends RestoreTarget {
+export interface Restored extends RestoreTarget, RestoreReview {
   /** The new cluster id. It differs from the old one, so that no node of the old cluster can join. */
   readonly clusterId: string;
   readonly keptDefaults: LogDefaults;
@@ -58,7 +59,15 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const [missing] = plan.missingPacks;
   if (missing !== undefined && !skipsDamaged) throw damagedPack(store.url, missing);
   const keptDefaults = findKeptDefaults(options, plan);
-  await options.onPlan?.(target);
+  const review = await reviewRestore({ store, clock: platform.clock }, plan, {
+    point: options.point,
+    isReadOnly,
+    brokerCount: brokerIds.length,
+  });
+  const { protection } = review;
+  // A late node changes nothing in its running cluster.
+  const differences = isLate ? [] : review.differences;
+  await options.onPlan?.({ ...target, protection, differences });
   const { clusterId, ownerId, generation } = claim;
   for (const node of nodes) beginNode(node);
   options.onBegin?.(clusterId);
@@ -72,7 +81,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   for (const node of nodes) {
     // A late controller fetches the metadata from the others, and must not start a second quorum.
     const quorum = isLate ? undefined : node.quorum;
-    await writeNode({ ...node, quorum }, { clusterId, cluster, plan, logs, logger });
+    await writeNode({ ...node, quorum }, { clusterId, cluster, plan, protection, logs, logger });
   }
   // Claim the bucket last, so that a failed restore leaves it to the old cluster.
   if (owner !== undefined)
@@ -82,7 +91,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       owner,
     );
   for (const node of nodes) finishNode(node, isReadOnly);
-  return { ...target, clusterId, keptDefaults, skipped: logs.skipped };
+  return { ...target, protection, differences, clusterId, keptDefaults, skipped: logs.skipped };
 }
 
 function findKeptDefaults(

@@ -4,6 +4,7 @@ import { votersOf, type InitialQuorum } from "../../controller/format.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
+import type { Protection } from "../../metadata/protection.ts";
 import { encodeClusterRecord } from "../../metadata/record-codec.ts";
 import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
@@ -17,6 +18,7 @@ import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { READ_ONLY_FILE, UNFINISHED_FILE } from "./directory-marks.ts";
 import { restoreRefused } from "./refusal.ts";
 import type { RestorePlan } from "./restore-plan.ts";
+import { suspensionRecords } from "./restored-cleanup.ts";
 import { unwritable, type RestoredLogs } from "./restored-logs.ts";
 import {
   CATALOGUE_TOPIC,
@@ -51,6 +53,7 @@ interface NodeSource {
   readonly clusterId: string;
   readonly cluster: NewCluster;
   readonly plan: RestorePlan;
+  readonly protection: Protection;
   readonly logs: RestoredLogs;
   readonly logger: Logger;
 }
@@ -154,7 +157,7 @@ export async function writeNode(node: RestoreNode, source: NodeSource): Promise<
       directory.createCheckpoints();
       directory.isLoaded = true;
     }
-    inheritProtection(platform.disk, manager.metadataDirectory.path, plan);
+    inheritProtection(platform.disk, manager.metadataDirectory.path, source.protection, plan.image);
     await writeLogs(manager, config, source);
     makeDurableDirectory(platform.disk, manager.metadataFolder);
     // Otherwise the first start would ignore the inventories, and a replica that has lost a segment could lead.
@@ -174,9 +177,13 @@ export async function writeNode(node: RestoreNode, source: NodeSource): Promise<
       };
       const directory = new MetadataDirectory(platform, manager.metadataFolder);
       directory.writeElection(ELECTION, kraftVersion, []);
+      const records = [
+        ...restoredRecords(plan.image, cluster),
+        ...suspensionRecords(plan.image, plan.point.logDefaults),
+      ];
       await directory.write(
         header,
-        Array.from(restoredRecords(plan.image, cluster), (record) => encodeClusterRecord(record)),
+        records.map((record) => encodeClusterRecord(record)),
       );
       await noteSnapshot(manager, voters?.ids ?? []);
     }

@@ -96,6 +96,7 @@ export const restore = command({
       about: "the last complete point up to 2026-01-31T12:00, or 2h (ago)",
     }),
     "read-only": flag({ about: "make a copy that never changes the bucket" }),
+    differences: flag({ about: "list what differs after the restore, instead of the topics" }),
     "skip-damaged": flag({ about: "give up the records of damaged or missing objects" }),
     set: format.options.set,
     "dry-run": flag({ about: "show up to which time each topic would be restored" }),

@@ -11,6 +11,7 @@ import {
 } from "../../../src/protocol/messages/offset-fetch.ts";
 import { Reader, transact } from "../../tiering/reader.fixture.ts";
 import { UNTIERED, withBackup } from "../points/backed-up-cluster.fixture.ts";
+import { withOperator } from "../topic-restore/operator.fixture.ts";
 import {
   assertOffsets,
   CONTROLLER,
@@ -36,6 +37,63 @@ test("a restored node reads from the bucket, drops later segments, and can be re
         assert.deepEqual(tiered.objects(), before),
       );
     }
+  }));
+
+test("segments from after the last point stay for the retention of the backup, unless they are erased", () =>
+  withOperator(
+    { set: ["rsm.config.backup.retention.ms=40000"] },
+    async (operator, tiered, backup) => {
+      for (const isErased of [false, true]) {
+        await backup.next();
+        await tiered.writeSegments(1);
+        await tiered.copied();
+        await replace(tiered);
+        await backup.next(6);
+        assert.equal(tiered.objects().length, 3);
+        if (isErased) await operator.ok("backup forget --topic orders --yes");
+        await backup.next(isErased ? 4 : 20);
+        assert.deepEqual(tiered.objects(), []);
+      }
+    },
+  ));
+
+const QUICK_CLEANUP = [
+  "offsets.retention.minutes=1",
+  "offsets.retention.check.interval.ms=1000",
+  "log.retention.check.interval.ms=1000",
+  "log.initial.task.delay.ms=0",
+  "log.cleaner.backoff.ms=1000",
+  "log.retention.ms=600000",
+];
+
+test("records and offsets outlive two restores, until the operator resumes the cleanup", () =>
+  withOperator({ set: QUICK_CLEANUP }, async (operator, tiered, backup) => {
+    await tiered.writeSegments(1);
+    await tiered.offloaded();
+    await operator.ok(
+      "topic create prices -p 1 -c cleanup.policy=compact -c min.compaction.lag.ms=600000",
+    );
+    for (const value of ["good", "bad"]) await backup.write(value, { topic: "prices" });
+    await operator.ok("consume orders -g billing --from earliest -n 10");
+    const state = async (): Promise<unknown[]> => {
+      tiered.roll("prices");
+      await backup.next(3);
+      const groups = await operator.ok("group list");
+      return [
+        (await operator.values()).length,
+        await operator.values("prices"),
+        groups.includes("billing"),
+      ];
+    };
+    await backup.next();
+    for (const _ of ["first restore", "second restore"]) {
+      destroy(tiered);
+      await tiered.cluster.pause(3_600_000);
+      await replace(tiered);
+      assert.deepEqual(await state(), [10, ["good", "bad"], true]);
+    }
+    await operator.ok("topic resume-cleanup --all --yes");
+    assert.deepEqual(await state(), [0, ["bad"], false]);
   }));
 
 test("an open transaction is aborted", () =>

@@ -1,6 +1,6 @@
 /** Runs the commands of docs/operate/restore.md for one machine, as processes. */
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { connect } from "../../../src/client/connect.ts";
@@ -110,6 +110,7 @@ async function assertGoesOn(machine: Machine): Promise<void> {
   await machine.type("produce orders new");
   assert.equal(await machine.type("consume orders -e -o raw"), "one\ntwo\nnew\n");
   assert.equal(await machine.type("consume orders -g billing -n 1 -o raw"), "two\n");
+  await machine.type("topic resume-cleanup --all --yes");
   assert.match(await machine.type("topic describe orders"), /123456789/);
   assert.partialDeepStrictEqual(await machine.registerSchema("int"), { id: 1 });
   assert.partialDeepStrictEqual(await machine.registerSchema("long"), { id: 100_002 });
@@ -161,4 +162,25 @@ test("users log in with their passwords after a restore, and have only their rig
   await machine.follow("restore-bucket");
   assert.equal(await typeAs("ada", "consume orders -g billing -n 1 -o raw"), "one\n");
   await assert.rejects(typeAs("ada", "produce orders two"), /AUTHORIZATION_FAILED/);
+});
+
+test("a copy of a stopped node's folder gets the bucket only by a claim", async () => {
+  await using machine = new Machine("bucket");
+  const backUp = async (): Promise<void> => {
+    await machine.type("produce orders one --create");
+    await machine.type("backup now");
+    await machine.broker!.stop();
+  };
+  await machine.type("start --tier bucket");
+  await backUp();
+  cpSync(join(machine.folder, "moldau-data"), join(machine.folder, "clone"), { recursive: true });
+  const before = filesIn(join(machine.folder, "bucket"));
+  await machine.type("start --tier bucket --data clone");
+  await assert.rejects(
+    machine.type("backup now"),
+    /another data path and another copy of the files/,
+  );
+  assert.deepEqual(filesIn(join(machine.folder, "bucket")), before);
+  await machine.type("backup claim bucket --yes");
+  await backUp();
 });

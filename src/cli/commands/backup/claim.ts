@@ -1,4 +1,5 @@
 import { formatBinding } from "../../../backup/claim/binding.ts";
+import { lackedProtection } from "../../../backup/restore/history-protection.ts";
 import { planReclaim } from "../../../backup/restore/reclaim.ts";
 import { takeBucket } from "../../../backup/restore/takeover.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../../../broker/metadata/internal-topics.ts";
@@ -50,6 +51,11 @@ export function run(
       isNewBucket: options.new,
       onWait: (waitMs) => printWait(terminal, waitMs),
     });
+    const lacked = await lackedProtection({ store, clock: platform.clock }, clusterId);
+    if (lacked.length > 0)
+      terminal.stderr.write(
+        `warning: clients of this cluster will be able to restore the topics of a better protected one. At its last recovery point it lacked ${lacked.join(", ")}. Secure it first.\n`,
+      );
     const binding = { [BINDING_SETTING]: formatBinding(claim) };
     // A claim without its binding would leave the bucket to no cluster.
     await admin.alterConfigs(ALL_BROKERS, binding, { validateOnly: true });

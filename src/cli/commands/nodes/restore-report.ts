@@ -3,14 +3,16 @@ import type { NamedPoint } from "../../../backup/restore/point-choice.ts";
 import type { RestorePlan } from "../../../backup/restore/restore-plan.ts";
 import type { Restored, RestoreOptions } from "../../../backup/restore/restore.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { resumeCleanupCommand } from "../../../core/restored-topic.ts";
 import type { TopicImage } from "../../../metadata/image.ts";
+import type { RestoreDifference } from "../../../protocol/restore-difference.ts";
 import { partitionIdKey } from "../../../tiering/catalogue/remote-segment.ts";
 import { printListing, type OutputFormat } from "../../output/listing.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { restore } from "../../specs/node.ts";
 import { commandOf } from "../../start/banner.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
-import { savedProtection } from "../../../controller/protection-file.ts";
+import { escapeMessage } from "../../terminal/control-characters.ts";
 import { isProtected } from "../../../metadata/protection.ts";
 
 const PROGRESS_INTERVAL_MS = 5000;
@@ -25,13 +27,19 @@ interface TopicRow {
   readonly downloadBytes: number;
 }
 
-/** The topics go to stdout, and the points and warnings to stderr. */
+interface PlanView {
+  readonly format: OutputFormat;
+  readonly listsDifferences: boolean;
+}
+
+/** The topics or the differences go to stdout, and the points and warnings to stderr. */
 export async function printPlan(
   terminal: Terminal,
-  format: OutputFormat,
+  { format, listsDifferences }: PlanView,
   plan: RestorePlan,
+  differences: readonly RestoreDifference[],
 ): Promise<void> {
-  const { point, points, image, missingKeys, missingPacks } = plan;
+  const { point, points, missingKeys, missingPacks } = plan;
   const lines = [
     "Recovery points:",
     ...points.map((one) => `${one === point ? "*" : " "} ${pointText(one)}`),
@@ -44,21 +52,38 @@ export async function printPlan(
     lines.push(
       `A restore needs --skip-damaged, because the bucket lacks ${countText(missingPacks.length, "object")} with copied records, such as ${missingPacks[0]}.`,
     );
-  for (const topic of plan.forgottenTopics)
-    lines.push(
-      `The topic ${topic} is not restored, because it was erased from this point. If a later point has it, run afterwards: moldau topic restore ${topic} --groups`,
-    );
   if (plan.laterSegments > 0)
     lines.push(
-      `A cluster that takes over the bucket deletes ${countText(plan.laterSegments, "tiered segment")} from after this point, once no kept point needs them.`,
+      `A cluster that takes over the bucket deletes ${countText(plan.laterSegments, "tiered segment")} from after this point, once the retention of the backup has passed and no kept point needs them.`,
     );
   if (point.logDefaults.length === 0)
     lines.push(
-      "This point does not have the default retention of the old nodes. If they had a longer one than the new nodes, set it before the start, or records expire.",
+      "This point does not have the default retention of the old nodes. If they had a longer one than the new nodes, set it before you resume the cleanup, or records expire.",
     );
   if (plan.needsChoice)
     lines.push(`Another point may have records that ${point.name} lacks. Choose one with --point.`);
+  const messages = listsDifferences ? [] : new Set(differences.map(({ message }) => message));
+  for (const message of messages) lines.push(escapeMessage(message));
   await write(terminal.stderr, `${lines.join("\n")}\n`);
+  if (!listsDifferences) return printTopics(terminal, format, plan);
+  await printListing<RestoreDifference>(terminal, format, {
+    items: differences,
+    columns: [
+      { title: "kind", of: (row) => row.kind },
+      { title: "subject", of: (row) => row.subject },
+      { title: "message", of: (row) => row.message },
+    ],
+    id: (row) => row.subject,
+    empty: "no differences",
+  });
+}
+
+async function printTopics(
+  terminal: Terminal,
+  format: OutputFormat,
+  plan: RestorePlan,
+): Promise<void> {
+  const { image } = plan;
   await printListing<TopicRow>(terminal, format, {
     items: Array.from(image.topicsById.values(), (topic) => rowOf(plan, topic)).sort((a, b) =>
       a.topic < b.topic ? -1 : 1,
@@ -141,18 +166,22 @@ export function printOutcome(
 }
 
 function listConsequences(
-  { plan, keptDefaults, isLate, takesOver }: Restored,
+  { protection, keptDefaults, isLate, takesOver }: Restored,
   tier: string,
 ): string[] {
   const lines = keptDefaults.map(
     ({ name, value }) =>
       `Kept ${name}=${value} as a dynamic default of all brokers, which overrides server.properties.`,
   );
-  if (isProtected(savedProtection(plan)))
+  if (isProtected(protection))
     lines.push(
-      "This cluster has TLS, logins or ACLs. Start it with its security settings: your server.properties, or --secure-folder with the folder of moldau secure. Without them the node refuses to start (MLD1026).",
+      "This cluster or its backup has TLS, logins or ACLs. Start it with its security settings: your server.properties, or --secure-folder with the folder of moldau secure. Without them the node refuses to start (MLD1026).",
     );
   if (isLate) lines.push("The other machines already run, and this node joins them.");
+  else
+    lines.push(
+      `No restored record expires or is compacted until you run: ${resumeCleanupCommand("--all")}`,
+    );
   if (takesOver)
     lines.push(
       `The bucket now belongs to the new cluster. To undo that, start the old cluster and run: moldau backup claim "${tier}"`,

@@ -3,6 +3,7 @@ import { UNFINISHED_FILE } from "../../../backup/restore/directory-marks.ts";
 import type { WantedPoint } from "../../../backup/restore/point-choice.ts";
 import { damagedPack, restoreRefused } from "../../../backup/restore/refusal.ts";
 import { planRestore } from "../../../backup/restore/restore-plan.ts";
+import { reviewRestore } from "../../../backup/restore/restore-review.ts";
 import { restore, type RestoreOptions } from "../../../backup/restore/restore.ts";
 import { directoryInUse, type RestoreNode } from "../../../backup/restore/restored-node.ts";
 import type { BrokerConfig } from "../../../config/broker-config.ts";
@@ -50,12 +51,16 @@ export async function run(
   const { config } = loaded;
   const brokerIds = brokerIdsOf(config, options);
   const quorum = ownQuorum(config, options);
-  const format = outputFormat(terminal, options);
+  const view = { format: outputFormat(terminal, options), listsDifferences: options.differences };
   const store = openBucket(platform, config, isReadOnly);
   try {
     if (options["dry-run"]) {
       const plan = await planRestore(store, point);
-      await printPlan(terminal, format, plan);
+      const brokerCount =
+        brokerIds === "same" ? plan.image.brokers.size : (brokerIds?.length ?? brokers);
+      const reader = { store, clock: platform.clock };
+      const review = await reviewRestore(reader, plan, { point, isReadOnly, brokerCount });
+      await printPlan(terminal, view, plan, review.differences);
       const missing = plan.missingPacks[0] ?? plan.missingKeys[0];
       if (missing !== undefined && !skipsDamaged) throw damagedPack(store.url, missing);
       return ExitCode.ok;
@@ -73,11 +78,11 @@ export async function run(
       skipsDamaged,
       configuredClusterId: environment.clusterId,
       onWait: (waitMs) => printWait(terminal, waitMs),
-      onPlan: async ({ plan, takesOver }) => {
+      onPlan: async ({ plan, takesOver, differences }) => {
         const points = plan.points.filter(
           (kept, index) => index < LISTED_POINTS || kept === plan.point,
         );
-        await printPlan(terminal, format, { ...plan, points });
+        await printPlan(terminal, view, { ...plan, points }, differences);
         if (takesOver && !options.yes && canAsk(terminal))
           await confirmTakeover(terminal, store.url);
       },

@@ -1,5 +1,6 @@
 /** Deletes offsets after their retention time, and empty groups without offsets. */
 
+import { suspendedOf } from "../../../metadata/topic-notes.ts";
 import { NO_DECISION, type Decision } from "../../runtime/coordinator-machine.ts";
 import { groupTombstones } from "../delete-groups.ts";
 import type { Group, GroupMachine } from "../group-machine.ts";
@@ -48,11 +49,18 @@ function expireOffsets(machine: GroupMachine, group: Group, records: GroupRecord
     const expired =
       !group.isSubscribedTo(offset.topic) &&
       isExpired(group, offset, nowMs, inputs.settings.offsetsRetentionMs) &&
+      !isCleanupSuspended(machine, offset.topic) &&
       !offsets.isUnstable(groupId, offset.topic, offset.partition);
     if (expired) records.push(offsetTombstone(groupId, offset.topic, offset.partition));
     else nothingLeft = false;
   }
   return nothingLeft;
+}
+
+/** The offsets of an old recovery point would otherwise expire before their consumers have started. */
+function isCleanupSuspended({ image }: GroupMachine, name: string): boolean {
+  const topic = image.topic(name);
+  return topic !== undefined && suspendedOf(image, topic).length > 0;
 }
 
 /** Whether offsets can expire in the current state of the group. */
