@@ -3,8 +3,12 @@ import { nextTurn } from "../platform/next-turn.ts";
 
 const SLICE_MS = 4;
 
-/** Yields the items, and lets other events run whenever the loop has taken a few milliseconds. */
-export async function* inSlices<T>(clock: Clock, items: Iterable<T>): AsyncGenerator<T> {
+/** Yields the items. With a clock, it lets other events run whenever the loop has taken a few milliseconds. */
+export async function* inSlices<T>(
+  clock: Clock | undefined,
+  items: Iterable<T>,
+): AsyncGenerator<T> {
+  if (clock === undefined) return yield* items;
   let untilMs = clock.monotonicMs() + SLICE_MS;
   for (const item of items) {
     yield item;

@@ -337,6 +337,7 @@ export class Broker implements BrokerParts {
   #replicaChanged(partition: Partition): void {
     this.repairs.update(partition);
     this.#directories.update(partition);
+    this.backup?.replicaHistory.update(partition);
     if (this.backup !== undefined) this.backup.restores.update(partition);
     // A broker without backups cannot fill the log, and must not pass it on as it is.
     else partition.isFilling = partition.isRestoring && partition.isRecovering;

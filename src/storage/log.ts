@@ -67,6 +67,8 @@ export class Log implements TopicPartition {
   readonly savedStart: SavedStart;
   /** Called when its offsets or settings change, or it is closed. The change may be under way, so the listener only takes note. */
   onChange: (() => void) | undefined;
+  /** Is told when the high watermark has risen. */
+  watermarks: { note(): void } | undefined;
   /** Whether all replicas of the partition are in sync, and so have the records below the high watermark. */
   areReplicasInSync = true;
   readonly #environment: LogEnvironment;
@@ -264,6 +266,7 @@ export class Log implements TopicPartition {
     });
     this.#highWatermark = offset;
     this.#producers.state.onHighWatermark(offset);
+    this.watermarks?.note();
     this.onChange?.();
   }
 

@@ -10,6 +10,7 @@ export const POINTS_PREFIX = "moldau/points/";
 export const DRAFTS_PREFIX = "moldau/drafts/";
 export const HOLDS_PREFIX = "moldau/holds/";
 export const DATA_PREFIX = "moldau/data/";
+export const TIMES_PREFIX = "moldau/times/";
 export const DAMAGED_PREFIX = "moldau/damaged/";
 /** Marks a location that `backup copy` has written. */
 export const COPY_KEY = "moldau/copy";
@@ -18,6 +19,7 @@ export const COPY_KEY = "moldau/copy";
 export const FIRST_GENERATION = 1;
 
 const CLAIM_KEY = /^moldau\/claims\/(\d{6})-([\w-]{22})$/;
+const TIMES_KEY = /^moldau\/times\/(\d{6})-(\d{12})-(\d{1,16})\.times$/;
 const NUMBERED_KEY =
   /^moldau\/(?:points|drafts|data)\/(\d{6})-(\d{12})-([\w-]{22})\.(?:point|ballot|draft|metadata|contents|part|pack)$/;
 
@@ -67,6 +69,26 @@ export function parseNumberedKey(key: string): (PointNumber & { readonly id: str
   const [, generation, sequence, id] = NUMBERED_KEY.exec(key) ?? [];
   if (id === undefined) return undefined;
   return { generation: Number(generation), sequence: Number(sequence), id };
+}
+
+export interface TimesName extends PointNumber {
+  readonly key: string;
+  readonly timeMs: number;
+}
+
+export function timesKey(point: Omit<TimesName, "key">): string {
+  return `${TIMES_PREFIX}${formatPointNumber(point)}-${point.timeMs}.times`;
+}
+
+export function parseTimesKey(key: string): TimesName | undefined {
+  const [, generation, sequence, time] = TIMES_KEY.exec(key) ?? [];
+  if (time === undefined) return undefined;
+  return { key, generation: Number(generation), sequence: Number(sequence), timeMs: Number(time) };
+}
+
+/** Negative if `a` is the earlier point. */
+export function comparePoints(a: PointNumber, b: PointNumber): number {
+  return a.generation - b.generation || a.sequence - b.sequence;
 }
 
 /** The name under which users know a point: `GENERATION.SEQUENCE`. */

@@ -5,6 +5,7 @@ import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { decodeClusterRecord } from "../../metadata/record-codec.ts";
 import { listObjects, type CallOptions, type ObjectStore } from "../../platform/object-store.ts";
+import { completeBatchSizeAt, nextOffsetAt, verifyChecksumAt } from "../../records/record-batch.ts";
 import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { damagedBackup, readObject, type ReadOptions } from "./framing.ts";
 import { parseNumberedKey, POINTS_PREFIX } from "./keys.ts";
@@ -97,14 +98,40 @@ export async function* readPartitions(
   }
 }
 
+/** A copy of a cut at a time. Its bytes may have further batches before and after its offsets. */
+export interface PartialCopy extends RecordCopy {
+  /** A range of a tiered segment has no checksum besides those of its batches. */
+  readonly partOf: "pack" | "segment";
+}
+
 /** Downloads and verifies a copy, which consists of whole record batches. */
 export async function readCopy(
   store: ObjectStore,
-  copy: RecordCopy,
+  copy: RecordCopy | PartialCopy,
   call: CallOptions = {},
 ): Promise<Buffer> {
   const { pack, position, sizeBytes: length } = copy;
   const bytes = await store.get(pack, { ...call, range: { position, length } });
-  if (bytes.length === length && crc32c(bytes) === copy.checksum) return bytes;
+  const isPartial = "partOf" in copy;
+  const hasChecksum = !isPartial || copy.partOf === "pack";
+  if (bytes.length === length && (!hasChecksum || crc32c(bytes) === copy.checksum)) {
+    const batches = isPartial ? trimBatches(bytes, copy) : bytes;
+    if (batches !== undefined) return batches;
+  }
   throw damagedBackup(store, pack, `the checksum of ${length} bytes at ${position} is wrong`);
+}
+
+/** Returns `undefined` if a batch is damaged. */
+function trimBatches(bytes: Buffer, copy: PartialCopy): Buffer | undefined {
+  let [start, end, offset] = [0, 0, 0];
+  for (let at = 0; at < bytes.length;) {
+    const size = completeBatchSizeAt(bytes, at, bytes.length);
+    if (size <= 0 || nextOffsetAt(bytes, at) <= offset) return undefined;
+    if (copy.partOf === "segment" && !verifyChecksumAt(bytes, at)) return undefined;
+    offset = nextOffsetAt(bytes, at);
+    at += size;
+    if (offset <= copy.startOffset) start = at;
+    if (offset <= copy.nextOffset) end = at;
+  }
+  return bytes.subarray(start, end);
 }

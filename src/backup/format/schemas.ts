@@ -35,6 +35,8 @@ export const claimSchema = message("BucketClaim", traits(0), {
   restoredFrom: string("0+", { nullableVersions: "0+", default: null }),
   /** The `CLUSTER_ID` during the restore. A node with an empty disk treats it as an alias of `clusterId`. */
   configuredClusterId: string("0+", { tag: 8, taggedVersions: "0+" }),
+  /** The name of the cut, if the cluster was restored to a time after the point `restoredFrom`. */
+  restoredCut: string("0+", { tag: 20, taggedVersions: "0+" }),
 });
 export type Claim = ValueOf<typeof claimSchema>;
 
@@ -227,6 +229,31 @@ export const holdSchema = message("BackupHold", traits(6), {
   untilMs: int64("0+"),
 });
 
+export const partitionTimes = struct("PartitionTimes", {
+  ...partitionId.fields,
+  logStartOffset: int64("0+"),
+  endOffset: int64("0+"),
+  /** When the high watermark rose since the previous point; see `timeline/runs.ts`. */
+  runs: bytes("0+"),
+  /** False if the leader has written no commit marker. */
+  hasTransactions: bool("0+"),
+});
+export type PartitionTimes = ValueOf<typeof partitionTimes>;
+
+/** The offsets of a complete point, and the times at which the partitions reached them. */
+export const timesSchema = message("BackupTimes", traits(20), {
+  partitions: array("0+", partitionTimes),
+  /** How far the clock of a leader may have been from that of the coordinator. */
+  clockErrorMs: int64("0+"),
+  /** A hash of the settings, ACLs, users and quotas. */
+  settingsDigest: string("0+"),
+  /** The previous object of the timeline, or an empty string if the writer does not know it. */
+  previousKey: string("0+"),
+  /** The time of the last point that had the state of the previous object. */
+  unchangedUntilMs: int64("0+"),
+});
+export type Times = ValueOf<typeof timesSchema>;
+
 export const backupSchemas = [
   claimSchema,
   heartbeatSchema,
@@ -235,4 +262,5 @@ export const backupSchemas = [
   contentsSchema,
   partSchema,
   holdSchema,
+  timesSchema,
 ];

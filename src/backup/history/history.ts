@@ -7,6 +7,9 @@ import { listPointKeys, readPoint } from "../format/points.ts";
 import { isComplete, type RecoveryPoint } from "../format/schemas.ts";
 import { remainingMs } from "./retention.ts";
 
+/** A history with frequent compactions has hundreds of points. */
+const READS_MAX = 16;
+
 /** A recovery point, with what the newest point says about it. */
 export interface HistoryPoint extends RecoveryPoint {
   readonly key: string;
@@ -22,16 +25,26 @@ export interface HistoryPoint extends RecoveryPoint {
   readonly remainingMs: number;
 }
 
-/** Reads the kept points one at a time, newest first. It skips missing and damaged ones. */
+/** Reads the kept points a few at a time, newest first. It skips missing and damaged ones. */
 export async function* readHistory(
   store: ObjectStore,
   call: CallOptions = {},
 ): AsyncGenerator<HistoryPoint, undefined> {
   let newest: RecoveryPoint | undefined;
-  for (const key of await listPointKeys(store, call)) {
+  const keys = await listPointKeys(store, call);
+  const ahead = new Map<string, RecoveryPoint | undefined>();
+  for (const [index, key] of keys.entries()) {
     const entry = newest?.earlier.find((earlier) => earlier.key === key);
     if (newest !== undefined && entry === undefined) continue;
-    const point = await unlessLost(readPoint(store, key, call));
+    if (!ahead.has(key)) {
+      ahead.clear();
+      // Most callers need only the first points.
+      const next = keys.slice(index, index + (index < READS_MAX ? 1 : READS_MAX));
+      await Promise.all(
+        next.map(async (each) => ahead.set(each, await unlessLost(readPoint(store, each, call)))),
+      );
+    }
+    const point = ahead.get(key);
     if (point === undefined) continue;
     newest ??= point;
     yield {

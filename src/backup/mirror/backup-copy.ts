@@ -12,6 +12,7 @@ import {
 import { listPointKeys } from "../format/points.ts";
 import { pointSchema } from "../format/schemas.ts";
 import { listHistory } from "../history/history.ts";
+import { copyTimeline } from "../timeline/timeline-objects.ts";
 import { openObjects } from "../verification/checked-objects.ts";
 import { Inventory } from "../verification/inventory.ts";
 import { ItemListing } from "../verification/item-listing.ts";
@@ -70,6 +71,7 @@ export async function copyBackup(options: CopyOptions): Promise<CopyOutcome> {
   // A restore may have taken over the target during the uploads.
   await checkCopyTarget(stores);
   await writePoints(options, pass);
+  await copyTimeline(stores, outcome.isPruned ? "prune" : "add");
   if (outcome.isPruned) await prune(stores.to, pass);
   return {
     ...outcome,

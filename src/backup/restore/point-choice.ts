@@ -1,16 +1,20 @@
 import type { ObjectStore } from "../../platform/object-store.ts";
+import type { RestoreDifference } from "../../protocol/restore-difference.ts";
 import { newestClaims, readClaim } from "../format/claims.ts";
 import { unlessLost } from "../format/framing.ts";
 import { parseNumberedKey, pointName } from "../format/keys.ts";
 import { listPointKeys, readPoint } from "../format/points.ts";
 import { isComplete, type Claim, type RecoveryPoint } from "../format/schemas.ts";
 import { listHistory, pointAt, type HistoryPoint } from "../history/history.ts";
+import { chooseCut, isCutName } from "../timeline/cut-choice.ts";
+import { pointIsOlder } from "../timeline/cut-differences.ts";
+import type { SavedPoint } from "../topic-restore/saved-point.ts";
 import { restoreRefused } from "./refusal.ts";
 
 export type NamedPoint = RecoveryPoint &
   Pick<HistoryPoint, "key" | "name" | "hasLostRecords" | "isExpiring">;
 
-/** The name of a recovery point, or the latest time that it may have. */
+/** The name of a recovery point or of a cut, or a time. */
 export type WantedPoint = string | { readonly atMs: number };
 
 export interface PointChoice {
@@ -21,6 +25,10 @@ export interface PointChoice {
    * Whether the user must choose: no point was named, and another point may have records that this one lacks.
    */
   readonly needsChoice: boolean;
+  /** The state to restore, if a time was asked for and a later point has it. */
+  readonly cut?: SavedPoint;
+  /** How the result differs from the state at the requested time. */
+  readonly differences?: readonly RestoreDifference[];
 }
 
 /** Chooses the wanted point, or by default the newest complete one. */
@@ -29,7 +37,8 @@ export async function choosePoint(
   wanted: WantedPoint | undefined,
 ): Promise<PointChoice> {
   const [newestKey = ""] = await listPointKeys(store);
-  const points: NamedPoint[] = await listHistory(store);
+  const history = await listHistory(store);
+  const points: NamedPoint[] = [...history];
   const claim = await claimWithoutPoints(store, newestKey);
   // Until a restored cluster has its own point, prefer its origin over any late point of the cluster that it
   // replaced.
@@ -50,11 +59,31 @@ export async function choosePoint(
       `${store.url} has no recovery point that can be read`,
       "Give the bucket and prefix that the cluster had as --tier.",
     );
+  const timeOrName =
+    typeof wanted === "object" ? wanted.atMs : (wanted ?? claim?.restoredCut ?? "");
+  const cut =
+    typeof timeOrName === "number" || isCutName(timeOrName)
+      ? await chooseCut({ store }, history, { wanted: timeOrName })
+      : undefined;
+  if (cut !== undefined) {
+    const { point, saved, differences } = cut;
+    if (!points.includes(point))
+      points.splice(
+        points.findIndex(({ key }) => key === point.key),
+        0,
+        point,
+      );
+    return { point, points, needsChoice: false, cut: saved, differences };
+  }
   const point =
     wanted === undefined
       ? (points.find(({ key }) => key === origin) ?? points.find(isComplete))
       : findPoint(points, wanted);
   if (point === undefined) throw noSuchPoint(store.url, points, wanted);
+  if (typeof wanted === "object") {
+    const differences = pointIsOlder("the cluster", point, wanted.atMs);
+    return { point, points, needsChoice: false, differences };
+  }
   const isOfUndoneRestore = claim !== undefined && claim.clusterId !== point.clusterId;
   const hasRival =
     point.key < newestKey ||

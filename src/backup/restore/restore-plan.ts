@@ -1,7 +1,6 @@
 import { invalidTopicName } from "../../controller/rules/topic-names.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
-import { MetadataDelta } from "../../metadata/delta.ts";
-import { MetadataImage } from "../../metadata/image.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
 import { listObjects, type ObjectStore } from "../../platform/object-store.ts";
 import {
   partitionIdKey,
@@ -13,6 +12,7 @@ import { damagedBackup, unlessLost } from "../format/framing.ts";
 import { DATA_PREFIX } from "../format/keys.ts";
 import { readMetadata, readPartitions, topicNames } from "../format/points.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
+import { readImage } from "../topic-restore/saved-point.ts";
 import {
   choosePoint,
   type NamedPoint,
@@ -63,10 +63,8 @@ export async function planRestore(store: ObjectStore, wanted?: WantedPoint): Pro
 }
 
 async function readPlan(store: ObjectStore, choice: PointChoice): Promise<RestorePlan> {
-  const { point } = choice;
-  const delta = new MetadataDelta(MetadataImage.empty);
-  for (const record of await readMetadata(store, point)) delta.applyRecord(record);
-  const image = delta.apply({ offset: 0, epoch: 0, timestampMs: point.timeMs });
+  const { point, cut } = choice;
+  const image = cut?.image ?? (await readImage({ store }, point));
   for (const topic of image.topicsById.values()) {
     // Validate the name, because it becomes a file path.
     const problem = invalidTopicName(topic.name);
@@ -74,7 +72,7 @@ async function readPlan(store: ObjectStore, choice: PointChoice): Promise<Restor
   }
   const partitions = new Map<string, PartitionBackup>();
   const segments: RemoteSegment[] = [];
-  for await (const saved of readPartitions(store, point)) {
+  for await (const saved of cut?.allPartitions() ?? readPartitions(store, point)) {
     const { topicId, partition } = saved;
     const topic = image.topicById(topicId)?.name;
     if (topic === undefined)
@@ -85,7 +83,9 @@ async function readPlan(store: ObjectStore, choice: PointChoice): Promise<Restor
   const packs = new Set(
     [...partitions.values()].flatMap(({ copies }) => copies.map(({ pack }) => pack)),
   );
-  for await (const { key } of listObjects(store, DATA_PREFIX)) packs.delete(key);
+  // A cut at a time also copies records from tiered segments.
+  for (const prefix of [DATA_PREFIX, ...[...packs].filter((key) => !key.startsWith(DATA_PREFIX))])
+    for await (const { key } of listObjects(store, prefix)) packs.delete(key);
   return {
     ...choice,
     forgottenTopics: await readForgottenTopics(store, point),

@@ -74,7 +74,9 @@ async function findStartedRestore(
   const claim = findMissedClaim(options, owner);
   if (claim === undefined) return undefined;
   const origin = (await listHistory(store)).find(({ key }) => key === claim.restoredFrom);
-  const plan = origin && (await unlessLost(planRestore(store, options.point ?? origin.name)));
+  const plan =
+    origin &&
+    (await unlessLost(planRestore(store, options.point ?? (claim.restoredCut || origin.name))));
   if (plan === undefined) return undefined;
   const brokerIds = listBrokers(options, plan);
   if (

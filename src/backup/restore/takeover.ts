@@ -11,10 +11,12 @@ import { QUIET_INTERVALS } from "../claim/admission.ts";
 import { newestClaims, readClaim, readHeartbeats, writeClaim } from "../format/claims.ts";
 import { unlessLost } from "../format/framing.ts";
 import type { Claim, Heartbeat } from "../format/schemas.ts";
+import { isCutName } from "../timeline/cut-choice.ts";
 
 const CHECK_MS = 1000;
 
-export type NewClaim = Pick<Claim, "generation" | "ownerId" | "clusterId" | "restoredFrom">;
+export type NewClaim = Pick<Claim, "generation" | "ownerId" | "clusterId" | "restoredFrom"> &
+  Partial<Pick<Claim, "restoredCut">>;
 
 /** The cluster that owns the bucket. */
 export interface Owner {
@@ -50,14 +52,17 @@ export async function watchOwner(
 /** Restores with the same point and `seed` derive the same ids. So the nodes of several machines agree. */
 export function deriveClaim(
   generation: number,
-  point: { readonly key: string },
+  { key, name = "" }: { readonly key: string; readonly name?: string },
   seed: string,
 ): NewClaim {
+  // Machines that were restored to different times must not form one cluster.
+  const source = isCutName(name) ? `${key} ${name}` : key;
   return {
     generation,
-    ownerId: deriveId(`owner ${generation} ${point.key} ${seed}`),
-    clusterId: deriveId(`cluster ${generation} ${point.key} ${seed}`),
-    restoredFrom: point.key,
+    ownerId: deriveId(`owner ${generation} ${source} ${seed}`),
+    clusterId: deriveId(`cluster ${generation} ${source} ${seed}`),
+    restoredFrom: key,
+    ...(isCutName(name) && { restoredCut: name }),
   };
 }
 
@@ -67,7 +72,7 @@ export function deriveClaim(
  */
 export async function nextClaim(
   store: ObjectStore,
-  point: { readonly key: string; readonly generation: number },
+  point: { readonly key: string; readonly name?: string; readonly generation: number },
   seed: string,
 ): Promise<NewClaim> {
   const claims = await newestClaims(store);

@@ -22,7 +22,13 @@ const torn = { areTransactionsWhole: false };
 const rows: [string, Point[], { point?: string; timeMs?: number }, RegExp][] = [
   ["the newest point, whatever its clock showed", [{ timeMs: 1 }, {}], {}, /^a$/],
   ["the last point with the topic", [{ lacksTopic: true }, deleted("orders"), {}], {}, /^b$/],
-  ["a point at exactly the time", [{}, {}, deleted("orders")], { timeMs: 20 }, /^b$/],
+  ["a point at exactly the time", [{}, {}, deleted("orders")], { timeMs: 20 }, /^b .*--point c\.$/],
+  [
+    "notice of all former topics",
+    [{}, { ...deleted("orders"), id: "2" }, { ...deleted("orders"), id: "1" }],
+    {},
+    /^a .*20 offsets.*--point b.*10 offsets.*--point c\.$/,
+  ],
   ["the latest time, after a clock was behind", [{ timeMs: 1 }, {}, {}], { timeMs: 25 }, /^b$/],
   [
     "no point after the time",
@@ -45,7 +51,7 @@ const rows: [string, Point[], { point?: string; timeMs?: number }, RegExp][] = [
     "a re-created topic with a warning",
     [{}, deleted("other"), deleted("orders")],
     {},
-    /^a [^.]*\(topic-deleted\)\.[^.]*--point c\.$/,
+    /^a [^.]*\(topic-deleted\)\. It had 10 offsets\.[^.]*--point c\.$/,
   ],
   [
     "notice of a deletion among many",
@@ -76,7 +82,10 @@ for (const [name, points, choice, expected] of rows) {
     const outcome = await choosePoint(
       history,
       { topic: "orders", point: "", timeMs: -1, ...choice },
-      async ({ lacksTopic, id = "id" }) => (lacksTopic ? undefined : id),
+      {
+        idIn: async ({ lacksTopic, id = "id" }) => (lacksTopic ? undefined : id),
+        sizeIn: async ({ timeMs }) => `${timeMs} offsets`,
+      },
     ).then(
       ({ point, warnings }) => [point.name, ...warnings],
       (error: unknown) => (error instanceof MoldauError ? [error.message, error.remedy] : []),

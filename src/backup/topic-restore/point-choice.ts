@@ -20,6 +20,12 @@ export type ChoosablePoint = Pick<
 >;
 type Choice = Pick<RestoreChoice, "topic" | "point" | "timeMs">;
 
+/** Reads facts about the topic that has the wanted name in a point. */
+export interface TopicLookup<Point> {
+  idIn(point: Point): Promise<Uuid | undefined>;
+  sizeIn(point: Point): Promise<string>;
+}
+
 export interface ChosenPoint<Point> {
   readonly point: Point;
   readonly warnings: readonly string[];
@@ -29,16 +35,15 @@ export interface ChosenPoint<Point> {
  * Chooses the last point that has the topic with all its partitions and whole transactions. An incomplete
  * point is used only if it is named.
  * @param history newest first
- * @param topicIdIn finds the id that the topic has in a point
  */
 export async function choosePoint<Point extends ChoosablePoint>(
   history: readonly Point[],
   choice: Choice,
-  topicIdIn: (point: Point) => Promise<Uuid | undefined>,
+  lookup: TopicLookup<Point>,
 ): Promise<ChosenPoint<Point>> {
   let incomplete: Point | undefined;
   for (const point of candidates(history, choice)) {
-    const topicId = await topicIdIn(point);
+    const topicId = await lookup.idIn(point);
     if (topicId === undefined) continue;
     const isWhole =
       point.areTransactionsWhole && point.stale.every((stale) => stale.topicId !== topicId);
@@ -48,8 +53,8 @@ export async function choosePoint<Point extends ChoosablePoint>(
         incomplete === undefined
           ? []
           : [`${describeIncomplete(incomplete)} ${suggestPoint(incomplete)}`];
-      const earlier = choice.timeMs < 0 ? history.slice(history.indexOf(point) + 1) : [];
-      const events = await earlierEvents(earlier, { ...choice, topicId }, topicIdIn);
+      const earlier = history.slice(history.indexOf(point) + 1);
+      const events = await earlierEvents(earlier, { ...choice, topicId }, lookup);
       return { point, warnings: [...skipped, ...events] };
     }
     incomplete ??= point;
@@ -71,24 +76,29 @@ function candidates<Point extends ChoosablePoint>(
  * Warns of earlier points that may be the wanted ones. If producers have re-created a deleted topic, its last
  * point is not.
  */
-async function earlierEvents<Point extends ChoosablePoint>(
+export async function earlierEvents<Point extends ChoosablePoint>(
   earlier: readonly Point[],
   { topic, topicId }: { readonly topic: string; readonly topicId: Uuid },
-  topicIdIn: (point: Point) => Promise<Uuid | undefined>,
+  lookup: TopicLookup<Point>,
 ): Promise<string[]> {
   const warnings: string[] = [];
+  const formerIds = new Set<Uuid>();
   for (const mistake of MISTAKES) {
     for (const point of earlier.filter(({ isExpiring }) => !isExpiring)) {
       const event = point.events.find(({ reason }) => reason === mistake);
       if (event === undefined || !mayConcern(event, topic)) continue;
-      const earlierId = await unlessLost(topicIdIn(point));
+      const earlierId = await unlessLost(lookup.idIn(point));
       const hasSurvived =
         mistake === Reason.TOPIC_DELETED && earlierId === topicId && !event.topics.includes(topic);
       if (earlierId === undefined || hasSurvived) continue;
+      if (mistake === Reason.TOPIC_DELETED && formerIds.has(earlierId)) continue;
+      formerIds.add(earlierId);
+      const size = (await unlessLost(lookup.sizeIn(point))) ?? "an unknown size";
       warnings.push(
-        `Recovery point ${point.name} has ${topic} as it was before an earlier change (${mistake}). ${suggestPoint(point)}`,
+        `Recovery point ${point.name} has ${topic} as it was before an earlier change (${mistake}). It had ${size}. ${suggestPoint(point)}`,
       );
-      break;
+      // Each deletion concerns another topic, and any of them may be the wanted one.
+      if (mistake !== Reason.TOPIC_DELETED) break;
     }
   }
   return warnings;

@@ -9,8 +9,13 @@ import { readMetadata, readPartitions } from "../format/points.ts";
 import type { PartitionBackup, PartitionId, RecoveryPoint } from "../format/schemas.ts";
 import { inSlices } from "../slices.ts";
 
-export interface BucketReader {
+export interface PointReader {
   readonly store: ObjectStore;
+  /** A command that serves no requests needs no clock. */
+  readonly clock?: Clock;
+}
+
+export interface BucketReader extends PointReader {
   readonly clock: Clock;
 }
 
@@ -25,12 +30,26 @@ export class SavedPoint {
     this.image = image;
   }
 
-  static async read(reader: BucketReader, point: RecoveryPoint): Promise<SavedPoint> {
+  static async read(reader: PointReader, point: RecoveryPoint): Promise<SavedPoint> {
     const saved = new SavedPoint(point, await readImage(reader, point));
     const call = { clock: reader.clock, signal: undefined };
     for await (const partition of readPartitions(reader.store, point, call))
       saved.#partitions.set(partitionIdKey(partition), partition);
     return saved;
+  }
+
+  static of(
+    point: RecoveryPoint,
+    image: MetadataImage,
+    partitions: readonly PartitionBackup[],
+  ): SavedPoint {
+    const saved = new SavedPoint(point, image);
+    for (const partition of partitions) saved.#partitions.set(partitionIdKey(partition), partition);
+    return saved;
+  }
+
+  allPartitions(): Iterable<PartitionBackup> {
+    return this.#partitions.values();
   }
 
   has(partition: PartitionId): boolean {
@@ -51,7 +70,7 @@ export class SavedPoint {
 }
 
 export async function readImage(
-  { store, clock }: BucketReader,
+  { store, clock }: PointReader,
   point: RecoveryPoint,
 ): Promise<MetadataImage> {
   const delta = new MetadataDelta(MetadataImage.empty);
@@ -77,4 +96,13 @@ export function emptyPartition(topicId: Uuid, partition: number): PartitionBacku
 
 export function savedBytes({ tiered, copies }: PartitionBackup): number {
   return totalBytes(tiered) + totalBytes(copies);
+}
+
+export function savedSize(
+  partitions: readonly PartitionBackup[],
+): Record<"offsets" | "sizeBytes", number> {
+  return {
+    offsets: partitions.reduce((sum, each) => sum + each.endOffset - each.logStartOffset, 0),
+    sizeBytes: partitions.reduce((sum, each) => sum + savedBytes(each), 0),
+  };
 }

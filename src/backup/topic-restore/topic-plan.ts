@@ -3,7 +3,6 @@ import { invalidTopicName } from "../../controller/rules/topic-names.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { largest } from "../../core/lists.ts";
 import { countText } from "../../core/quantity-text.ts";
-import type { Uuid } from "../../core/uuid.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import {
   formatRestoreOrder,
@@ -16,13 +15,12 @@ import type { RestoreChoice, TopicRestorePlan } from "../../protocol/topic-resto
 import { OBJECT_KINDS, objectKey } from "../../tiering/objects/object-keys.ts";
 import { DATA_PREFIX } from "../format/keys.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
-import { listHistory, type HistoryPoint } from "../history/history.ts";
 import { isClusterTopic } from "./deleted-topics.ts";
 import { planNewTopic } from "./new-topic.ts";
-import { choosePoint, type ChosenPoint } from "./point-choice.ts";
 import { skippingReplaced } from "./replaced-topic.ts";
 import { readSavedOffsets } from "./saved-offsets.ts";
-import { readImage, savedBytes, SavedPoint, type BucketReader } from "./saved-point.ts";
+import { savedSize, type BucketReader } from "./saved-point.ts";
+import { findSource } from "./topic-source.ts";
 
 export interface PlanContext extends BucketReader {
   readonly config: BrokerConfig;
@@ -36,21 +34,23 @@ export async function planTopicRestore(
 ): Promise<{ readonly plan: TopicRestorePlan; readonly order: RestoreOrder }> {
   const running = restoreOrderOf(current, choice.target);
   checkNames(current, choice, running);
-  const { point, warnings } = await skippingReplaced(current, choice, (skippedId) =>
-    findPoint(context, choice, running, skippedId),
+  const { point, sourceKey, saved, warnings, differences } = await skippingReplaced(
+    current,
+    choice,
+    (skippedId) => findSource(context, choice, running, skippedId),
   );
-  const saved = await SavedPoint.read(context, point);
   const topic = saved.image.topic(choice.topic)!;
   const partitions = saved.partitions(topic);
+  const { offsets, sizeBytes } = savedSize(partitions);
   const order = {
-    pointKey: point.key,
+    pointKey: sourceKey,
     sourceId: topic.id,
     leaderEpoch:
       largest(
         topic.partitions.map(({ leaderEpoch }) => leaderEpoch),
         0,
       ) + TOPIC_EPOCH_GAP,
-    sizeBytes: partitions.reduce((sum, partition) => sum + savedBytes(partition), 0),
+    sizeBytes,
     withGroups: choice.withGroups,
   };
   if (running !== undefined && formatRestoreOrder(running) !== formatRestoreOrder(order))
@@ -65,35 +65,16 @@ export async function planTopicRestore(
     point: point.name,
     timeMs: point.timeMs,
     partitions: partitions.length,
-    offsets: partitions.reduce(
-      (sum, { logStartOffset, endOffset }) => sum + endOffset - logStartOffset,
-      0,
-    ),
+    offsets,
     sizeBytes: order.sizeBytes,
     groups: choice.withGroups
       ? [...(await readSavedOffsets(context, saved, topic)).keys()].sort()
       : [],
     warnings: [...warnings, ...created.warnings],
-    differences: [...created.differences],
+    differences: [...differences, ...created.differences],
     isUnderWay: running !== undefined,
   };
   return { plan, order };
-}
-
-async function findPoint(
-  context: PlanContext,
-  choice: RestoreChoice,
-  running: RestoreOrder | undefined,
-  skippedId: Uuid | undefined,
-): Promise<ChosenPoint<HistoryPoint>> {
-  const history = await listHistory(context.store);
-  // A repeated command refers to the running restore, even if there are newer points now.
-  const isRepeat = running !== undefined && choice.point === "" && choice.timeMs < 0;
-  const points = isRepeat ? history.filter(({ key }) => key === running.pointKey) : history;
-  return choosePoint(points, choice, async (candidate) => {
-    const id = (await readImage(context, candidate)).topic(choice.topic)?.id;
-    return id === skippedId ? undefined : id;
-  });
 }
 
 function checkNames(

@@ -22,6 +22,8 @@ export interface BackupContext extends TaskContext {
   readonly periodMs: number;
   /** `rsm.config.backup.retention.ms`. */
   readonly retentionMs: number;
+  /** `rsm.config.backup.compacted.retention.ms`, but at most `retentionMs`. */
+  readonly compactedRetentionMs: number;
 }
 
 export interface LedPartition extends TopicIdPartition {

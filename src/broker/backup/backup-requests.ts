@@ -67,6 +67,7 @@ export class BackupRequests {
       case BackupAction.LIST_DELETED_TOPICS:
         return { deletedTopics: await this.#restores.deletedTopics(signal) };
       case BackupAction.PREPARE_RESTORE:
+        await this.#coverTime(request, signal);
         return { plan: await this.#restores.plan(request.restore, request.isDryRun, signal) };
       case BackupAction.FORGET:
         return this.#erasure.run(request, signal);
@@ -95,6 +96,24 @@ export class BackupRequests {
     const reasons = [requestReason(requestedFor), "newest"];
     const state = { isComplete: true, isExpiring: false, remainingMs, events: [], holds: [] };
     return { points: [{ ...state, reasons, name: pointName(point), timeMs: point.timeMs }] };
+  }
+
+  /** Makes the next point early if a restore asks for a time that no point has yet. */
+  async #coverTime({ restore }: BackupRequest, signal: AbortSignal): Promise<void> {
+    const { clock, logger } = this.#context;
+    const { point, timeMs } = restore;
+    if (
+      point !== "" ||
+      timeMs <= (this.#maker.completeTimeMs ?? Infinity) ||
+      timeMs > clock.nowMs()
+    )
+      return;
+    try {
+      await this.#maker.makeComplete({ signal });
+    } catch (error) {
+      if (!(error instanceof MoldauError)) throw error;
+      logger.info(`a restore uses an earlier recovery point than it asked for: ${error.message}`);
+    }
   }
 
   async #hold(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {

@@ -20,6 +20,7 @@ import type { SendStep } from "./cut-coordinator.ts";
 import { LastPoint } from "./last-point.ts";
 import { PointMaker } from "./point-maker.ts";
 import { PointSchedule } from "./point-schedule.ts";
+import { ReplicaHistory } from "./replica-history.ts";
 import { markersOrStepRequest, markersOrStepResponse } from "./step-messages.ts";
 import { StepServer } from "./step-server.ts";
 import { SelfCheck, type VerificationFigures } from "./verification/self-check.ts";
@@ -72,6 +73,7 @@ export class BrokerBackup {
   readonly steps: StepServer;
   readonly requests: BackupRequests;
   readonly restores: TopicRestores;
+  readonly replicaHistory: ReplicaHistory;
   readonly #options: BrokerBackupOptions;
   readonly #context: BackupContext;
   readonly #maker: PointMaker;
@@ -98,15 +100,18 @@ export class BrokerBackup {
       logger,
       periodMs,
       retentionMs: tiering.settings.backup.retentionMs,
+      compactedRetentionMs: tiering.settings.backup.compactedRetentionMs,
     };
     this.#options = options;
     this.#context = context;
     this.#selfCheck = new SelfCheck(context, tiering);
+    this.replicaHistory = new ReplicaHistory(context);
     this.#maker = new PointMaker(context, {
       claim: options.claim,
       send: this.#send,
       isBusy: () => this.steps.isBusy,
       damagedKeys: () => this.#selfCheck.damagedKeys,
+      onListing: (newest, listedAtMs) => this.replicaHistory.noteListing(newest, listedAtMs),
       onPoint: () => this.#removal?.wake(),
     });
     this.#peers = new BrokerPeers({
@@ -140,6 +145,7 @@ export class BrokerBackup {
       this.#removal,
       this.#group.start(REMOTE_LOG_METADATA_TOPIC, () => this.#activate(), periodMs / 2),
       this.#group.start("the next recovery point", points, periodMs / 4),
+      this.#group.start("the wait of compaction", async () => this.replicaHistory.checkWait()),
       this.#group.start("the verification", (signal) => this.#selfCheck.run(signal)),
     );
   }

@@ -2,6 +2,7 @@ import { unlessLost } from "../../backup/format/framing.ts";
 import { Reason } from "../../backup/history/events.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { ClusterCut, PointPlan } from "../../backup/points/point-writer.ts";
+import type { ReportedTimes } from "../../backup/timeline/timeline-writer.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { Timer } from "../../platform/clock.ts";
@@ -23,6 +24,12 @@ const CONFIRM_MS_MAX = 10_000;
 
 export type SendStep = (brokerId: number, request: StepRequest) => Promise<StepResult>;
 
+interface FinishedCut extends ClusterCut, CutVerdict {
+  /** `undefined` if a leader has a version without a timeline. */
+  readonly times: ReportedTimes | undefined;
+  readonly hasCompacted: boolean;
+}
+
 export interface CutOptions {
   readonly plan: PointPlan;
   /** Whether the attempt continues without the partitions that fail. */
@@ -38,6 +45,8 @@ export class CutCoordinator {
   readonly #request: Omit<StepRequest, "step">;
   /** The last result of each leader. A leader that has failed is not asked again. */
   readonly #results = new Map<number, StepResult>();
+  /** How far the clock of each other broker may be from this one. */
+  readonly #clockErrorsMs = new Map<number, number>();
   #keepAlive: Timer | undefined;
   #hasEnded = false;
   #warnAtMs: number;
@@ -60,7 +69,7 @@ export class CutCoordinator {
   }
 
   /** Runs all steps and then `save`. The brokers serve no other coordinator until `save` has finished. */
-  async run<T>(save: (cut: ClusterCut & CutVerdict) => Promise<T>): Promise<T> {
+  async run<T>(save: (cut: FinishedCut) => Promise<T>): Promise<T> {
     const { metadata, brokerId } = this.#context;
     const leaders = new Set([brokerId]);
     for (const { leader } of backedUpPartitions(metadata.image)) leaders.add(leader);
@@ -70,7 +79,9 @@ export class CutCoordinator {
       this.#results.set(id, emptyStepResult(StepStatus.DONE));
     this.#keepBrokersWaiting();
     try {
-      return await save(await this.#cut());
+      const cut = await this.#cut();
+      const hasCompacted = [...this.#results.values()].some((result) => result.hasCompacted);
+      return await save({ ...cut, hasCompacted, times: this.#reportedTimes(cut) });
     } finally {
       this.#hasEnded = true;
       this.#keepAlive?.cancel();
@@ -105,9 +116,33 @@ export class CutCoordinator {
     return { ...verdict, losses: [`${topic}-0`, ...verdict.losses], changes, timeMs };
   }
 
+  #reportedTimes({ image }: ClusterCut): ReportedTimes | undefined {
+    const results = [...this.#results];
+    if (results.some(([, { parts, times }]) => parts.length > 0 && times.length === 0))
+      return undefined;
+    return {
+      clockErrorMs: Math.ceil(Math.max(0, ...this.#clockErrorsMs.values())),
+      partitions: results.flatMap(([id, { times }]) =>
+        times.filter(
+          ({ topicId, partition }) =>
+            image.topicById(topicId)?.partitions[partition]?.leader === id,
+        ),
+      ),
+    };
+  }
+
+  /** The broker read its clock during the step, so the shortest step gives the best bound. */
+  #compareClocks(id: number, { clockMs }: StepResult, sentAtMs: number): void {
+    const { brokerId, clock } = this.#context;
+    if (id === brokerId || clockMs === 0) return;
+    const errorMs = Math.max(Math.abs(clockMs - sentAtMs), Math.abs(clock.nowMs() - clockMs));
+    this.#clockErrorsMs.set(id, Math.min(errorMs, this.#clockErrorsMs.get(id) ?? Infinity));
+  }
+
   async #step(step: number): Promise<void> {
     const { allowsStale, signal } = this.#options;
     const ask = async (id: number): Promise<void> => {
+      const sentAtMs = this.#context.clock.nowMs();
       let result: StepResult;
       do {
         checkRunning(signal);
@@ -115,6 +150,7 @@ export class CutCoordinator {
         if (result.status === StepStatus.RUNNING) this.#warnIfLate(id);
       } while (result.status === StepStatus.RUNNING && !this.#hasEnded);
       this.#results.set(id, result);
+      this.#compareClocks(id, result, sentAtMs);
       const canContinue =
         allowsStale && result.status !== StepStatus.BUSY && id !== this.#context.brokerId;
       if (result.status !== StepStatus.DONE && !canContinue)

@@ -105,6 +105,7 @@ export class Erasure {
     if (newest.point.earlier.some(({ key }) => forgottenKeys.includes(key)))
       throw new BackupInterruptedError("one of the recovery points was held in the meantime");
     await this.#maker.removal.run(newest, signal);
+    await this.#maker.timeline.remove(newest.point, signal);
     const usage = await PointUsage.read(context, newest, signal);
     const hasTopic = (topicId: string): boolean =>
       context.metadata.image.topicById(topicId) !== undefined;

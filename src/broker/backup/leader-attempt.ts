@@ -8,7 +8,7 @@ import type { CopyTarget } from "../../backup/copying/log-copies.ts";
 import { LogCut } from "../../backup/copying/log-cut.ts";
 import { rollBytes } from "../../backup/copying/roll-size.ts";
 import { FIRST_GENERATION } from "../../backup/format/keys.ts";
-import type { PartitionBackup } from "../../backup/format/schemas.ts";
+import type { PartitionBackup, PartitionTimes } from "../../backup/format/schemas.ts";
 import { Reason } from "../../backup/history/events.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import { inSlices } from "../../backup/slices.ts";
@@ -26,6 +26,7 @@ import {
 } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
 import { backedUpPartitions, type BackupContext, type LedPartition } from "./backup-context.ts";
+import { describeTimes } from "./replica-history.ts";
 import {
   emptyStepResult,
   Step,
@@ -72,6 +73,8 @@ export class LeaderAttempt {
   readonly #samples = new Map<string, Sample>();
   /** The partitions whose state in the previous point was read. */
   #prepared = new Set<string>();
+  readonly #times: PartitionTimes[] = [];
+  #hasCompacted = false;
   #canHoldCommits = false;
   #hold: CommitHold | undefined;
 
@@ -98,7 +101,10 @@ export class LeaderAttempt {
     else if (step === Step.HOLD_COMMITS) await this.#holdCommits();
     else if (step === Step.RELEASE_COMMITS) this.#releaseCommits();
     else await this.#sample(step);
-    return emptyStepResult(StepStatus.DONE);
+    return {
+      ...emptyStepResult(StepStatus.DONE),
+      clockMs: Math.floor(this.#context.clock.nowMs()),
+    };
   }
 
   /**
@@ -242,6 +248,8 @@ export class LeaderAttempt {
     return {
       ...emptyStepResult(StepStatus.DONE),
       reports,
+      times: this.#times,
+      hasCompacted: this.#hasCompacted,
       parts: await this.#copies.writeParts(this.#next, backups, this.#signal),
     };
   }
@@ -310,6 +318,8 @@ export class LeaderAttempt {
     const changes = saved === undefined ? [] : changesBetween(saved, backup, copies.isCompacted);
     // Without this event, the last points with records that were deleted meanwhile would be thinned out.
     sample.changes = isPartLost === true ? [...changes, Reason.BACKUP_DAMAGED] : changes;
+    this.#hasCompacted ||= copies.isCompacted;
+    this.#times.push(describeTimes(cut.log, backup, saved?.endOffset ?? 0));
     return backup;
   }
 

@@ -3,7 +3,7 @@ import { unlessLost } from "../../backup/format/framing.ts";
 import { parseNumberedKey } from "../../backup/format/keys.ts";
 import { logDefaultsOf } from "../../backup/format/log-defaults.ts";
 import { readPoint } from "../../backup/format/points.ts";
-import { isComplete } from "../../backup/format/schemas.ts";
+import { isComplete, type RecoveryPoint } from "../../backup/format/schemas.ts";
 import { logEvents } from "../../backup/history/event-log.ts";
 import { listHolds, releaseHold, type Hold } from "../../backup/history/holds.ts";
 import { LOSS_KEPT_DAYS } from "../../backup/history/retention.ts";
@@ -12,6 +12,7 @@ import { findNewestPoint, keptKeys, type StoredPoint } from "../../backup/points
 import { NeededSegments } from "../../backup/points/needed-segments.ts";
 import { PointRemoval } from "../../backup/points/point-removal.ts";
 import { writePoint, type PointPlan } from "../../backup/points/point-writer.ts";
+import { TimelineWriter } from "../../backup/timeline/timeline-writer.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import type { BackupContext } from "./backup-context.ts";
@@ -29,6 +30,7 @@ export interface PointMakerOptions {
   /** Whether this broker takes part in an attempt. */
   readonly isBusy: () => boolean;
   readonly onPoint: () => void;
+  readonly onListing?: (newest: RecoveryPoint | undefined, listedAtMs: number) => void;
 }
 
 interface PointOptions extends Pick<CutOptions, "allowsStale" | "signal"> {
@@ -44,6 +46,7 @@ interface PointOptions extends Pick<CutOptions, "allowsStale" | "signal"> {
 export class PointMaker {
   readonly neededSegments: NeededSegments;
   readonly removal: PointRemoval;
+  readonly timeline: TimelineWriter;
   readonly #context: BackupContext;
   readonly #options: PointMakerOptions;
   #newest: StoredPoint | undefined;
@@ -58,6 +61,7 @@ export class PointMaker {
     this.#options = options;
     this.neededSegments = new NeededSegments(context);
     this.removal = new PointRemoval(context);
+    this.timeline = new TimelineWriter(context);
   }
 
   /** The newest point at the last listing of the bucket. */
@@ -89,6 +93,7 @@ export class PointMaker {
     // A listing whose newest point is gone may be out of date.
     if (newest?.key === lastKey)
       this.neededSegments.update({ newest, round: sequence, listedAtMs });
+    if (newest?.key === lastKey) this.#options.onListing?.(newest?.point, listedAtMs);
     await this.#setNewest(newest, signal);
     // The parts of a point still name the copies of its forgotten topics, which are erased.
     const isBase =
@@ -137,6 +142,7 @@ export class PointMaker {
     const newest = this.#newest;
     if (newest === undefined) return;
     this.#missingKeys = await this.removal.runIfDue(newest, signal);
+    await this.timeline.removeIfDue(newest.point, signal);
     for (const hold of this.#obsoleteHolds.splice(0)) {
       await policy.checkWritable();
       await releaseHold(store, hold, { signal });
@@ -165,13 +171,28 @@ export class PointMaker {
     return new CutCoordinator(this.#context, { plan, allowsStale, send, signal }).run(
       async (cut) => {
         const holds = await listHolds(store, { signal });
-        const history = { periodMs, retentionMs, holds, requestedFor, forgottenKeys };
+        const compactedRetentionMs = cut.hasCompacted ? this.#context.compactedRetentionMs : 0;
+        const history = {
+          compactedRetentionMs,
+          periodMs,
+          retentionMs,
+          holds,
+          requestedFor,
+          forgottenKeys,
+        };
         const stored = await writePoint(this.#context, { ...plan, ...history }, cut, signal);
         const kept = new Set(keptKeys(stored));
         this.#obsoleteHolds = holds.filter(({ pointKey }) => !kept.has(pointKey));
         await this.#setNewest(stored, signal);
         this.#log(stored, cut, plan.previous);
         logEvents(this.#context.logger, stored.point);
+        await this.timeline.add(stored.point, cut, signal).catch((error: unknown) => {
+          // The point is complete without its times.
+          if (!(error instanceof MoldauError)) throw error;
+          this.#context.logger.info(
+            `the timeline lacks recovery point ${plan.sequence}: ${error.message}`,
+          );
+        });
         onPoint();
         return stored;
       },

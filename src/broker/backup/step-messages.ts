@@ -2,7 +2,7 @@
  * The steps of a recovery point travel in a tagged field of WriteTxnMarkers without markers. So they need the
  * permissions of a broker, clients see no additional API, and Apache Kafka answers without the field.
  */
-import { partEntry, partitionId } from "../../backup/format/schemas.ts";
+import { partEntry, partitionId, partitionTimes } from "../../backup/format/schemas.ts";
 import { request, response } from "../../protocol/api-message.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import {
@@ -83,11 +83,16 @@ const stepResult = struct("BackupStepResult", {
   /** After `UPLOAD`: the partitions that the broker led when they were sampled. */
   reports: array("0+", partitionReport),
   parts: array("0+", partEntry),
+  times: array("0+", partitionTimes, { tag: 20, taggedVersions: "0+" }),
+  /** Whether compaction has removed records that the previous point has. */
+  hasCompacted: bool("0+", { tag: 21, taggedVersions: "0+" }),
+  /** The time on the broker's clock at the end of the step, or 0. */
+  clockMs: int64("0+", { tag: 22, taggedVersions: "0+" }),
 });
 export type StepResult = ValueOf<typeof stepResult>;
 
 export function emptyStepResult(status: number, failure = ""): StepResult {
-  return { status, failure, reports: [], parts: [] };
+  return { status, failure, reports: [], parts: [], times: [], hasCompacted: false, clockMs: 0 };
 }
 
 /** The tag is far above Kafka's own tags, which count up from 0. */

@@ -14,7 +14,7 @@ export async function restorePartition(
   order: RestoreOrder,
   signal: AbortSignal,
 ): Promise<void> {
-  const source = await context.points.read(order.pointKey);
+  const source = await context.points.read(order.pointKey, order.sourceId);
   const { name: topic, id: topicId } = sourceTopic(source, order);
   const origin = { topic, topicId, partition: partition.partition };
   const saved = source.partition(origin);

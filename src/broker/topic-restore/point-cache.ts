@@ -1,8 +1,9 @@
 import { newestClaims, readClaim } from "../../backup/format/claims.ts";
 import { unlessLost } from "../../backup/format/framing.ts";
-import { readPoint } from "../../backup/format/points.ts";
 import { readHistory } from "../../backup/history/history.ts";
-import { SavedPoint, type BucketReader } from "../../backup/topic-restore/saved-point.ts";
+import { isCutName, readSource, sourceName } from "../../backup/timeline/cut-choice.ts";
+import type { BucketReader, SavedPoint } from "../../backup/topic-restore/saved-point.ts";
+import type { Uuid } from "../../core/uuid.ts";
 
 export interface LatestPoints {
   /** The cluster's newest point that is not damaged. */
@@ -21,14 +22,14 @@ export class PointCache {
     this.#reader = reader;
   }
 
-  read(key: string): Promise<SavedPoint> {
-    const known = this.#points.get(key);
+  /** @param topicId the topic that is restored, if `key` may name a cut at a time */
+  read(key: string, topicId?: Uuid): Promise<SavedPoint> {
+    const id = isCutName(sourceName(key)) ? `${key} ${topicId}` : key;
+    const known = this.#points.get(id);
     if (known !== undefined) return known;
-    const reading = readPoint(this.#reader.store, key).then((point) =>
-      SavedPoint.read(this.#reader, point),
-    );
-    this.#points.set(key, reading);
-    reading.catch(() => this.#points.delete(key));
+    const reading = readSource(this.#reader, key, topicId);
+    this.#points.set(id, reading);
+    reading.catch(() => this.#points.delete(id));
     return reading;
   }
 

@@ -1,4 +1,5 @@
 import { holdPoint, releaseHold } from "../../backup/history/holds.ts";
+import { pointKeysOf } from "../../backup/timeline/cut-choice.ts";
 import { readSavedOffsets } from "../../backup/topic-restore/saved-offsets.ts";
 import { incrementalAlterConfigs } from "../../controller/decisions/incremental-alter-configs.ts";
 import { ConfigOperation } from "../../controller/rules/config-change.ts";
@@ -17,7 +18,7 @@ const HOLD_MS = 24 * 3_600_000;
 const HOLD_RENEWAL_MS = 60_000;
 const HOLD_NAME_LENGTH_MAX = 100;
 
-/** Keeps the recovery point of a restore in the bucket. */
+/** Keeps the recovery points of a restore in the bucket. */
 export async function holdSource(
   { store, policy }: RestoreContext,
   topic: string,
@@ -25,7 +26,8 @@ export async function holdSource(
   signal: AbortSignal,
 ): Promise<void> {
   await policy.checkWritable();
-  await holdPoint(store, pointKey, { name: holdName(topic), durationMs: HOLD_MS, signal });
+  for (const key of await pointKeysOf(store, pointKey))
+    await holdPoint(store, key, { name: holdName(topic), durationMs: HOLD_MS, signal });
 }
 
 /**
@@ -65,7 +67,8 @@ export class RestoreSupervisor {
     const { store, policy, logger } = this.#context;
     try {
       await policy.checkWritable();
-      await releaseHold(store, { pointKey: this.#order.pointKey, name: holdName(this.#name) });
+      for (const pointKey of await pointKeysOf(store, this.#order.pointKey))
+        await releaseHold(store, { pointKey, name: holdName(this.#name) });
     } catch (error) {
       logger.info(`the hold ${holdName(this.#name)} stays for a day: ${messageOf(error)}`);
     }
@@ -85,7 +88,7 @@ export class RestoreSupervisor {
 
   async #commitOffsets(topic: TopicImage, signal: AbortSignal): Promise<void> {
     const context = this.#context;
-    const source = await context.points.read(this.#order.pointKey);
+    const source = await context.points.read(this.#order.pointKey, this.#order.sourceId);
     const groups = await readSavedOffsets(context, source, sourceTopic(source, this.#order));
     // A former leader must not rewind groups that have begun to read the restored topic.
     await context.confirmMetadata(signal);

@@ -49,6 +49,9 @@ export function parseTime(text: string): number | undefined {
   if (!/^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?)?$/.test(text)) {
     return undefined;
   }
+  // JavaScript takes February 31 for a day in March.
+  const date = text.slice(0, DATE_LENGTH);
+  if (new Date(date).getUTCDate() !== Number(date.slice(-2))) return undefined;
   // JavaScript takes a date alone as UTC, but a date with a time as local time.
   const timestampMs = Date.parse(text.length === DATE_LENGTH ? `${text}T00:00` : text);
   return Number.isNaN(timestampMs) ? undefined : timestampMs;

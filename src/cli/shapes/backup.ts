@@ -6,7 +6,7 @@ export const pointShape = shape("RecoveryPoint", "one recovery point", {
   complete: boolean("whether it has every partition, and only whole transactions"),
   expiring: boolean("whether it leaves the bucket with the next point"),
   remainingMs: integer(
-    "what is left of its retention; without events it may be thinned out earlier",
+    "what is left of its retention; without events or a request it may be thinned out earlier",
   ),
   events: list(
     object(
@@ -20,6 +20,7 @@ export const pointShape = shape("RecoveryPoint", "one recovery point", {
     "what happened between this point and the next",
   ),
   holds: list(text(""), "the names of its holds"),
+  reasons: list(text(""), "why it is kept, such as hourly; empty for older brokers"),
 });
 
 export type PointRow = ItemOf<typeof pointShape>;

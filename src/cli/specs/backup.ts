@@ -8,7 +8,7 @@ const holdName = text({ takes: "name", about: "the name of the hold (default: ma
 
 export const backupList = command({
   name: "backup list",
-  about: "List the recovery points, with what happened after each",
+  about: "List the recovery points, and why each is kept",
   args: [],
   options: { ...outputOptions, ...connectionOptions },
   examples: [["moldau backup list", "the points of the running cluster"]],
@@ -17,7 +17,7 @@ export const backupList = command({
 
 export const backupNow = command({
   name: "backup now",
-  about: "Make a complete recovery point, and wait for it",
+  about: "Make a complete recovery point that is not thinned out",
   args: [],
   options: changing,
   examples: [["moldau backup now", "before a risky change or a move"]],

@@ -93,7 +93,7 @@ export const restore = command({
     point: text({ takes: "name", about: "a recovery point (default: the newest complete one)" }),
     at: text({
       takes: "time",
-      about: "the last complete point up to 2026-01-31T12:00, or 2h (ago)",
+      about: "restore the state at 2026-01-31T12:00Z, or 2h (ago)",
     }),
     "read-only": flag({ about: "make a copy that never changes the bucket" }),
     differences: flag({ about: "list what differs after the restore, instead of the topics" }),

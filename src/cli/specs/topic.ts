@@ -217,7 +217,7 @@ export const topicRestore = command({
   options: {
     at: text({
       takes: "time",
-      about: "take the last recovery point up to this time, such as 2h (ago)",
+      about: "restore the state at 2026-01-31T12:00Z, or 2h (ago)",
     }),
     point: text({ takes: "name", about: "take this recovery point, such as 1.42" }),
     as: text({ takes: "name", about: "give the restored topic another name" }),

@@ -24,6 +24,7 @@ const storageTypes = {
   "backup.enable": boolean({ default: true }),
   "backup.interval.ms": int32({ default: 300_000, min: 1000 }),
   "backup.retention.ms": int64({ default: 7 * DAY_MS, min: 0, max: 36_500 * DAY_MS }),
+  "backup.compacted.retention.ms": int64({ default: DAY_MS, min: 0, max: 36_500 * DAY_MS }),
 
   "key.prefix": string({ default: "" }),
   "chunk.size": int32({ default: 4 * MIB, min: 1, max: 1024 * MIB - 1 }),

@@ -40,6 +40,8 @@ export interface TieringConfig {
     readonly intervalMs: number;
     /** How long a recovery point stays after the next one was made. 0 keeps no history. */
     readonly retentionMs: number;
+    /** How long a value stays in the backup after compaction has removed it. */
+    readonly compactedRetentionMs: number;
   };
 }
 
@@ -68,6 +70,10 @@ export function tieringConfigOf(config: BrokerConfig): TieringConfig | undefined
       isEnabled: storage.get("backup.enable"),
       intervalMs: storage.get("backup.interval.ms"),
       retentionMs: storage.get("backup.retention.ms"),
+      compactedRetentionMs: Math.min(
+        storage.get("backup.compacted.retention.ms"),
+        storage.get("backup.retention.ms"),
+      ),
     },
   };
 }

@@ -19,6 +19,8 @@ export interface CleanerHold {
  * and a full disk cannot wait for an object store, so they revoke it.
  */
 export class LogPins {
+  /** Compaction stays below this offset, because a backup may still lack the later records. */
+  savedOffset = Infinity;
   readonly #environment: LogEnvironment;
   readonly #log: PinnedLog;
   readonly #segments: LogParts["segments"];
@@ -88,7 +90,7 @@ export class LogPins {
 
   /** A compaction that begins now must end at this offset or below. */
   get cleanerLimit(): number {
-    let limit = this.#firstPinnedOffset;
+    let limit = Math.min(this.#firstPinnedOffset, this.savedOffset);
     for (const { offset } of this.#holds ?? []) limit = Math.min(limit, offset);
     return limit;
   }

@@ -2,7 +2,7 @@ import { requestBackup } from "../../../client/admin/backup.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { BackupAction, type DescribedPoint } from "../../../protocol/backup-request.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { parseInstant } from "../../parsing/log-position.ts";
+import { readPastTime } from "../../parsing/past-time.ts";
 import type { Difference } from "../../shapes/change.ts";
 import type { backupForget } from "../../specs/backup.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -19,7 +19,7 @@ export function run(
   points: readonly string[],
   options: ForgetOptions,
 ): Promise<ExitCode> {
-  const request = readRequest(points, options, terminal.platform.clock.nowMs());
+  const request = readRequest(points, options, terminal);
   const warn = async (warnings: readonly string[]): Promise<void> => {
     for (const warning of warnings) await write(terminal.stderr, `warning: ${warning}\n`);
   };
@@ -50,19 +50,14 @@ export function run(
 function readRequest(
   points: readonly string[],
   { topic, before, unused }: ForgetOptions,
-  nowMs: number,
+  terminal: Terminal,
 ) {
   if (
     [points[0], topic, before, unused || undefined].filter((given) => given !== undefined)
       .length !== 1
   )
     throw usageProblem("give one of --topic, --before, --unused, or the names of recovery points");
-  const beforeMs = before === undefined ? 0 : parseInstant(before, nowMs, "before");
-  if (beforeMs > nowMs)
-    throw usageProblem(
-      `--before ${before} is in the future`,
-      "to forget all points, use --before 0s",
-    );
+  const beforeMs = before === undefined ? 0 : readPastTime(terminal, before, "before");
   return { action: BackupAction.FORGET, points, topics: topic?.split(",") ?? [], beforeMs };
 }
 

@@ -1,4 +1,5 @@
 import { formatEvent } from "../../../backup/history/events.ts";
+import { requestReason } from "../../../backup/history/thinning.ts";
 import { requestBackup } from "../../../client/admin/backup.ts";
 import { BackupAction, type DescribedPoint } from "../../../protocol/backup-request.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -47,6 +48,7 @@ function toRow(point: DescribedPoint): PointRow {
     remainingMs,
     events,
     holds,
+    reasons: point.reasons,
   };
 }
 
@@ -73,11 +75,13 @@ const columns: readonly Column<PointRow>[] = [
     of: ({ events }) => events.map(formatEvent).join("; "),
     shrinks: true,
   },
+  { title: "why kept", field: "reasons", of: ({ reasons }) => reasons.join(", "), shrinks: true },
 ];
 
-function formatRemaining({ holds, expiring, events, remainingMs }: PointRow): string {
+function formatRemaining({ holds, expiring, events, remainingMs, reasons }: PointRow): string {
   if (holds.length > 0) return "held";
   if (expiring) return "expiring";
   if (remainingMs === 0) return "until replaced";
-  return `${events.length > 0 ? "" : "up to "}${durationText(remainingMs)}`;
+  const isRequested = reasons.some((reason) => reason.startsWith(requestReason("")));
+  return `${events.length > 0 || isRequested ? "" : "up to "}${durationText(remainingMs)}`;
 }

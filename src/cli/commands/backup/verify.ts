@@ -1,5 +1,6 @@
 import { pointName } from "../../../backup/format/keys.ts";
 import { isComplete } from "../../../backup/format/schemas.ts";
+import { verifyTimeline } from "../../../backup/timeline/timeline-objects.ts";
 import { addMarks } from "../../../backup/verification/damage-marks.ts";
 import type { DataItem } from "../../../backup/verification/item.ts";
 import {
@@ -55,6 +56,11 @@ export function run(
       { items: [row], single: true, columns, id: () => bucket.store.url, empty: "" },
       (isWide) => formatRow(row, isWide),
     );
+    const lostTimes = await verifyTimeline(bucket.store);
+    if (lostTimes.length > 0)
+      terminal.stderr.write(
+        `warning: the timeline has lost ${countText(lostTimes.length, "object")}, such as ${lostTimes[0]}. No point needs them, but --at is less exact around their times.\n`,
+      );
     if (options["dry-run"]) await noteDryRun(terminal);
     else if (options.mark) await addMarks(bucket, result);
     if (result.damaged.length > 0)

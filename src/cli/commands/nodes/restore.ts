@@ -17,7 +17,7 @@ import type { Platform } from "../../../platform/platform.ts";
 import { readMetaProperties } from "../../../storage/directories/meta-properties.ts";
 import { loggerFor } from "../../connection/with-cluster.ts";
 import { outputFormat } from "../../output/listing.ts";
-import { parseInstant } from "../../parsing/log-position.ts";
+import { readPastTime } from "../../parsing/past-time.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { restore as restoreCommand } from "../../specs/node.ts";
 import { readNodeConfiguration } from "../../start/node-configuration.ts";
@@ -43,7 +43,7 @@ export async function run(
 ): Promise<ExitCode> {
   const { platform } = terminal;
   const { brokers = 1, "read-only": isReadOnly, "skip-damaged": skipsDamaged } = options;
-  const point = wantedPoint(options, platform.clock.nowMs());
+  const point = wantedPoint(options, terminal);
   const load = (data = options.data, own: readonly string[] = []) =>
     readNodeConfiguration(terminal, file, { tier, set: [...options.set, ...own] }, data);
   const configOf: ConfigReader = (data, own) => load(data, own).loaded.config;
@@ -100,10 +100,10 @@ export async function run(
   }
 }
 
-function wantedPoint({ point, at }: RestoreFlags, nowMs: number): WantedPoint | undefined {
+function wantedPoint({ point, at }: RestoreFlags, terminal: Terminal): WantedPoint | undefined {
   if (at === undefined) return point;
   if (point !== undefined) throw usageProblem("give either --at or --point");
-  return { atMs: parseInstant(at, nowMs, "at") };
+  return { atMs: readPastTime(terminal, at, "at") };
 }
 
 async function confirmTakeover(terminal: Terminal, url: string): Promise<void> {

@@ -9,7 +9,7 @@ import { bytesText } from "../../../core/quantity-text.ts";
 import { undoReplaceCommand } from "../../../core/restored-topic.ts";
 import type { TopicRestorePlan } from "../../../protocol/topic-restore.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { parseInstant } from "../../parsing/log-position.ts";
+import { readPastTime } from "../../parsing/past-time.ts";
 import type { Difference } from "../../shapes/change.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { topicRestore } from "../../specs/topic.ts";
@@ -28,9 +28,7 @@ export function run(
 ): Promise<ExitCode> {
   const { at, point = "", as: target = topic } = options;
   if (at !== undefined && point !== "") throw usageProblem("--at cannot be used with --point");
-  const timeMs = at === undefined ? -1 : parseInstant(at, terminal.platform.clock.nowMs(), "at");
-  if (at !== undefined && (timeMs < 0 || !Number.isSafeInteger(timeMs)))
-    throw usageProblem(`--at: ${at} is out of range`);
+  const timeMs = at === undefined ? -1 : readPastTime(terminal, at, "at");
   const choice = {
     topic,
     target,

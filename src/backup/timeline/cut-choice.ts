@@ -1,0 +1,133 @@
+/** Chooses the two points for a time, and gives their cut a name and a key. */
+import type { MoldauError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/uuid.ts";
+import type { ObjectStore } from "../../platform/object-store.ts";
+import type { RestoreDifference } from "../../protocol/restore-difference.ts";
+import { unlessLost } from "../format/framing.ts";
+import { parseNumberedKey, pointName } from "../format/keys.ts";
+import { listPointKeys, readPoint } from "../format/points.ts";
+import { isComplete } from "../format/schemas.ts";
+import { Reason } from "../history/events.ts";
+import { notInBackup, pointAt, type HistoryPoint } from "../history/history.ts";
+import { SavedPoint, type PointReader } from "../topic-restore/saved-point.ts";
+import { cutAtTime } from "./time-cut.ts";
+
+const CUT_NAME = /^(\d+\.\d+)-(\d+\.\d+)@(\d{1,15})$/;
+/**
+ * The key of the earlier point, with the distance to the later one and the time. No object has this key, so a
+ * broker that does not know cuts stalls, and does not restore other records.
+ */
+const CUT_KEY = /^(moldau\/points\/\d+-\d+-[\w-]{22})_(\d+)_(\d+)\.point$/;
+
+export interface ChosenCut {
+  /** The earlier point. Unless it is enough by itself, it has the name and the time of the cut. */
+  readonly point: HistoryPoint;
+  /** Identifies the result for {@link readSource}. */
+  readonly sourceKey: string;
+  readonly saved: SavedPoint;
+  readonly differences: readonly RestoreDifference[];
+}
+
+export function isCutName(name: string): boolean {
+  return CUT_NAME.test(name);
+}
+
+/**
+ * Resolves with `undefined` if no readable point continues the last complete one before the time.
+ * @param wanted a time, or the name of a cut
+ * @throws MoldauError BACKUP_NOT_FOUND if a named cut cannot be made
+ */
+export async function chooseCut(
+  reader: PointReader,
+  history: readonly HistoryPoint[],
+  { wanted, topic }: { readonly wanted: number | string; readonly topic?: string },
+): Promise<ChosenCut | undefined> {
+  const [, from, to, time = wanted] = CUT_NAME.exec(String(wanted)) ?? [];
+  const timeMs = Number(time);
+  const usable = history.filter(({ name }) => from === undefined || name === from || name === to);
+  const earlier = pointAt(usable, timeMs);
+  const later =
+    earlier &&
+    usable.findLast(
+      (point) =>
+        point.key > earlier.key && point.timeMs > timeMs && isComplete(point) && !point.isExpiring,
+    );
+  const cut =
+    earlier && later && continues(history, { earlier, later })
+      ? await unlessLost(cutAtTime(reader, { earlier, later, timeMs, topic }))
+      : undefined;
+  if (from !== undefined && cut?.saved.point.timeMs !== timeMs) throw noSuchCut(String(wanted));
+  if (earlier === undefined || later === undefined || cut === undefined) return undefined;
+  if (cut.isUnchanged)
+    return {
+      ...cut,
+      point: earlier,
+      sourceKey: earlier.key,
+      saved: await SavedPoint.read(reader, earlier),
+    };
+  const cutMs = cut.saved.point.timeMs;
+  const sourceKey = earlier.key.replace(
+    /\.point$/,
+    `_${later.sequence - earlier.sequence}_${cutMs}.point`,
+  );
+  return { ...cut, sourceKey, point: { ...earlier, name: sourceName(sourceKey), timeMs: cutMs } };
+}
+
+/** After a loss or a restore, the same offsets may stand for other records. */
+function continues(
+  history: readonly HistoryPoint[],
+  { earlier, later }: Readonly<Record<"earlier" | "later", HistoryPoint>>,
+): boolean {
+  const mayHaveLoss = history
+    .filter(({ key }) => key >= earlier.key && key < later.key)
+    .some(
+      ({ hasLostRecords, events }) =>
+        hasLostRecords || events.some(({ reason }) => reason === Reason.BACKUP_DAMAGED),
+    );
+  return earlier.generation === later.generation && !mayHaveLoss;
+}
+
+/** The name of a point or a cut, as `--point` takes it. */
+export function sourceName(sourceKey: string): string {
+  const [, stem, distance, timeMs] = CUT_KEY.exec(sourceKey) ?? [];
+  const earlier = parseNumberedKey(stem === undefined ? sourceKey : `${stem}.point`);
+  if (earlier === undefined) return sourceKey;
+  if (stem === undefined) return pointName(earlier);
+  const later = { ...earlier, sequence: earlier.sequence + Number(distance) };
+  return `${pointName(earlier)}-${pointName(later)}@${timeMs}`;
+}
+
+/** The keys of the points that a restore reads. A later point that is gone is left out. */
+export async function pointKeysOf(store: ObjectStore, sourceKey: string): Promise<string[]> {
+  const [, stem] = CUT_KEY.exec(sourceKey) ?? [];
+  if (stem === undefined) return [sourceKey];
+  const [, , to] = CUT_NAME.exec(sourceName(sourceKey)) ?? [];
+  const later = (await listPointKeys(store)).find((key) => sourceName(key) === to);
+  return [`${stem}.point`, ...(later === undefined ? [] : [later])];
+}
+
+/** Reads the point or the cut that a plan has chosen. */
+export async function readSource(
+  reader: PointReader,
+  sourceKey: string,
+  topicId?: Uuid,
+): Promise<SavedPoint> {
+  const { store } = reader;
+  const [, , , time] = CUT_KEY.exec(sourceKey) ?? [];
+  if (time === undefined) return SavedPoint.read(reader, await readPoint(store, sourceKey));
+  const keys = await pointKeysOf(store, sourceKey);
+  const [earlier, later] = await Promise.all(keys.map((key) => readPoint(store, key)));
+  const timeMs = Number(time);
+  const cut =
+    earlier &&
+    later &&
+    (await cutAtTime(reader, { earlier, later, timeMs, topic: topicId, isPlanned: true }));
+  if (cut?.saved.point.timeMs !== timeMs) throw noSuchCut(sourceName(sourceKey));
+  return cut.saved;
+}
+
+function noSuchCut(name: string): MoldauError {
+  return notInBackup(
+    `the backup does not have the state ${name}; plan the restore again with --at`,
+  );
+}

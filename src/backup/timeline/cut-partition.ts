@@ -1,0 +1,147 @@
+/** Joins the records that a partition had at some time from the points before and after that time. */
+import type { ObjectStore } from "../../platform/object-store.ts";
+import {
+  decodeProducerSnapshot,
+  encodeProducerSnapshot,
+} from "../../storage/producers/producer-snapshot.ts";
+import type { RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
+import { objectKey } from "../../tiering/objects/object-keys.ts";
+import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
+import type { OffsetRange } from "../copying/pinned-records.ts";
+import type { PartitionBackup } from "../format/schemas.ts";
+import { isClusterTopic } from "../topic-restore/deleted-topics.ts";
+import type { PointReader } from "../topic-restore/saved-point.ts";
+import {
+  batchesOfRange,
+  copiesOfRange,
+  segmentsOf,
+  validEnd,
+  type NamedBackup,
+} from "./saved-ranges.ts";
+
+export type Sources = Readonly<Record<"earlier" | "later", NamedBackup>>;
+
+export interface CutPartition {
+  readonly saved: PartitionBackup;
+  /** The wanted offsets of which some or all records do not return. */
+  readonly missing?: OffsetRange & { readonly cause: "Retention or a deletion" | "Compaction" };
+}
+
+export async function cutPartition(
+  reader: PointReader,
+  sources: Sources,
+  wanted: OffsetRange,
+): Promise<CutPartition> {
+  const { store } = reader;
+  const { earlier, later } = sources;
+  const { startOffset, nextOffset } = wanted;
+  const head = { startOffset, nextOffset: Math.max(startOffset, earlier.endOffset) };
+  const tail = { startOffset: head.nextOffset, nextOffset };
+  const onlyLater = { earlier: later, later };
+  if (tail.startOffset >= nextOffset) return { saved: await joinRecords(store, sources, wanted) };
+  if (later.logStartOffset > tail.startOffset) {
+    // A log must have no gap, because the gap may have had abort markers. So the longer side returns.
+    const cause = "Retention or a deletion";
+    const rest = { startOffset: Math.min(later.logStartOffset, nextOffset), nextOffset };
+    if (head.nextOffset - startOffset > nextOffset - rest.startOffset)
+      return { saved: await joinRecords(store, sources, head), missing: { ...tail, cause } };
+    const missing = { startOffset, nextOffset: rest.startOffset, cause } as const;
+    return { saved: await joinRecords(store, onlyLater, rest), missing };
+  }
+  const isCompacted = [earlier, later].some(({ cleanup }) => cleanup.compactionLagMs >= 0);
+  if (!isCompacted || !(await hasHoles(reader, later, tail)))
+    return { saved: await joinRecords(store, sources, wanted) };
+  // The records of coordinators depend on each other, and an open transaction may have lost its marker.
+  const staysBehind =
+    isClusterTopic(earlier.topic) || (await endsInTransaction(reader, earlier, head));
+  const saved = await joinRecords(store, sources, staysBehind ? head : wanted);
+  return { saved, missing: { ...tail, cause: "Compaction" } };
+}
+
+/** Uses whole tiered segments as far as they reach, then the earlier point, and then the later one. */
+export async function joinRecords(
+  store: ObjectStore,
+  { earlier, later }: Sources,
+  { startOffset, nextOffset }: OffsetRange,
+): Promise<PartitionBackup> {
+  if (startOffset === earlier.logStartOffset && nextOffset === earlier.endOffset) return earlier;
+  const tiered: RemoteSegment[] = [];
+  let copyStartOffset = startOffset;
+  for (const source of [earlier, later]) {
+    for (const segment of segmentsOf(source)) {
+      const endOffset = validEnd(source, segment);
+      const isNext = segment.startOffset <= copyStartOffset && endOffset > copyStartOffset;
+      if (!isNext || endOffset <= segment.endOffset || endOffset > nextOffset) continue;
+      tiered.push(segment);
+      copyStartOffset = endOffset;
+    }
+  }
+  const seam = Math.min(Math.max(copyStartOffset, earlier.endOffset), nextOffset);
+  const lastEpoch = earlier.leaderEpochs.at(-1)?.epoch ?? -1;
+  const leaderEpochs = [
+    ...earlier.leaderEpochs,
+    ...later.leaderEpochs.filter(({ epoch }) => epoch > lastEpoch),
+  ]
+    .map((entry) => ({ ...entry, startOffset: Math.max(entry.startOffset, startOffset) }))
+    .filter(
+      (entry, index, all) =>
+        entry.startOffset < Math.min(nextOffset, all[index + 1]?.startOffset ?? Infinity),
+    );
+  return {
+    ...earlier,
+    cleanup: earlier.cleanup.expiryOffset < 0 ? later.cleanup : earlier.cleanup,
+    logStartOffset: startOffset,
+    copyStartOffset,
+    endOffset: nextOffset,
+    leaderEpochs,
+    tiered,
+    openTransactions: await openTransactionsAfter(store, tiered.at(-1)),
+    copies: [
+      ...(await copiesOfRange(store, earlier, { startOffset: copyStartOffset, nextOffset: seam })),
+      ...(await copiesOfRange(store, later, { startOffset: seam, nextOffset })),
+    ],
+  };
+}
+
+async function openTransactionsAfter(
+  store: ObjectStore,
+  segment: RemoteSegment | undefined,
+): Promise<Buffer> {
+  if (segment === undefined) return Buffer.alloc(0);
+  const { indexes } = await readManifest(store, segment);
+  const snapshot = await readIndex(store, segment, indexes.producerSnapshot);
+  const open = decodeProducerSnapshot(snapshot, objectKey(segment, "indexes")).filter(
+    ({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0,
+  );
+  return open.length === 0 ? Buffer.alloc(0) : encodeProducerSnapshot(open);
+}
+
+async function hasHoles(
+  reader: PointReader,
+  saved: NamedBackup,
+  range: OffsetRange,
+): Promise<boolean> {
+  let offset = range.startOffset;
+  for await (const { baseOffset, nextOffset, count } of batchesOfRange(reader, saved, range)) {
+    if (baseOffset > offset || count < nextOffset - baseOffset) return true;
+    offset = nextOffset;
+  }
+  return offset < range.nextOffset;
+}
+
+async function endsInTransaction(
+  reader: PointReader,
+  saved: NamedBackup,
+  range: OffsetRange,
+): Promise<boolean> {
+  const open = new Set<number>();
+  for await (const { isControl, isTransactional, producerId } of batchesOfRange(
+    reader,
+    saved,
+    range,
+  )) {
+    if (isControl) open.delete(producerId);
+    else if (isTransactional) open.add(producerId);
+  }
+  return open.size > 0;
+}

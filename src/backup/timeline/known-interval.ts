@@ -1,0 +1,136 @@
+/** Finds what the bucket knows about the cluster shortly before and after a time. */
+import { isCommitMarker } from "../../coordinator/runtime/end-marker.ts";
+import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
+import type { OffsetRange } from "../copying/pinned-records.ts";
+import { comparePoints, parseTimesKey, type PointNumber, type TimesName } from "../format/keys.ts";
+import type { PartitionId, PartitionTimes, Times } from "../format/schemas.ts";
+import { inSlices } from "../slices.ts";
+import type { PointReader, SavedPoint } from "../topic-restore/saved-point.ts";
+import type { CommitMarker, Growth, Interval } from "./cut-instant.ts";
+import { digestSettings } from "./cut-metadata.ts";
+import { decodeRuns, runsBetween } from "./runs.ts";
+import { batchesOfRange, type NamedBackup } from "./saved-ranges.ts";
+import { listTimeline, readTimes } from "./timeline-objects.ts";
+
+/** If the clocks may differ by more, the times of the leaders are not used. */
+const CLOCK_ERROR_MS_MAX = 5000;
+
+export type PointPair = Readonly<Record<"earlier" | "later", SavedPoint>>;
+
+/** The cluster at a complete point, which may have been thinned out. */
+export interface KnownState extends Times, PointNumber {
+  readonly timeMs: number;
+}
+
+export interface PartitionGrowth extends Growth, PartitionId {
+  /** Each state is `undefined` if the partition did not exist then. */
+  readonly before: PartitionTimes | undefined;
+  readonly after: PartitionTimes | undefined;
+}
+
+export interface KnownInterval extends Interval<PartitionGrowth> {
+  readonly before: KnownState;
+  readonly after: KnownState;
+}
+
+/** @param needsCommits whether the commit markers of a topic are read */
+export async function readInterval(
+  reader: PointReader,
+  pair: PointPair,
+  timeMs: number,
+  needsCommits: (topic: string) => boolean,
+): Promise<KnownInterval> {
+  const { earlier, later } = pair;
+  const states = await statesAround(reader, pair, timeMs);
+  const isTrusted = states.after.clockErrorMs <= CLOCK_ERROR_MS_MAX;
+  const hasTransactions = later.image.topic("__transaction_state") !== undefined;
+  const [befores, afters] = [byPartition(states.before), byPartition(states.after)];
+  const partitions: PartitionGrowth[] = [];
+  for await (const [key, id] of inSlices(reader.clock, new Map([...befores, ...afters]))) {
+    const { topicId, partition } = id;
+    const topic = (later.image.topicById(topicId) ?? earlier.image.topicById(topicId))?.name;
+    if (topic === undefined || earlier.point.forgottenTopicIds.includes(topicId)) continue;
+    const [before, after] = [befores.get(key), afters.get(key)];
+    const [fromOffset, toOffset] = [before?.endOffset ?? 0, after?.endOffset ?? 0];
+    const noted = isTrusted && after !== undefined ? decodeRuns(after.runs) : [];
+    const runs = runsBetween(noted, { fromOffset, toOffset });
+    const mayHaveCommits = after?.hasTransactions === true || runs[0]?.firstMs === 0;
+    // Without times the cut falls on the point before, which has whole transactions.
+    const isRead = hasTransactions && mayHaveCommits && noted.length > 0 && needsCommits(topic);
+    const range = { startOffset: fromOffset, nextOffset: toOffset };
+    const commits = isRead
+      ? await readCommits(reader, { ...later.partition(id), topic }, range)
+      : [];
+    partitions.push({ topic, topicId, partition, before, after, fromOffset, runs, commits });
+  }
+  const skewMs = isTrusted ? 2 * states.after.clockErrorMs : 0;
+  return { ...states, fromMs: states.before.timeMs, skewMs, partitions };
+}
+
+async function statesAround(
+  reader: PointReader,
+  { earlier, later }: PointPair,
+  timeMs: number,
+): Promise<Pick<KnownInterval, "before" | "after">> {
+  const names = (await listTimeline(reader.store)).filter(
+    (name) =>
+      comparePoints(name, earlier.point) >= 0 &&
+      comparePoints(name, later.point) <= 0 &&
+      name.timeMs >= earlier.point.timeMs &&
+      name.timeMs <= later.point.timeMs,
+  );
+  // If a clock went back, the first time that it passed the wanted time counts.
+  const index = names.findIndex((name) => name.timeMs > timeMs);
+  const following = names.splice(index < 0 ? names.length : index);
+  const before = await firstReadable(reader, names.reverse(), earlier);
+  const after = await firstReadable(reader, following, later);
+  const previous = parseTimesKey(after.previousKey);
+  const isUnchanged =
+    previous !== undefined &&
+    comparePoints(previous, before) <= 0 &&
+    timeMs <= after.unchangedUntilMs;
+  return { before, after: isUnchanged || timeMs === before.timeMs ? before : after };
+}
+
+async function firstReadable(
+  { store, clock }: PointReader,
+  names: readonly TimesName[],
+  kept: SavedPoint,
+): Promise<KnownState> {
+  for (const name of names) {
+    const times = await readTimes(store, name.key);
+    if (times !== undefined) return { ...name, ...times };
+  }
+  const partitions = [...kept.image.topicsById.values()]
+    .flatMap((topic) => kept.partitions(topic))
+    .filter((saved) => kept.has(saved))
+    .map((saved) => ({ ...saved, runs: Buffer.alloc(0), hasTransactions: false }));
+  const settingsDigest = await digestSettings(clock, kept.image);
+  return {
+    ...kept.point,
+    partitions,
+    settingsDigest,
+    clockErrorMs: 0,
+    previousKey: "",
+    unchangedUntilMs: 0,
+  };
+}
+
+function byPartition({ partitions }: KnownState): Map<string, PartitionTimes> {
+  return new Map(partitions.map((partition) => [partitionIdKey(partition), partition]));
+}
+
+async function readCommits(
+  reader: PointReader,
+  saved: NamedBackup,
+  range: OffsetRange,
+): Promise<CommitMarker[]> {
+  const commits: CommitMarker[] = [];
+  for await (const batch of batchesOfRange(reader, saved, range)) {
+    for (const { key, offset } of batch.isControl ? batch.records() : []) {
+      if (key !== null && isCommitMarker(key) === true)
+        commits.push({ producer: `${batch.producerId} ${batch.producerEpoch}`, offset });
+    }
+  }
+  return commits;
+}

@@ -1,0 +1,147 @@
+import type { Uuid } from "../../core/uuid.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { RestoreDifference } from "../../protocol/restore-difference.ts";
+import { pointName } from "../format/keys.ts";
+import type { PartitionBackup, RecoveryPoint } from "../format/schemas.ts";
+import { inSlices } from "../slices.ts";
+import { SavedPoint, type PointReader } from "../topic-restore/saved-point.ts";
+import {
+  partitionDifferences,
+  uncertainPartition,
+  uncertainSetting,
+  type CutFacts,
+} from "./cut-differences.ts";
+import { COORDINATOR_TOPICS, endAt, lastSafeInstant } from "./cut-instant.ts";
+import { changedSettings, digestSettings, mergeImages } from "./cut-metadata.ts";
+import { cutPartition, joinRecords } from "./cut-partition.ts";
+import { readInterval, type PointPair } from "./known-interval.ts";
+
+export interface CutRequest {
+  readonly earlier: RecoveryPoint;
+  readonly later: RecoveryPoint;
+  readonly timeMs: number;
+  /** The name or id of the only topic that is restored. Other tiered topics then stay as in `earlier`. */
+  readonly topic?: string | undefined;
+  /** Whether a plan has found that transactions are whole at this time. */
+  readonly isPlanned?: boolean;
+}
+
+export interface TimeCut {
+  /** Its point is the earlier one, with the time of the cut. */
+  readonly saved: SavedPoint;
+  readonly differences: readonly RestoreDifference[];
+  /** Whether the earlier point alone gives the same result. */
+  readonly isUnchanged: boolean;
+}
+
+/**
+ * The cluster as it was at a time between two complete points. All topics decide the instant, so that topics
+ * which are restored one after the other fit together.
+ */
+export async function cutAtTime(reader: PointReader, request: CutRequest): Promise<TimeCut> {
+  const { timeMs: wantedMs, topic: only, isPlanned = false } = request;
+  const earlier = await SavedPoint.read(reader, request.earlier);
+  const later = await SavedPoint.read(reader, request.later);
+  const pair = { earlier, later };
+  const interval = await readInterval(
+    reader,
+    pair,
+    wantedMs,
+    (topic) => !isPlanned || COORDINATOR_TOPICS.has(topic),
+  );
+  const isRestored = ({ topic, topicId }: { topic: string; topicId: Uuid }): boolean =>
+    only === undefined || only === topic || only === topicId || COORDINATOR_TOPICS.has(topic);
+  // A deleted topic has no later records, and groups must not be ahead of it.
+  const hasDeleted = interval.partitions.some(
+    (each) => each.after === undefined && isRestored(each),
+  );
+  const cutMs = hasDeleted ? interval.fromMs : lastSafeInstant(interval, wantedMs);
+  const facts = { interval, wantedMs, cutMs, earlier: named(earlier), later: named(later) };
+  const counts = countPartitions(pair, facts);
+  const { image, differences, hasOtherSettings } = await cutMetadata(reader, pair, {
+    facts,
+    counts,
+    only,
+  });
+  let isUnchanged = !hasOtherSettings;
+  const partitions: PartitionBackup[] = [];
+  for await (const growth of inSlices(reader.clock, interval.partitions)) {
+    const { topic, topicId, partition, before } = growth;
+    const endOffset = endAt(interval, growth, cutMs);
+    const sources = {
+      earlier: { ...earlier.partition(growth), topic },
+      later: { ...(later.has(growth) ? later : earlier).partition(growth), topic },
+    };
+    const nextOffset = Math.min(endOffset, sources.later.endOffset);
+    const range = { startOffset: Math.min(before?.logStartOffset ?? 0, nextOffset), nextOffset };
+    if (partition >= (counts.get(topicId) ?? 0)) {
+      if (!isRestored(growth)) continue;
+      if (!COORDINATOR_TOPICS.has(topic)) differences.push(uncertainPartition(facts, growth));
+      differences.push(...partitionDifferences(facts, growth, { endOffset }));
+    } else if (isRestored(growth)) {
+      const { saved, missing } = await cutPartition(reader, sources, range);
+      partitions.push(saved);
+      differences.push(...partitionDifferences(facts, growth, { endOffset: nextOffset, missing }));
+      isUnchanged &&= saved === sources.earlier && earlier.has(growth);
+    } else {
+      const isTiered = sources.earlier.tiered.length + sources.later.tiered.length > 0;
+      partitions.push(isTiered ? sources.earlier : await joinRecords(reader.store, sources, range));
+    }
+  }
+  const saved = SavedPoint.of({ ...earlier.point, timeMs: cutMs }, image, partitions);
+  return { saved, differences, isUnchanged };
+}
+
+function named({ point }: SavedPoint): CutFacts["earlier"] {
+  return { name: pointName(point), timeMs: point.timeMs };
+}
+
+/** New partitions of a topic count as soon as one of them has records. */
+function countPartitions({ earlier }: PointPair, { interval, cutMs }: CutFacts): Map<Uuid, number> {
+  const counts = new Map<Uuid, number>();
+  for (const { id, partitions } of earlier.image.topicsById.values())
+    counts.set(id, partitions.length);
+  for (const [id, all] of Map.groupBy(interval.partitions, ({ topicId }) => topicId)) {
+    const isNameTaken = (earlier.image.topic(all[0]!.topic)?.id ?? id) !== id;
+    const hasGrown = all.some(
+      (each) => each.before === undefined && endAt(interval, each, cutMs) > 0,
+    );
+    for (const { partition, before } of isNameTaken ? [] : all)
+      if (hasGrown || before !== undefined)
+        counts.set(id, Math.max(counts.get(id) ?? 0, partition + 1));
+  }
+  return counts;
+}
+
+async function cutMetadata(
+  { clock }: PointReader,
+  pair: PointPair,
+  {
+    facts,
+    counts,
+    only,
+  }: {
+    readonly facts: CutFacts;
+    readonly counts: Map<Uuid, number>;
+    readonly only: string | undefined;
+  },
+): Promise<{ image: MetadataImage; differences: RestoreDifference[]; hasOtherSettings: boolean }> {
+  const images = { earlier: pair.earlier.image, later: pair.later.image };
+  const digests = {
+    earlier: await digestSettings(clock, images.earlier),
+    later: await digestSettings(clock, images.later),
+  };
+  const { before, after } = facts.interval;
+  const side = before.settingsDigest === digests.later ? "later" : "earlier";
+  const image = await mergeImages(clock, { ...images, settings: images[side] }, counts);
+  const changed = await changedSettings(clock, images, only && (image.topic(only)?.id ?? only));
+  const isCertain = [before, after].every(({ settingsDigest }) => settingsDigest === digests[side]);
+  const uncertain = digests.earlier === digests.later ? ["settings, ACLs or users"] : changed;
+  return {
+    image,
+    differences: isCertain
+      ? []
+      : uncertain.map((name) => uncertainSetting(facts, name, facts[side])),
+    hasOtherSettings: side === "later" && changed.length > 0,
+  };
+}

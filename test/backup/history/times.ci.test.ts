@@ -1,0 +1,162 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
+import { verifyTimeline } from "../../../src/backup/timeline/timeline-objects.ts";
+import { WAITED_PERIODS_MAX } from "../../../src/broker/backup/replica-history.ts";
+import { buildBatch } from "../../../src/records/build.ts";
+import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
+import { INTERVAL_MS, UNTIERED } from "../points/backed-up-cluster.fixture.ts";
+import { replace } from "../restore/lost-cluster.fixture.ts";
+import { withOperator, type Operator } from "../topic-restore/operator.fixture.ts";
+
+const INEXACT = /may lack|may have|may not return|do not return|gets back/;
+const THINNING_POINTS = 28;
+const COMPACTED = { ...UNTIERED, "cleanup.policy": "compact", "min.cleanable.dirty.ratio": 0 };
+const CLEANER = ["log.cleaner.backoff.ms=100", "log.cleaner.dedupe.buffer.size=1048576"];
+
+/** A time at which nothing happens. */
+async function moment({ cluster }: TieredCluster): Promise<number> {
+  await cluster.pause(30);
+  const timeMs = cluster.world.clock.nowMs();
+  await cluster.pause(30);
+  return timeMs;
+}
+
+async function restoreAt(operator: Operator, timeMs: number, named?: RegExp): Promise<string[]> {
+  const name = `at-${timeMs}`;
+  const printed = await operator.ok(`topic restore orders --at s@${timeMs} --as ${name} --yes`);
+  if (named === undefined) assert.doesNotMatch(printed, INEXACT);
+  else assert.match(printed, named);
+  return operator.values(name);
+}
+
+test("a time between thinned points returns its records, whatever their timestamps say", () =>
+  withOperator({ configs: { "retention.ms": -1 } }, async (operator, tiered, backup) => {
+    await tiered.writeSegments(1);
+    await operator.ok("backup now");
+    await backup.next(2);
+    await operator.ok("topic create young -p 2 -c max.message.bytes=4321");
+    await backup.write("first", { topic: "young" });
+    await tiered.writeSegments(1);
+    const write = (timestamp: number): Promise<void> =>
+      tiered.append(buildBatch([{ timestamp, key: null, value: Buffer.from(`${timestamp}`) }]));
+    await write(backup.nowMs + 600_000);
+    const expected = await operator.values();
+    const atMs = await moment(tiered);
+    await write(1);
+    tiered.roll();
+    await backup.next(2);
+    await tiered.createTopic("later");
+    await backup.next(THINNING_POINTS);
+    assert.match(await operator.ok("backup list"), /requested by backup now/);
+    assert.deepEqual(await restoreAt(operator, atMs), expected);
+    await backup.write("in no point yet");
+    assert.deepEqual(await restoreAt(operator, await moment(tiered)), await operator.values());
+
+    const { plan, claim } = await replace(tiered, { point: { atMs } });
+    assert.deepEqual([plan.differences, claim.restoredCut], [[], plan.point.name]);
+    assert.deepEqual(await operator.values(), expected);
+    assert.deepEqual(await operator.values("young"), ["first"]);
+    assert.equal(tiered.leader("young").log.config.maxMessageBytes, 4321);
+    assert.equal(plan.image.topic("later"), undefined);
+  }));
+
+test("deleted records return from the earlier point, and those in no point are named", () =>
+  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    await backup.write("a");
+    await backup.next();
+    await backup.write("b");
+    const first = await moment(tiered);
+    await backup.write("c");
+    await operator.ok("topic alter orders -c max.message.bytes=4321");
+    tiered.leader().log.advanceLogStartOffset(1);
+    await backup.next();
+    await backup.write("d");
+    const second = await moment(tiered);
+    tiered.leader().log.advanceLogStartOffset(4);
+    await backup.next();
+    assert.deepEqual(await restoreAt(operator, first, /The settings changed/), ["a", "b"]);
+    assert.deepEqual(await restoreAt(operator, second, /a deletion removed records/), ["b", "c"]);
+
+    const { point } = await planRestore(backup.store, { atMs: first });
+    const key = backup
+      .keys(".times")
+      .sort()
+      .find((each) => parseInt(each.slice(-19)) > first)!;
+    for (const damaged of [undefined, Buffer.from("damaged")]) {
+      const undo = operator.damage(key, () => damaged);
+      assert.deepEqual(await verifyTimeline(backup.store), [key]);
+      assert.match(
+        await operator.ok(`topic restore orders --at s@${first} --as x --dry-run`),
+        /may lack/,
+      );
+      await assert.rejects(planRestore(backup.store, point.name), /does not have the state/);
+      undo();
+    }
+    await operator.ok("backup forget --before 0s --yes");
+    assert.ok(!backup.keys(".times").includes(key));
+  }));
+
+test("a compacted value that lived only between two points returns for the stated time", () =>
+  withOperator(
+    { configs: COMPACTED, set: [...CLEANER, "rsm.config.backup.compacted.retention.ms=75000"] },
+    async (operator, tiered, backup) => {
+      await backup.write("old");
+      await backup.next(3);
+      await backup.write("good");
+      const atMs = await moment(tiered);
+      await backup.write("bad");
+      tiered.roll();
+      await backup.next(THINNING_POINTS + 5);
+      assert.deepEqual(await operator.values(), ["bad"]);
+      assert.deepEqual(await restoreAt(operator, atMs), ["old", "good"]);
+      await backup.next(12);
+      assert.deepEqual(await restoreAt(operator, atMs + 1, /Compaction removed/), ["old"]);
+
+      tiered.bucket.plan({ operation: "put", key: ".pack", times: Infinity });
+      await backup.write("unsaved");
+      tiered.roll();
+      await tiered.cluster.pause((WAITED_PERIODS_MAX * INTERVAL_MS) / 4);
+      assert.deepEqual(await operator.values(), ["bad", "unsaved"]);
+      await tiered.cluster.pause((WAITED_PERIODS_MAX * INTERVAL_MS) / 3);
+      assert.deepEqual(await operator.values(), ["unsaved"]);
+      tiered.bucket.heal();
+    },
+  ));
+
+test("no time during a commit on several brokers returns a part of the transaction", () =>
+  withOperator(
+    { brokers: 2, set: ["transaction.state.log.replication.factor=2"] },
+    async (operator, tiered, backup) => {
+      await operator.ok("topic alter orders -p 4");
+      await using kafka = await operator.connect();
+      let committingAtMs = 0;
+      const write = (value: string): Promise<void> =>
+        kafka.transaction("shop", async (transaction) => {
+          for (const partition of [0, 1, 2, 3])
+            await transaction.send("orders", { value, partition });
+          committingAtMs = await moment(tiered);
+        });
+      await write("a");
+      await backup.next(2);
+      await write("b");
+      await write("c");
+      const committedAtMs = await moment(tiered);
+      await backup.next(2);
+      const outcomes = new Set<string>();
+      let movedCuts = 0;
+      for (let atMs = committingAtMs + 30; atMs <= committedAtMs; atMs++) {
+        const { cut, image, point } = await planRestore(backup.store, { atMs });
+        outcomes.add(
+          cut!
+            .partitions(image.topic("orders")!)
+            .map(({ endOffset }) => endOffset)
+            .join(),
+        );
+        if (point.timeMs < atMs) movedCuts++;
+      }
+      assert.deepEqual([...outcomes], ["5,5,5,5", "6,6,6,6"]);
+      assert.ok(movedCuts > 0, "the markers must have been written at different times");
+      assert.equal((await restoreAt(operator, committingAtMs)).join(""), "abababab");
+    },
+  ));
