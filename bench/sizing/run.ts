@@ -45,6 +45,10 @@ const PARTS: Readonly<Record<string, (isQuick: boolean) => Columns | Promise<Col
   }),
   cluster: (isQuick) => ({ ...simulate(5), ...(isQuick ? {} : simulate(50)) }),
   backup: (isQuick) => ({ ...simulate(5, "bucket"), ...(isQuick ? {} : simulate(50, "bucket")) }),
+  compaction: () => ({
+    "values not kept": runProgram("compaction.ts"),
+    "values kept": runProgram("compaction.ts", "kept"),
+  }),
   history: () => ({
     "no history": runProgram("history.ts"),
     "a full history": runProgram("history.ts", "history"),

@@ -8,7 +8,10 @@ import {
   HEARTBEATS_PREFIX,
   HOLDS_PREFIX,
   pointKey,
+  timesKey,
 } from "../format/keys.ts";
+import { encodeObject } from "../format/framing.ts";
+import { timesSchema } from "../format/schemas.ts";
 import { listHistory } from "../history/history.ts";
 import { SmallBackup } from "../verification/small-backup.fixture.ts";
 import { copyBackup } from "./backup-copy.ts";
@@ -25,6 +28,20 @@ async function assertWhole(backup: SmallBackup, ...names: string[]): Promise<voi
   );
   assert.deepEqual(await backup.damagedPoints(), []);
 }
+
+test("the timeline is copied, repaired from the copy, and pruned", () =>
+  SmallBackup.run(async (from, to) => {
+    const key = timesKey({ generation: 1, sequence: 1, timeMs: 5 });
+    const bytes = encodeObject(timesSchema, { clockErrorMs: 3 });
+    await from.store.put(key, bytes);
+    await copyBackup({ from, to });
+    await from.store.put(key, BYTE);
+    await repairFromCopy({ from: to, to: from });
+    assert.deepEqual(await from.store.get(key), bytes);
+    await from.store.delete(key);
+    await copyBackup({ from, to, prunes: true });
+    assert.ok(!to.keys().includes(key));
+  }));
 
 test("a copy takes claims and holds but no heartbeats, and later only what is new", () =>
   SmallBackup.run(async (from, to) => {

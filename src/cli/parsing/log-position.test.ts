@@ -3,6 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import type { LogPosition } from "../../client/admin/log-positions.ts";
 import { parsePosition, parseTime } from "./log-position.ts";
+import { parsePastTime } from "./past-time.ts";
 
 const NOW_MS = Date.UTC(2026, 0, 31, 12);
 
@@ -74,4 +75,28 @@ test("any other text gives a usage problem", () => {
       }
     }),
   );
+});
+
+test("a time in the backup must exist, be in the past, and have one meaning", (context) => {
+  const { TZ } = process.env;
+  context.after(() => (TZ === undefined ? delete process.env["TZ"] : (process.env["TZ"] = TZ)));
+  process.env["TZ"] = "America/New_York";
+  const read = (text: string): string =>
+    parsePastTime(text, Date.parse("2026-12-01T12:00Z"), "at").note;
+  for (const [text, expected] of [
+    ["2026-12-01T11:00", /future in the time zone America\/New_York/],
+    ["2026-12-01T12:01Z", /future/],
+    ["2026-02-29", /does not understand/],
+    ["2026-04-31T12:00Z", /does not understand/],
+    ["2026-04-30T12:60Z", /does not understand/],
+    ["2026-04-30T12:00+25:00", /does not understand/],
+    ["2026-04-30 12:00+25:00", /does not understand/],
+    ["2026-03-08T02:30", /skipped or repeated/],
+    ["2026-11-01T01:30", /skipped or repeated/],
+    ["s@99999999999999999", /out of range/],
+  ] as const)
+    assert.throws(() => read(text), expected, text);
+  assert.match(read("2026-11-01T00:30"), /New_York means 2026-11-01T04:30:00.000Z/);
+  assert.match(read("2026-11-01 01:30-0500"), /means 2026-11-01T06:30:00.000Z/);
+  assert.match(read("2024-02-29"), /means 2024-02-29T05:00/);
 });

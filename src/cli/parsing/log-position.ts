@@ -53,6 +53,8 @@ export function parseTime(text: string): number | undefined {
   const date = text.slice(0, DATE_LENGTH);
   if (new Date(date).getUTCDate() !== Number(date.slice(-2))) return undefined;
   // JavaScript takes a date alone as UTC, but a date with a time as local time.
-  const timestampMs = Date.parse(text.length === DATE_LENGTH ? `${text}T00:00` : text);
+  const timestampMs = Date.parse(
+    text.length === DATE_LENGTH ? `${text}T00:00` : text.replace(" ", "T"),
+  );
   return Number.isNaN(timestampMs) ? undefined : timestampMs;
 }

@@ -18,14 +18,19 @@ import { WEEK_MS, withHistory } from "./history.fixture.ts";
  * base64. Buckets of users have these formats, so the file never changes.
  */
 const SAMPLE = "format-0-history";
+/** A requested point with one record, and a timeline of two further records. */
+const TIMELINE_SAMPLE = "format-0-timeline";
 const AUTHORIZER = [
   "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   "super.users=User:ANONYMOUS",
 ];
 
-function withSample(work: (tiered: TieredCluster, backup: Backup) => Promise<void>): Promise<void> {
+function withSample(
+  work: (tiered: TieredCluster, backup: Backup) => Promise<void>,
+  sample = SAMPLE,
+): Promise<void> {
   return withHistory({}, async (tiered, backup) => {
-    await loadSample(tiered, backup, SAMPLE);
+    await loadSample(tiered, backup, sample);
     await work(tiered, backup);
   });
 }
@@ -92,3 +97,20 @@ for (const [point, endOffset] of [
       ]);
     }));
 }
+
+test("a stored timeline restores a time between two points", () =>
+  withSample(async (tiered, { store }) => {
+    assert.partialDeepStrictEqual(await describePoints(store), [
+      { reasons: ["requested by backup now"] },
+    ]);
+    await restoreNode(tiered, 1, { point: { atMs: 1_700_000_000_337 } });
+    await tiered.start();
+    await assertOffsets(tiered, 0, 2);
+  }, TIMELINE_SAMPLE));
+
+test("a time between stored points without a timeline names the records that may be missing", () =>
+  withSample(async (tiered, { store }) => {
+    const atMs = (await describePoints(store)).at(-1)!.timeMs + 1;
+    const { plan } = await restoreNode(tiered, 1, { point: { atMs } });
+    assert.partialDeepStrictEqual(plan.differences, [{ kind: "time-inexact", toMs: atMs }]);
+  }));
