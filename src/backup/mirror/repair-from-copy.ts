@@ -2,6 +2,7 @@ import { MoldauError } from "../../core/errors.ts";
 import { repeatErasure } from "../erasure/repeated-erasure.ts";
 import { POINTS_PREFIX } from "../format/keys.ts";
 import { listHistory } from "../history/history.ts";
+import { copyTimeline } from "../timeline/timeline-objects.ts";
 import { countErasures } from "../verification/inventory.ts";
 import { ItemListing } from "../verification/item-listing.ts";
 import { itemKeys, transferItems, type Item } from "../verification/item.ts";
@@ -42,6 +43,7 @@ async function putBack(options: CopyOptions, written: Map<Item, number>): Promis
   const offered = new Set((await listHistory(from.store)).map(({ key }) => key));
   const isOffered = ({ id }: Item): boolean => !id.startsWith(POINTS_PREFIX) || offered.has(id);
   const counts = { copiedObjects: 0, copiedBytes: 0, unusedKeys: [], isPruned: false };
+  if (!isDryRun) await copyTimeline({ from: from.store, to: to.store }, "repair");
   const tried = new Set<string>();
   // Loop, because a restored point or part may refer to further lost objects.
   for (;;) {

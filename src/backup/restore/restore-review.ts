@@ -47,6 +47,7 @@ export async function reviewRestore(
     ? savedProtection(plan)
     : await historyProtection(reader, plan);
   const differences = [
+    ...(plan.differences ?? []),
     ...(options.point === undefined ? unsavedWork(plan) : []),
     ...missingRecords(plan).map(withEffectOnGroups),
     ...changedTransactions(plan),

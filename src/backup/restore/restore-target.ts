@@ -80,7 +80,11 @@ async function findStartedRestore(
   if (plan === undefined) return undefined;
   const brokerIds = listBrokers(options, plan);
   if (
-    !isSameRestore({ ...claim, restoredFrom: plan.point.key }, brokerIds, options) ||
+    !isSameRestore(
+      { ...claim, restoredFrom: plan.point.key, restoredCut: plan.point.name },
+      brokerIds,
+      options,
+    ) ||
     findNodeWithWrongRole(nodes, brokerIds) !== undefined
   )
     return undefined;
@@ -109,12 +113,12 @@ function findMissedClaim(
 }
 
 function isSameRestore(
-  { generation, ownerId, restoredFrom }: NewClaim,
+  { generation, ownerId, restoredFrom, restoredCut: name = "" }: NewClaim,
   brokerIds: readonly number[],
   options: TargetOptions,
 ): boolean {
   return sharedSeeds(brokerIds, options).some(
-    (seed) => deriveClaim(generation, { key: restoredFrom ?? "" }, seed).ownerId === ownerId,
+    (seed) => deriveClaim(generation, { key: restoredFrom ?? "", name }, seed).ownerId === ownerId,
   );
 }
 

@@ -39,7 +39,10 @@ function arrange(scene: RestoreScene) {
     tiering,
     claim: { check: () => ({ generation: 1, ownerId: ID }) },
     topicCreator: { ensure, failureOf: () => creation.failure },
-    replicas: { partitionOf: () => ({ ...ORDERS, log, isLeader: true, leaderEpoch: 0 }) },
+    replicas: {
+      partitions: () => [].values(),
+      partitionOf: () => ({ ...ORDERS, log, isLeader: true, leaderEpoch: 0 }),
+    },
     transactions: { commits: { finishDecided: () => false } },
   } as unknown as BrokerBackupOptions);
   return { backup, creation, log, tiering };

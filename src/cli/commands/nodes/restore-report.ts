@@ -60,8 +60,6 @@ export async function printPlan(
     lines.push(
       "This point does not have the default retention of the old nodes. If they had a longer one than the new nodes, set it before you resume the cleanup, or records expire.",
     );
-  for (const message of new Set(plan.differences?.map((each) => each.message)))
-    lines.push(`warning: ${message}`);
   if (plan.needsChoice)
     lines.push(`Another point may have records that ${point.name} lacks. Choose one with --point.`);
   const messages = listsDifferences ? [] : new Set(differences.map(({ message }) => message));
