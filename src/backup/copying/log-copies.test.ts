@@ -43,6 +43,7 @@ test("a new leader replaces only the copies that differ from its log or whose pa
   const cases: [Partial<RecordCopy>, string, boolean][] = [
     [{}, "", false],
     [{ pack: "gone" }, "2-4", false],
+    [{ pack: "gone", checksum: 1 }, "2-4", true],
     [{ lastEpoch: 9 }, "2-4", false],
     [{ sizeBytes: 999 }, "2-4", true],
     [{ checksum: 1 }, "2-4", true],

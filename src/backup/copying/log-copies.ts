@@ -48,7 +48,9 @@ export class LogCopies {
       nextOffset: endOffset,
     });
     try {
-      const kept = await this.#findUnchanged(cut, records, target);
+      // Copies in unusable packs are compared too, so that no compaction goes unnoticed.
+      const unchanged = await this.#findUnchanged(cut, records, target);
+      const kept = unchanged.filter(({ pack }) => target.isUsable(pack));
       await dropSmallTrailingCopies(kept, records, endOffset);
       const copies = [...kept];
       try {
@@ -84,7 +86,7 @@ export class LogCopies {
   async #findUnchanged(
     cut: LogCut,
     records: PinnedRecords,
-    { isUsable, signal }: CopyTarget,
+    { signal }: CopyTarget,
   ): Promise<RecordCopy[]> {
     const { copyStartOffset, tiered, log } = cut;
     // Deleted records may be damaged, and can then be neither compared nor copied again.
@@ -92,10 +94,10 @@ export class LogCopies {
     const lowest =
       tiered.length > 0 || hasHoles ? copyStartOffset : records.baseOffsetOf(copyStartOffset);
     const highest = records.pins.at(-1)?.nextOffset ?? -1;
-    const copies = this.#copies.filter(({ startOffset, nextOffset, lastEpoch, pack }) => {
+    const copies = this.#copies.filter(({ startOffset, nextOffset, lastEpoch }) => {
       const isInside =
         startOffset >= lowest && nextOffset > copyStartOffset && nextOffset <= highest;
-      return isInside && isUsable(pack) && cut.epochOf(nextOffset - 1) === lastEpoch;
+      return isInside && cut.epochOf(nextOffset - 1) === lastEpoch;
     });
     const copiedTo = copies.at(-1)?.nextOffset ?? -1;
     if (

@@ -58,6 +58,7 @@ for (const [name, { wanted, newest, claim }, expected] of ROWS) {
           generation: 1,
           sequence,
           timeMs: 10 * sequence,
+          metadataKey: "moldau/data/lost",
           areTransactionsWhole: true,
           earlier,
         };
