@@ -99,3 +99,9 @@ export function isCleanupSetting(name: string): boolean {
     name,
   );
 }
+
+/**
+ * The leader epochs of a restored topic begin this far above the saved ones, because running clients may have seen
+ * later epochs than the point has, and ignore lower ones. The epochs of any other new topic begin at 0.
+ */
+export const TOPIC_EPOCH_GAP = 10_000;

@@ -8,8 +8,6 @@ import { ConfigResourceType, type MetadataImage } from "./image.ts";
 import { notedTopicIds, removalRecords, sealOf, sealRecord } from "./topic-notes.ts";
 
 export const RESTORE_SETTING = "moldau.restore";
-/** Running clients may have seen later leader epochs than the point has, and ignore lower ones. */
-export const TOPIC_EPOCH_GAP = 10_000;
 
 const ORDER =
   /^(moldau\/points\/[\w-]{1,64}\.point) ([\w-]{22}) (\d{1,9}) (\d{1,15}) (true|false)$/;
@@ -61,4 +59,9 @@ export function withoutRestoringTopics(image: MetadataImage): MetadataImage {
   const delta = new MetadataDelta(image);
   for (const record of records) delta.applyRecord(record);
   return delta.apply(image.provenance);
+}
+
+/** Whether a restore is still giving groups their saved positions in the topic. No member can read it yet. */
+export function isRestoringGroups(image: MetadataImage, topic: string): boolean {
+  return restoreOrderOf(image, topic)?.withGroups === true;
 }

@@ -15,6 +15,7 @@ import {
   type ValueOf,
 } from "./schema.ts";
 import { deletedTopic, restoreChoice, topicRestorePlan } from "./topic-restore.ts";
+import { groupChoice, savedGroup } from "./group-restore.ts";
 
 /** `DESCRIBE` and `LIST_DELETED_TOPICS` need `Describe` on the cluster, and all others `Alter`. */
 export const BackupAction = {
@@ -26,6 +27,7 @@ export const BackupAction = {
   FORGET: 5,
   LIST_DELETED_TOPICS: 6,
   PREPARE_RESTORE: 7,
+  RESTORE_GROUP: 10,
 } as const;
 
 export const BackupStatus = {
@@ -53,6 +55,7 @@ export const backupRequest = struct("BackupRequest", {
   /** The topics to erase from all earlier points. */
   topics: array("0+", "string"),
   restore: nested("0+", restoreChoice),
+  group: nested("0+", groupChoice, { tag: 10, taggedVersions: "0+" }),
   /** Why a point is made: the command and its subject, such as `topic delete orders`. */
   reason: string("0+", { tag: 20, taggedVersions: "0+" }),
 });
@@ -98,5 +101,6 @@ export const backupResponse = struct("BackupResponse", {
   warnings: array("0+", "string"),
   deletedTopics: array("0+", deletedTopic),
   plan: nested("0+", topicRestorePlan),
+  group: nested("0+", savedGroup, { tag: 10, taggedVersions: "0+" }),
 });
 export type BackupResponse = ValueOf<typeof backupResponse>;

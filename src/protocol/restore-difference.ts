@@ -11,6 +11,7 @@ export const DIFFERENCE_KINDS = {
 
   "group-left-out": "A consumer group does not get its offsets back.",
   "group-repeats": "A consumer group may process records again.",
+  "group-running": "Running members of other clients may keep their former positions.",
   "share-group-left-out": "A share group does not get its state back.",
   "share-group-repeats": "A share group may process records again.",
   "program-ahead": "A stream program has processed records that do not return.",

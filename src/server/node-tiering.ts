@@ -87,6 +87,7 @@ export function backupMakerOf(
       claim: tiering.ownership.claim,
       controller: broker.controller,
       groups: broker.groups,
+      shareState: broker.shareState,
       protection: () => guard.recorded,
       fillListener: broker.fillListener,
       logger: logger.child({ module: "backup" }),

@@ -53,6 +53,7 @@ test("deleted topics are listed once, and only an administrator restores them", 
   for (const [api, body, status] of [
     [eve, {}, 403],
     [ada, { groups: "yes" }, 400],
+    [ada, { replace: 1 }, 400],
     [ada, { as: 1 }, 400],
     [ada, { as: "x".repeat(40_000) }, 400],
     [ada, { as: "kept" }, 400],
@@ -65,4 +66,23 @@ test("deleted topics are listed once, and only an administrator restores them", 
       JSON.stringify(body).slice(0, 50),
     );
   assert.equal((await features.kafka.producer().send("orders", { value: "new" })).offset, 0);
+
+  // A user who may delete a topic may still be unable to make a point first.
+  assert.equal((await eve.ask("DELETE", "/api/topics/orders?undo=required")).status, 400);
+  for (const [method, path, body, command] of [
+    [
+      "POST",
+      "groups/mail/offsets",
+      { to: "latest", topics: [{ topic: "orders" }], dryRun: false },
+      "group restore mail",
+    ],
+    ["DELETE", "groups/mail", undefined, "group restore mail"],
+    ["POST", "topics/orders/delete-records", {}, "topic restore orders"],
+    ["POST", "bulk", { action: "delete-topics", names: ["kept"] }, "topic restore kept"],
+    ["DELETE", "topics/orders", undefined, "topic restore orders"],
+  ] as const)
+    assert.match(
+      JSON.stringify((await ada.ask(method, `/api/${path}`, body)).value),
+      new RegExp(`moldau ${command} --point`),
+    );
 });

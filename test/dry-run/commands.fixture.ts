@@ -159,6 +159,8 @@ export const BUCKET = "s3://logs/shop";
 export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   "backup now",
   "topic restore orders --as orders-old --groups -y",
+  "group seek a orders:0=0 -y",
+  "group restore a --point POINT -y",
   "backup hold POINT --name audit -y",
   "backup release POINT --name audit -y",
   "backup forget --topic orders -y",

@@ -6,7 +6,9 @@ import { ONE_UUID, ZERO_UUID } from "../../core/uuid.ts";
 import { buildBatch } from "../../records/build.ts";
 import { RecordBatchView, stampBatch } from "../../records/record-batch.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
-import { OffsetReplay } from "./saved-offsets.ts";
+import { OffsetReplay, cappedAt } from "./saved-offsets.ts";
+import { topicRecords } from "../points/saved-topics.fixture.ts";
+import { imageOf } from "../restore/saved-image.fixture.ts";
 
 const PRODUCER = { producerId: 7, producerEpoch: 0 };
 
@@ -60,14 +62,21 @@ const rows: [string, Buffer[], number[]][] = [
 
 for (const [name, batches, expected] of rows) {
   test(`a restore brings back ${name}`, () => {
-    const replay = new OffsetReplay({ name: "orders", id: ORDERS.topicId });
+    const replay = new OffsetReplay(imageOf(topicRecords(ORDERS, [{}, {}])), () => true);
     for (const [position, batch] of batches.entries()) {
       stampBatch(batch, 0, position, 0);
       replay.read(new RecordBatchView(batch));
     }
     assert.deepEqual(
-      replay.offsets([10, 10]).map(({ offset }) => offset),
+      replay.offsets().map((saved) => cappedAt(saved, 10).offset),
       expected,
     );
   });
 }
+
+test("a share group keeps no acknowledgement beyond the end, where new records will be", () => {
+  const batch = { firstOffset: 8, lastOffset: 12, deliveryState: 2, deliveryCount: 1 };
+  const saved = { ...ORDERS, groupId: "jobs", offset: 5, metadata: "", shareBatches: [batch] };
+  assert.deepEqual(cappedAt(saved, 10).shareBatches, [{ ...batch, lastOffset: 9 }]);
+  assert.deepEqual(cappedAt(saved, 4), { ...saved, offset: 4, shareBatches: [] });
+});

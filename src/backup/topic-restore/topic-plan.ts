@@ -7,7 +7,6 @@ import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import {
   formatRestoreOrder,
   restoreOrderOf,
-  TOPIC_EPOCH_GAP,
   type RestoreOrder,
 } from "../../metadata/restore-order.ts";
 import { listKeys, type ObjectStore } from "../../platform/object-store.ts";
@@ -18,9 +17,10 @@ import type { PartitionBackup } from "../format/schemas.ts";
 import { isClusterTopic } from "./deleted-topics.ts";
 import { planNewTopic } from "./new-topic.ts";
 import { skippingReplaced } from "./replaced-topic.ts";
-import { readSavedOffsets } from "./saved-offsets.ts";
 import { savedSize, type BucketReader } from "./saved-point.ts";
 import { findSource } from "./topic-source.ts";
+import { planGroups } from "./group-differences.ts";
+import { TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
 
 export interface PlanContext extends BucketReader {
   readonly config: BrokerConfig;
@@ -60,6 +60,7 @@ export async function planTopicRestore(
     );
   await checkObjects(context.store, topic, partitions);
   const created = await planNewTopic(context, { current, saved, topic, choice, order });
+  const readers = await planGroups(context, saved, topic, choice);
   const plan = {
     ...created,
     point: point.name,
@@ -67,11 +68,9 @@ export async function planTopicRestore(
     partitions: partitions.length,
     offsets,
     sizeBytes: order.sizeBytes,
-    groups: choice.withGroups
-      ? [...(await readSavedOffsets(context, saved, topic)).keys()].sort()
-      : [],
+    groups: readers.groups,
     warnings: [...warnings, ...created.warnings],
-    differences: [...differences, ...created.differences],
+    differences: [...differences, ...created.differences, ...readers.differences],
     isUnderWay: running !== undefined,
   };
   return { plan, order };

@@ -69,6 +69,8 @@ export class BackupRequests {
       case BackupAction.PREPARE_RESTORE:
         await this.#coverTime(request, signal);
         return { plan: await this.#restores.plan(request.restore, request.isDryRun, signal) };
+      case BackupAction.RESTORE_GROUP:
+        return { group: await this.#restores.restoreGroup(request, signal) };
       case BackupAction.FORGET:
         return this.#erasure.run(request, signal);
       default:

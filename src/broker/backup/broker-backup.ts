@@ -37,7 +37,7 @@ const REMOVAL_INTERVAL_MS = 24 * 3_600_000;
 export interface BrokerBackupOptions
   extends
     Omit<BrokerPeersOptions, "purpose" | "requestTimeoutMs">,
-    Pick<TopicRestoresOptions, "disk" | "controller" | "groups" | "fillListener">,
+    Pick<TopicRestoresOptions, "disk" | "controller" | "groups" | "shareState" | "fillListener">,
     Pick<BackupContext, "clusterId" | "replicas" | "transactions" | "logger"> {
   readonly config: BrokerConfig;
   readonly tiering: BrokerTiering;

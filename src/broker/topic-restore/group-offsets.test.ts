@@ -8,7 +8,7 @@ import { commitSavedOffsets } from "./group-offsets.ts";
 import { OFFSETS, RestoreScene } from "./restore-scene.fixture.ts";
 
 const topic = imageOf(topicRecords()).topic("orders")!;
-const offsets = [{ groupId: "mail", partition: 2, offset: 7, metadata: "note" }];
+const offsets = [{ groupId: "mail", topic: "orders", partition: 2, offset: 7, metadata: "note" }];
 
 for (const [leader, coordinator] of [
   [1, "local"],

@@ -11,6 +11,7 @@ import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { BrokerPeers } from "../peers/broker-peers.ts";
 import type { PointCache } from "./point-cache.ts";
+import type { ShareStateClient } from "../share/share-state-client.ts";
 
 const CATALOGUE_CHECK_MS = 50;
 const CATALOGUE_CHECKS_MAX = 200;
@@ -23,6 +24,7 @@ export interface RestoreContext extends TransferContext {
   readonly metadata: MetadataView;
   readonly controller: ControllerChannel;
   readonly groups: GroupCoordinator;
+  readonly shareState: ShareStateClient;
   readonly topicCreator: TopicCreator;
   readonly peers: BrokerPeers;
   readonly points: PointCache;

@@ -111,3 +111,14 @@ test("a refusal of the controller stalls the restore", () =>
     scene.controllerAnswer.errorMessage = "denied";
     await assert.rejects(supervise(scene).run(signal), /the topic: denied/);
   }));
+
+test("groups get their offsets once while the records are restored, and again before the topic opens", () =>
+  RestoreScene.run(async (scene, _, signal) => {
+    const supervisor = supervise(scene, true);
+    scene.setMetadata(restoringRecords([{ leaderRecoveryState: 1 }]));
+    for (let run = 0; run < 3; run++) await supervisor.run(signal);
+    assert.deepEqual([scene.commits.length, scene.controllerRequests], [2, []]);
+    scene.setMetadata(restoringRecords());
+    await supervisor.run(signal);
+    assert.deepEqual([scene.commits.length, scene.controllerRequests], [4, [OPENING]]);
+  }));

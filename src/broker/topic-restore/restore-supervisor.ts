@@ -1,6 +1,5 @@
 import { holdPoint, releaseHold } from "../../backup/history/holds.ts";
-import { pointKeysOf } from "../../backup/timeline/cut-choice.ts";
-import { readSavedOffsets } from "../../backup/topic-restore/saved-offsets.ts";
+import { readSavedOffsets, type SavedOffset } from "../../backup/topic-restore/saved-offsets.ts";
 import { incrementalAlterConfigs } from "../../controller/decisions/incremental-alter-configs.ts";
 import { ConfigOperation } from "../../controller/rules/config-change.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -11,6 +10,7 @@ import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import { commitSavedOffsets } from "./group-offsets.ts";
 import { sourceTopic } from "./partition-restore.ts";
 import { restoreStalled, type RestoreContext } from "./restore-context.ts";
+import { pointKeysOf } from "../../backup/timeline/cut-choice.ts";
 
 const CHECK_MS = 200;
 /** A hold that no broker renews or releases ends by itself. */
@@ -40,6 +40,12 @@ export class RestoreSupervisor {
   readonly #order: RestoreOrder;
   #heldAtMs = -Infinity;
   readonly #committedGroups = new Set<string>();
+  /**
+   * Running members wait for their offsets, and may stop reading other topics meanwhile, so they get the offsets early. The
+   * offsets are set again at the end, because a member may have committed its position in the former topic.
+   */
+  readonly #earlyGroups = new Set<string>();
+  #savedGroups: ReadonlyMap<string, readonly SavedOffset[]> | undefined;
 
   constructor(context: RestoreContext, name: string, order: RestoreOrder) {
     this.#context = context;
@@ -52,12 +58,14 @@ export class RestoreSupervisor {
     const { clock, metadata } = this.#context;
     const topic = metadata.image.topic(this.#name);
     if (topic !== undefined && this.#isReplicated(topic)) {
-      if (this.#order.withGroups) await this.#commitOffsets(topic, signal);
+      if (this.#order.withGroups) await this.#commitOffsets(topic, this.#committedGroups, signal);
       checkRunning(signal);
       await this.#open();
     } else if (clock.monotonicMs() - this.#heldAtMs >= HOLD_RENEWAL_MS) {
       await holdSource(this.#context, this.#name, this.#order, signal);
       this.#heldAtMs = clock.monotonicMs();
+    } else if (topic !== undefined && this.#order.withGroups) {
+      await this.#commitOffsets(topic, this.#earlyGroups, signal);
     }
     return CHECK_MS;
   }
@@ -86,17 +94,18 @@ export class RestoreSupervisor {
     });
   }
 
-  async #commitOffsets(topic: TopicImage, signal: AbortSignal): Promise<void> {
+  async #commitOffsets(topic: TopicImage, done: Set<string>, signal: AbortSignal): Promise<void> {
+    if (done.size === this.#savedGroups?.size) return;
     const context = this.#context;
     const source = await context.points.read(this.#order.pointKey, this.#order.sourceId);
-    const groups = await readSavedOffsets(context, source, sourceTopic(source, this.#order));
+    const { name } = sourceTopic(source, this.#order);
+    this.#savedGroups ??= await readSavedOffsets(context, source, (key) => key.topic === name);
     // A former leader must not rewind groups that have begun to read the restored topic.
     await context.confirmMetadata(signal);
-    for (const [groupId, offsets] of groups) {
+    for (const [groupId, offsets] of this.#savedGroups) {
       checkRunning(signal);
-      if (!this.#committedGroups.has(groupId))
-        await commitSavedOffsets(context, topic, groupId, offsets);
-      this.#committedGroups.add(groupId);
+      if (!done.has(groupId)) await commitSavedOffsets(context, topic, groupId, offsets);
+      done.add(groupId);
     }
   }
 

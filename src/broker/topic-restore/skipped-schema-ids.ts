@@ -4,8 +4,8 @@ import type { BucketReader } from "../../backup/topic-restore/saved-point.ts";
 import { savedBatches } from "../../backup/topic-restore/saved-schemas.ts";
 import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
 import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
-import { TOPIC_EPOCH_GAP } from "../../metadata/restore-order.ts";
 import type { Partition } from "../partition/partition.ts";
+import { TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
 
 /**
  * The records that keep the registry from reusing the ids that it gave after the point. Other topics

@@ -19,6 +19,9 @@ import { PartitionFills, RETRY_MS_MAX, type FillListener } from "./partition-fil
 import { PointCache } from "./point-cache.ts";
 import type { RestoreContext } from "./restore-context.ts";
 import { holdSource, RestoreSupervisor } from "./restore-supervisor.ts";
+import { restoreGroup } from "./group-offsets.ts";
+import type { BackupRequest } from "../../protocol/backup-request.ts";
+import type { SavedGroup } from "../../protocol/group-restore.ts";
 
 const FAILURE_LENGTH_MAX = 2000;
 
@@ -62,6 +65,10 @@ export class TopicRestores {
     const { plan, order } = await planTopicRestore(context, context.metadata.image, choice);
     if (!isDryRun && !plan.isUnderWay) await holdSource(context, choice.target, order, signal);
     return plan;
+  }
+
+  restoreGroup(request: BackupRequest, signal: AbortSignal): Promise<SavedGroup> {
+    return restoreGroup(this.#context, request, signal);
   }
 
   async deletedTopics(signal: AbortSignal): Promise<DeletedTopic[]> {

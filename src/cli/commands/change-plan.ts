@@ -39,6 +39,8 @@ export interface Plan<C extends Change = Change> {
   readonly changes: readonly C[];
   /** A question to confirm changes that lose data; `--yes` confirms it. */
   readonly question?: string;
+  /** Runs after the confirmation. If it resolves with false, nothing is changed. */
+  readonly prepare?: () => Promise<boolean>;
   /** Makes the changes that are not settled; resolves with their outcomes in the same order. */
   readonly apply: (changes: readonly C[]) => Promise<readonly Outcome[]>;
   /** Shows the plan before the changes are made, also with `--yes`. */
@@ -102,6 +104,7 @@ export async function carryOut<C extends Change>(
   } else if (plan.isShownFirst === true && forPeople) {
     await write(terminal.stderr, planText(terminal, plan));
   }
+  if ((await plan.prepare?.()) === false) return ExitCode.failed;
   const outcomes = open.length === 0 ? [] : await plan.apply(open);
   const outcomeOf = new Map(open.map((change, index) => [change, outcomes[index]]));
   const items = plan.changes.map((change) => {

@@ -24,6 +24,8 @@ import {
   withKafkaCluster,
   type KafkaColumn,
 } from "./options.ts";
+import { subjectsOf } from "../../client/admin/undo.ts";
+import { withUndo } from "../commands/undo.ts";
 
 const ACTIONS = [
   "list",
@@ -57,7 +59,12 @@ export async function run(
         return ExitCode.ok;
       case "delete":
         if (options["dry-run"]) return planDeletion(terminal, cluster, groups);
-        return (await deleteAll(terminal, cluster, groups, "consumer")).exitCode;
+        return withUndo(
+          terminal,
+          cluster,
+          subjectsOf("group", groups),
+          async () => (await deleteAll(terminal, cluster, groups, "consumer")).exitCode,
+        );
       case "delete-offsets":
         return deleteOffsets(terminal, cluster, onlyOne(groups), options, topicsOf(options));
       case "reset-offsets":

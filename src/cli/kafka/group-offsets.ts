@@ -22,6 +22,8 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { column, kafkaTable, oneAction, warn } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
+import { offsetsSubject, subjectsOf } from "../../client/admin/undo.ts";
+import { withUndo } from "../commands/undo.ts";
 
 /** The topics that the flags of a tool name. */
 export interface NamedTopics {
@@ -52,7 +54,9 @@ export async function deleteOffsets(
         ({ topic, partition }) => `delete the offset of group ${group} for ${topic}-${partition}`,
       ),
     );
-  const outcomes = await deleteGroupOffsets(cluster, group, partitions);
+  const outcomes = await withUndo(terminal, cluster, [offsetsSubject(group, partitions)], () =>
+    deleteGroupOffsets(cluster, group, partitions),
+  );
   const isAllDone = outcomes.every(({ error }) => error === undefined);
   const said = isAllDone
     ? `Request succeeded for deleting offsets from group ${group}.`
@@ -71,13 +75,14 @@ const DRY_RUN_WARNING =
   "WARN: No action will be performed as the --execute option is missing. You should add the --dry-run option " +
   "explicitly if you are scripting this command.";
 
-/** Plans new offsets of groups, and sets them with `--execute`. */
+/** Plans new offsets of groups, and sets them with `--execute`. The caller deletes `deletedTopics` afterwards. */
 export async function resetOffsets(
   terminal: Terminal,
   cluster: Cluster,
   groups: readonly string[],
   options: Values<typeof offsetResets>,
   named: NamedTopics,
+  deletedTopics: readonly string[] = [],
 ): Promise<ExitCode> {
   if (options.execute && options["dry-run"])
     throw usageProblem("only one of --execute and --dry-run");
@@ -101,7 +106,13 @@ export async function resetOffsets(
     throw noOffsets(file, groups.join(", "));
   }
   if (options.execute) {
-    for (const [group, of] of moves) await execute(cluster, group, of);
+    const subjects = [
+      ...subjectsOf("topic", deletedTopics),
+      ...Array.from(moves, ([group, of]) => offsetsSubject(group, of)),
+    ];
+    await withUndo(terminal, cluster, subjects, async () => {
+      for (const [group, of] of moves) await execute(cluster, group, of);
+    });
   }
   const rows = [...moves].flatMap(([group, of]) =>
     of.map(({ topic, partition, offset }) => [group, topic, String(partition), String(offset)]),

@@ -16,6 +16,8 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
+import { subjectsOf } from "../../client/admin/undo.ts";
+import { withUndo } from "../commands/undo.ts";
 
 const TIMES: Readonly<Record<string, OffsetPlace>> = {
   latest: "latest",
@@ -138,12 +140,18 @@ export function runDeleteRecords(
       return reportDryRun(terminal, changes);
     }
     await write(terminal.stdout, "Executing records delete operation\n");
-    const outcomes = await deleteRecords(
-      cluster,
-      wanted.map(({ topic, partition, at }) => {
-        const before = at.kind === "offset" ? at.offset : ("end" as const);
-        return { topic, partition, before };
-      }),
+    const subjects = subjectsOf(
+      "topic",
+      wanted.map(({ topic }) => topic),
+    );
+    const outcomes = await withUndo(terminal, cluster, subjects, () =>
+      deleteRecords(
+        cluster,
+        wanted.map(({ topic, partition, at }) => {
+          const before = at.kind === "offset" ? at.offset : ("end" as const);
+          return { topic, partition, before };
+        }),
+      ),
     );
     const lines = outcomes.map(({ topic, partition, value, error }) => {
       const said =

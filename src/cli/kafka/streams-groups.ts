@@ -20,6 +20,8 @@ import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll, planDeletion } from "./group-deletion.ts";
 import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import { column, kafkaTable, oneAction, onlyOne, warn, withKafkaCluster } from "./options.ts";
+import { subjectsOf } from "../../client/admin/undo.ts";
+import { withUndo } from "../commands/undo.ts";
 
 const ACTIONS = ["list", "describe", "delete", "reset-offsets", "delete-offsets"] as const;
 
@@ -203,7 +205,13 @@ async function deleteWithTopics(
 ): Promise<ExitCode> {
   const topics = await internalTopicsByGroup(cluster, groups);
   if (isDryRun) return planDeletion(terminal, cluster, groups, [...topics.values()].flat());
-  const { exitCode, deleted } = await deleteAll(terminal, cluster, groups, "streams");
+  const subjects = [
+    ...subjectsOf("topic", [...topics.values()].flat()),
+    ...subjectsOf("group", groups),
+  ];
+  const { exitCode, deleted } = await withUndo(terminal, cluster, subjects, () =>
+    deleteAll(terminal, cluster, groups, "streams"),
+  );
   const withTopics = deleted.filter((group) => (topics.get(group) ?? []).length > 0);
   if (withTopics.length === 0) return exitCode;
   const isDone = await deleteTopicsOf(terminal, cluster, topics, withTopics);
@@ -223,7 +231,14 @@ async function reset(
 ): Promise<ExitCode> {
   const topics = await internalTopicsByGroup(cluster, groups);
   const named = inputTopicsOf(options, topics);
-  const exitCode = await resetOffsets(terminal, cluster, groups, options, named);
+  const exitCode = await resetOffsets(
+    terminal,
+    cluster,
+    groups,
+    options,
+    named,
+    [...topics.values()].flat(),
+  );
   if (!options.execute) return exitCode;
   const isDone = await deleteTopicsOf(terminal, cluster, topics, groups);
   return isDone ? exitCode : ExitCode.partial;

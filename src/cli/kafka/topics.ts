@@ -18,6 +18,8 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, oneAction, warn, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
+import { subjectsOf } from "../../client/admin/undo.ts";
+import { withUndo } from "../commands/undo.ts";
 
 /** Filters of `--describe`. */
 const FILTERS = [
@@ -257,10 +259,11 @@ async function remove(
     );
     return;
   }
-  for (const { error } of await deleteTopics(
-    cluster,
-    topics.map(({ name }) => name),
-  )) {
+  const names = topics.map(({ name }) => name);
+  const outcomes = await withUndo(terminal, cluster, subjectsOf("topic", names), () =>
+    deleteTopics(cluster, names),
+  );
+  for (const { error } of outcomes) {
     if (error !== undefined) throw error;
   }
 }

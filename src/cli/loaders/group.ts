@@ -16,6 +16,10 @@ export const groupCommands: readonly CommandSpec[] = [
     async () => (await import("../commands/groups/group-reset.ts")).runSeek,
   ),
   withCode(
+    specs.groupRestore,
+    async () => (await import("../commands/groups/group-restore.ts")).run,
+  ),
+  withCode(
     specs.groupDelete,
     async () => (await import("../commands/groups/group-delete.ts")).runDelete,
   ),

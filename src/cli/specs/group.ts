@@ -126,6 +126,27 @@ export const groupSeek = command({
   shape: changeShape,
 });
 
+export const groupRestore = command({
+  name: "group restore",
+  about: "Bring the offsets of a group back from the backup in the bucket",
+  details: "The group must have no members. A share group also gets its acknowledgements back.",
+  args: [group],
+  options: {
+    at: text({
+      takes: "time",
+      about: "take the last recovery point up to this time, such as 2h (ago)",
+    }),
+    point: text({ takes: "name", about: "take this recovery point, such as 1.42" }),
+    topic: texts({ short: "t", takes: "topic", about: "only this topic", completes: "topics" }),
+    ...changeOptions,
+    ...outputOptions,
+    ...connectionOptions,
+  },
+  examples: [["moldau group restore billing --point 1.42", "undo a reset or a deletion"]],
+  changes: true,
+  shape: changeShape,
+});
+
 export const groupDelete = command({
   name: "group delete",
   about: "Delete groups and their committed offsets; they must have no members",

@@ -14,12 +14,12 @@ import type {
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError } from "../errors.ts";
 import { requestBackup } from "./backup.ts";
-import { listGroups } from "./groups.ts";
 import { describeLogDirsAt } from "./log-dirs.ts";
 import { callOptions, everyBroker } from "./requests/routes.ts";
 import { checkCreation, createRestored, type Creation } from "./restore/restore-creation.ts";
 import { schemaDifferences } from "./restore/schema-differences.ts";
 import { subscriberDifferences } from "./restore/subscriber-differences.ts";
+import { presentGroupDifferences } from "./restore/present-groups.ts";
 
 const CREATIONS_MAX = 3;
 const READER_KINDS = ["more-readers", "fewer-readers", "acl-added"];
@@ -41,11 +41,11 @@ export async function planRestore(
   const plan = await prepare(cluster, choice, { isDryRun: true });
   if (plan.isUnderWay) return plan;
   await checkBrokers(cluster);
-  await checkGroups(cluster, plan);
   const error = await checkCreation(cluster, choice.target, plan);
   if (error !== undefined && !isOvertaken(choice, error)) throw error;
   const differences = [
     ...plan.differences,
+    ...(await presentGroupDifferences(cluster, choice.target, plan)),
     ...(await schemaDifferences(cluster, choice, plan)),
     ...(await subscriberDifferences(cluster, choice)),
   ];
@@ -170,20 +170,4 @@ async function checkBrokers(cluster: Cluster): Promise<void> {
     code: "TOPIC_RESTORE_REFUSED",
     remedy: "Run this version of Moldau on all brokers, with backups on.",
   });
-}
-
-async function checkGroups(cluster: Cluster, plan: TopicRestorePlan): Promise<void> {
-  const wanted = new Set(plan.groups);
-  const groups = wanted.size === 0 ? [] : await listGroups(cluster);
-  const active = groups.find(
-    ({ group, state }) => wanted.has(group) && state !== "Empty" && state !== "Dead",
-  );
-  if (active === undefined) return;
-  throw new MoldauError(
-    `group ${JSON.stringify(active.group)} has members, so its offsets cannot be restored`,
-    {
-      code: "TOPIC_RESTORE_REFUSED",
-      remedy: "Stop its members, or restore the topic without the offsets of groups.",
-    },
-  );
 }

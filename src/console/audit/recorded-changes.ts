@@ -36,7 +36,7 @@ function change(
 const CHANGES: readonly RecordedChange[] = [
   change("POST /api/topics", "create topic", ["partitions", "replicationFactor", "config"], "name"),
   change("DELETE /api/topics/:name", "delete topic"),
-  change("POST /api/topics/:name/restore", "restore topic", ["as", "point", "groups"]),
+  change("POST /api/topics/:name/restore", "restore topic", ["as", "point", "groups", "replace"]),
   change("POST /api/topics/:name/partitions", "add partitions", ["count"]),
   change("POST /api/topics/:name/delete-records", "delete records", ["partition", "before"]),
   change("PATCH /api/topics/:name/config", "set topic configuration", ["changes"]),

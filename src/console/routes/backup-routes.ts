@@ -43,6 +43,8 @@ export function backupRoutes(app: Hono, { kafka: { cluster }, masks }: ConsoleSt
     const body = await readBody<RestoreRequest>(context);
     const withGroups: unknown = body.groups ?? false;
     if (typeof withGroups !== "boolean") throw new BadRequest('"groups" must be true or false.');
+    const replace: unknown = body.replace ?? false;
+    if (typeof replace !== "boolean") throw new BadRequest('"replace" must be true or false.');
     const target = text(body.as ?? topic, '"as"');
     checkCopyStaysHidden(masks, { source: topic, target });
     const choice = {
@@ -51,6 +53,7 @@ export function backupRoutes(app: Hono, { kafka: { cluster }, masks }: ConsoleSt
       point: text(body.point ?? "", '"point"'),
       timeMs: -1,
       withGroups,
+      replace,
     };
     const plan = await planRestore(cluster, choice);
     if (!isDryRun(context)) await startRestore(cluster, choice, plan);

@@ -7,6 +7,8 @@ import type { BulkAction, BulkResults } from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
 import { checkGroupDeletion } from "../groups/check-deletion.ts";
+import { subjectsOf } from "../../client/admin/undo.ts";
+import { prepareRouteUndo } from "../http/undo.ts";
 
 const CALL_MAX_MS = 15_000;
 /** Names in one request. The page sends more requests for more of them, and shows its progress. */
@@ -20,8 +22,11 @@ export function bulkRoutes(app: Hono, state: ConsoleState): void {
     if (names.length === 0 || names.length > NAMES_MAX) {
       throw new BadRequest(`"names" must have from 1 to ${NAMES_MAX} names.`);
     }
-    const results = await resultsOf(state, body.action, [...new Set(names)], isDryRun(context));
-    return plannedOrDone(context, results);
+    const kind = body.action === "delete-groups" ? "group" : "topic";
+    const advise = await prepareRouteUndo(context, state.kafka, subjectsOf(kind, names));
+    const { results } = await resultsOf(state, body.action, [...new Set(names)], isDryRun(context));
+    const done = results.flatMap(({ name, problem }) => (problem === undefined ? name : []));
+    return plannedOrDone(context, { results, ...advise(subjectsOf(kind, done)) });
   });
 }
 

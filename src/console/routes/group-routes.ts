@@ -1,4 +1,4 @@
-import type { Hono } from "hono";
+import type { Context, Hono } from "hono";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
 import { planOffsetMoves, type OffsetTarget } from "../../client/admin/offset-moves.ts";
 import type { Kafka } from "../../client/kafka.ts";
@@ -12,6 +12,8 @@ import { groupOffsets } from "../groups/group-positions.ts";
 import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
 import { checkGroupDeletion } from "../groups/check-deletion.ts";
+import { offsetsSubject, subjectsOf } from "../../client/admin/undo.ts";
+import { prepareRouteUndo } from "../http/undo.ts";
 
 const CALL_MAX_MS = 15_000;
 const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
@@ -25,9 +27,10 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
   );
   app.delete("/api/groups/:name", async (context) => {
     const group = context.req.param("name");
+    const advise = await prepareRouteUndo(context, state.kafka, subjectsOf("group", [group]));
     if (isDryRun(context)) await checkGroupDeletion(state.kafka, group);
     else await admin.deleteGroup(group, { timeoutMs: CALL_MAX_MS });
-    return plannedOrDone(context);
+    return plannedOrDone(context, advise());
   });
   app.get("/api/groups/:name/history", (context) =>
     context.json(state.history.of(context.req.param("name"))),
@@ -37,7 +40,7 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
     // A real reset must say that it is not a dry run.
     if (!dryRun) await readBody<OffsetsReset>(context, "dryRun");
     const reset = { ...(await readBody<OffsetsReset>(context, "to")), dryRun };
-    return context.json(await resetOffsets(state, context.req.param("name"), reset));
+    return context.json(await resetOffsets(context, state, context.req.param("name"), reset));
   });
 
   configRoutes(app, state.kafka, {
@@ -51,6 +54,7 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
 
 /** Resets the committed offsets of a group, or the start offsets of a share group. With `dryRun` it only returns the plan. */
 async function resetOffsets(
+  context: Context,
   { kafka }: ConsoleState,
   group: string,
   reset: OffsetsReset,
@@ -77,14 +81,15 @@ async function resetOffsets(
     after: move.offset,
     endOffset: move.end,
   }));
-  if (reset.dryRun) return { applied: false, rows };
+  const advise = await prepareRouteUndo(context, kafka, [offsetsSubject(group, moves)]);
+  if (reset.dryRun) return { applied: false, rows, ...advise() };
   const offsets = moves.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
   const starts = offsets.map(({ offset, ...place }) => ({ ...place, startOffset: offset }));
   const outcomes = await (type === "Share"
     ? kafka.admin.alterShareGroupOffsets(group, starts, bounds)
     : kafka.admin.alterGroupOffsets(group, offsets, bounds));
   throwFirstError(outcomes);
-  return { applied: true, rows };
+  return { applied: true, rows, ...advise() };
 }
 
 /** The partitions that the request names; all with a committed offset if it names none. */

@@ -31,6 +31,8 @@ import { countRecords, type CountedLog } from "../../client/admin/counting/recor
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/message-reader.ts";
+import { subjectsOf } from "../../client/admin/undo.ts";
+import { prepareRouteUndo } from "../http/undo.ts";
 
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
@@ -56,9 +58,10 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
 
   app.delete("/api/topics/:name", async (context) => {
     const topic = context.req.param("name");
+    const advise = await prepareRouteUndo(context, state.kafka, subjectsOf("topic", [topic]));
     if (isDryRun(context)) await admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
     else await admin.deleteTopic(topic, { timeoutMs: CALL_MAX_MS });
-    return plannedOrDone(context);
+    return plannedOrDone(context, advise());
   });
 
   app.post("/api/topics/:name/partitions", async (context) => {
@@ -74,6 +77,7 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
   app.post("/api/topics/:name/delete-records", async (context) => {
     const records = await readBody<RecordsToDelete>(context);
     const topic = context.req.param("name");
+    const advise = await prepareRouteUndo(context, state.kafka, subjectsOf("topic", [topic]));
     const result = await deleteRecords(
       state.kafka,
       state.reader,
@@ -81,7 +85,7 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
       records,
       isDryRun(context),
     );
-    return plannedOrDone(context, result);
+    return plannedOrDone(context, { ...result, ...advise() });
   });
 
   app.get("/api/topics/:name/older", async (context) => {

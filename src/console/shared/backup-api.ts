@@ -29,10 +29,19 @@ export interface RestoreRequest {
   readonly as?: string;
   readonly point?: string;
   readonly groups?: boolean;
+  /** Saves and deletes a topic that has the name. */
+  readonly replace?: boolean;
 }
 
 /** The answer comes when the restore has begun. */
 export interface RestoreAnswer extends Omit<TopicRestorePlan, "settings" | "suspended"> {
   /** The command that switches the topic's retention on again. */
   readonly retentionCommand?: string | undefined;
+}
+
+/** Part of the answer to a request that destroys records or offsets in a cluster with a backup. */
+export interface UndoAdvice {
+  readonly undoCommands?: readonly string[];
+  /** Says why no recovery point can undo the change. */
+  readonly undoObstacle?: string;
 }

@@ -1,12 +1,11 @@
 /** The further steps of CreateTopics for a restore. They are committed together with the new topic. */
 import { largest } from "../../core/lists.ts";
-import { NOTE_PREFIX, REPLACES_SETTING } from "../../core/restored-topic.ts";
+import { NOTE_PREFIX, REPLACES_SETTING, TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import {
   parseRestoreOrder,
   RESTORE_SETTING,
-  TOPIC_EPOCH_GAP,
   type RestoreOrder,
 } from "../../metadata/restore-order.ts";
 import { removalRecords, sealOf } from "../../metadata/topic-notes.ts";

@@ -56,6 +56,10 @@ export class ShareStateMachine implements CoordinatorMachine<ShareStateRecord> {
     return this.#states.get(stateKey(key));
   }
 
+  states(): Iterable<ShareState> {
+    return this.#states.values();
+  }
+
   /**
    * Offset of the oldest snapshot that is needed; `undefined` without any. Only committed snapshots count: a newer one can
    * still be truncated, and the state would be lost if the log before it were deleted.

@@ -18,6 +18,8 @@ import { keepsKeyBytes } from "./moved-state.ts";
 import { REBUILDS_VERSION } from "../../client/admin/stream-programs/rebuild-format.ts";
 
 const FORMER_LAYOUTS_MAX = 20;
+const RESTORE_REMEDY =
+  "If the topic is restored from the backup instead, the next start keeps the state. The program needs DescribeConfigs on the topic for that.";
 
 export interface ClusterFacts {
   readonly previous: Manifest | undefined;
@@ -264,7 +266,7 @@ function refuseLoss(plan: Plan, old: InternalTopic, found: KnownTopic | undefine
     throw refusal(
       "STATE_LOST",
       `the topic "${old.topic}" of the step "${old.step}" was deleted`,
-      remedy,
+      `${remedy} ${RESTORE_REMEDY}`,
     );
   // Additional changelog partitions do no harm, because a task uses only the partition with its own number.
   if (old.role === "repartition" && found.partitions !== old.partitions) {
@@ -288,7 +290,7 @@ function decideInput(
   if (old.topicId !== found.topicId) {
     if (!kept.some(({ role }) => role === "changelog")) return found;
     const message = `the topic "${topic}" was deleted and created again, but the state of "${plan.name}" still counts its former records`;
-    throw refusal("SOURCE_REPLACED", message, resetRemedy(plan.name));
+    throw refusal("SOURCE_REPLACED", message, `${resetRemedy(plan.name)} ${RESTORE_REMEDY}`);
   }
   // A topic never loses partitions, but a broker may not know the new ones yet.
   if (found.partitions <= old.partitions) return old;

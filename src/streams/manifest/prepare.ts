@@ -35,6 +35,7 @@ import { readGroup, sumOffsets } from "./program-group.ts";
 import { outlineOf } from "../rebuild/rebuilt-plan.ts";
 import { withoutPassedOffsets } from "../rebuild/skipped-input.ts";
 import { reportRefusal } from "../status/refused-start.ts";
+import { followRestores } from "./restored-topics.ts";
 
 /** Long enough for the coordinator to abort the transaction of an instance that crashed. */
 const TIMEOUT_MS = 120_000;
@@ -83,7 +84,8 @@ export async function prepareProgram(
     });
     // Validate the plan first, so that a program that can never start creates no topics.
     decideManifest(withMoves(declared, moves), { previous: undefined, topics, nowMs: 0 });
-    const stored = await openOwnTopics(first);
+    const opened = await openOwnTopics(first);
+    const stored = opened && (await followRestores(first, opened));
     const plan = await placeSources(
       first,
       await withoutPassedOffsets(first, stored, topics),

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { untilHealth } from "../../tiering/health.fixture.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import { withOperator } from "./operator.fixture.ts";
 
@@ -16,7 +15,7 @@ test("a deleted tiered topic returns with its offsets, times and settings, and k
       await backup.next();
       assert.match(
         await operator.ok("topic delete orders --yes"),
-        /Until 2023-11-2\dT\S+ you can bring orders back as it was at \S+Z: moldau topic restore orders\n/,
+        /Until 2023-11-2\dT\S+ you can bring orders back as it was at \S+Z: moldau topic restore orders --point \S+ --groups --replace\n/,
       );
 
       const planned = await operator.ok("topic restore orders --dry-run -o table");
@@ -64,7 +63,7 @@ test("an earlier state of a local topic returns beside it, and overwrites nothin
     assert.deepEqual(await operator.records("orders-old"), records);
     assert.equal(tiered.leader("orders-old").log.config.tiered, false);
     await tiered.createTopic("young");
-    assert.match(await operator.ok("topic delete young --yes"), /No recovery point has young/);
+    assert.match(await operator.ok("topic delete young --yes"), /you can bring young back/);
   }));
 
 test("transactions return whole in all partitions, and running producers continue", () =>
@@ -110,7 +109,7 @@ test("transactions return whole in all partitions, and running producers continu
     ]);
   }));
 
-test("the offsets of groups return on request, once the groups have no members", () =>
+test("the offsets of groups return on request, also if the groups have members", () =>
   withOperator({}, async (operator, tiered, backup) => {
     await tiered.createTopic("other", UNTIERED);
     await backup.write("read");
@@ -129,22 +128,12 @@ test("the offsets of groups return on request, once the groups have no members",
     const command = "topic restore orders --yes";
     {
       await using _member = await join();
-      await operator.fails(`${command} --as with --groups`, /MLD1032 group "billing" has members/);
+      assert.match(
+        await operator.ok(`${command} --as with --groups`),
+        /Group "billing" has running members/,
+      );
       await operator.ok(`${command} --as without`);
     }
-    const heal = tiered.bucket.plan({ operation: "put", key: ".log", times: Infinity });
-    const restoring = operator.ok(`${command} --as with --groups`);
-    await tiered.until("the restore has begun", () => operator.isRestoring("with"));
-    {
-      await using _member = await join();
-      heal();
-      await untilHealth(
-        tiered,
-        "backup",
-        /group "billing" has members, so its offsets cannot be set/,
-      );
-    }
-    assert.match(await restoring, /groups.*billing/);
     assert.equal(await operator.ok("consume with -g billing -e -o raw"), "unread\n");
     assert.equal(await operator.ok("consume without -g billing -e -o raw"), "read\nunread\n");
   }));

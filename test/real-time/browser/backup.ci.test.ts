@@ -21,6 +21,7 @@ test("the backup page shows the points and a deleted topic, which its button res
   await hurry(fillOrders(cluster));
   await makePoint();
   await kafka.admin.deleteTopic("orders");
+  await kafka.admin.createTopic({ name: "orders" });
   await makePoint();
 
   await open("#/");
@@ -42,13 +43,28 @@ test("the backup page shows the points and a deleted topic, which its button res
   const dialog = page.getByRole("dialog");
   const restoreAs = async (name: string, answer: RegExp): Promise<void> => {
     await dialog.getByLabel("Name of the restored topic").fill(name);
-    await dialog.getByRole("button", { name: "Restore" }).click();
+    await dialog.getByRole("button", { name: "Show the plan" }).click();
     await hurry(dialog.getByText(answer).waitFor());
   };
   await restoreAs("taken", /a restore overwrites no topic/);
-  await restoreAs("orders", /moldau topic alter orders --unset retention.ms/);
+  await dialog.getByLabel("Replace the present orders").check();
+  await dialog.getByRole("button", { name: "Show the plan" }).click();
+  await hurry(
+    dialog
+      .getByLabel("Differences")
+      .getByText(/present/)
+      .waitFor(),
+  );
+  await dialog.getByRole("button", { name: "Restore" }).click();
+  await hurry(dialog.getByText(/The brokers are restoring/).waitFor());
   const [end] = await hurry(
     kafka.admin.listOffsets([{ topic: "orders", partition: 0, at: "latest" }]),
   );
   assert.equal(end?.value?.offset, 18);
+
+  await open("#/topics/taken");
+  await page.getByRole("button", { name: "Delete", exact: true }).click();
+  await dialog.getByLabel("Type the name").fill("taken");
+  await dialog.getByRole("button", { name: "Delete", exact: true }).click();
+  await hurry(page.getByText(/moldau topic restore taken --point/).waitFor());
 });

@@ -131,7 +131,7 @@ export async function prepareInstance(kit: KitScene, name: string, partitions = 
       startOffsets(
         parts.context(context.plan, { acceptOffsets }),
         copies,
-        layout.partitions,
+        { ...layout.tasks[0]!, inputs: layout.partitions },
         context.stopped,
       ),
     async [Symbol.asyncDispose](): Promise<void> {

@@ -15,7 +15,8 @@ import type { Options } from "../../specs/command-spec.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, problemOf, usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, type Change } from "../change-plan.ts";
+import type { Change } from "../change-plan.ts";
+import { carryOutWithUndo, ownSubject } from "../undo.ts";
 
 interface Item extends Change {
   readonly planned: Planned;
@@ -56,19 +57,16 @@ export async function run(
         await write(terminal.stderr, `${label} ${change.deferral}\n`);
     }
     const outcomes = new Map<Planned, ChangeOutcome | undefined>();
-    const exitCode = await carryOut(
-      terminal,
-      { ...options, "dry-run": isDry },
-      {
-        changes: changes.map(itemOf),
-        async apply(open) {
-          const planned = open.map((item) => item.planned);
-          const results = await applyChanges(target, planned);
-          for (const [index, change] of planned.entries()) outcomes.set(change, results[index]);
-          return results;
-        },
+    const exitCode = await carryOutWithUndo(terminal, { ...options, "dry-run": isDry }, cluster, {
+      changes: changes.map(itemOf),
+      subjectsOf: (item) => (item.planned.risks.length > 0 ? ownSubject(item) : []),
+      async apply(open) {
+        const planned = open.map((item) => item.planned);
+        const results = await applyChanges(target, planned);
+        for (const [index, change] of planned.entries()) outcomes.set(change, results[index]);
+        return results;
       },
-    );
+    });
     // After a refused confirmation there is no outcome, and nothing may be written.
     if (!isDry && (outcomes.size > 0 || exitCode === ExitCode.ok))
       await recordAcls(terminal, cluster, presentDigests(changes, outcomes));

@@ -9,7 +9,7 @@ import {
 } from "../../../client/admin/share-offsets.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { difference, type Change } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupDelete, groupDeleteOffsets } from "../../specs/group.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -19,6 +19,7 @@ import { countText } from "../../../core/quantity-text.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { carryOutWithUndo } from "../undo.ts";
 
 /** `moldau group delete`. */
 export function runDelete(
@@ -30,7 +31,7 @@ export function runDelete(
     const names = await groupNames(cluster, args, options);
     const changes = await groupDeletions(cluster, names, options);
     const open = changes.filter(({ settled }) => settled === undefined).map(({ name }) => name);
-    return carryOut(terminal, options, {
+    return carryOutWithUndo(terminal, options, cluster, {
       changes,
       question: `Delete ${countText(open.length, "group")} with all committed offsets: ${open.join(", ")}?`,
       apply: (wanted) =>
@@ -100,8 +101,9 @@ export function runDeleteOffsets(
         const differences = [difference("committed", offset, null)];
         return { kind: "offset", name, action: "delete", differences, topic, partition };
       });
-    return carryOut(terminal, options, {
+    return carryOutWithUndo(terminal, options, cluster, {
       changes,
+      subjectsOf: ({ topic }) => [{ kind: "group", name: group, topics: [topic] }],
       question: `Delete ${countText(changes.length, "committed offset")} of ${group}?`,
       empty: `${group} has no committed offsets there.`,
       apply: (open) => deleteGroupOffsets(cluster, group, open),
@@ -136,8 +138,9 @@ async function deleteTopics(
       const differences = [difference("topic", topic, null)];
       return { kind: "offset", name: `${group} ${topic}`, action: "delete", differences, topic };
     });
-  return carryOut(terminal, options, {
+  return carryOutWithUndo(terminal, options, cluster, {
     changes,
+    subjectsOf: ({ topic }) => [{ kind: "group", name: group, topics: [topic] }],
     question: `Delete the offsets of ${countText(changes.length, "topic")} in ${group}?`,
     empty: `${group} has no offsets there.`,
     apply: (open) =>

@@ -7,7 +7,7 @@ import {
 } from "../../../client/admin/share-offsets.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { difference, type Change } from "../change-plan.ts";
 import { deleteInternalTopics, internalTopicsByGroup, topicDeletion } from "./internal-topics.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { ChangeOptions } from "../../specs/common.ts";
@@ -31,6 +31,7 @@ import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { renderTable } from "../../output/table.ts";
 import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
+import { carryOutWithUndo, ownSubject } from "../undo.ts";
 
 /** `moldau group reset`. */
 export function runReset(
@@ -254,8 +255,12 @@ async function moveGroup(
   const topics = offsets.internalTopics ?? [];
   const andDelete =
     topics.length === 0 ? "" : `, and delete ${countText(topics.length, "internal topic")}`;
-  return carryOut<Change>(terminal, options, {
+  return carryOutWithUndo<Change | GroupMove>(terminal, options, cluster, {
     changes: [...changes, ...topics.map(topicDeletion)],
+    subjectsOf: (change) =>
+      "topic" in change
+        ? [{ kind: "group", name: group, topics: [change.topic] }]
+        : ownSubject(change),
     question: `Move the offsets of ${group} in ${countText(count, "partition")}${andDelete}?`,
     countsOffsets: true,
     view: (wide) => movesTable(terminal, moves, wide) + deletionsText(topics),

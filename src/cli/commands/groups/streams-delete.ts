@@ -12,9 +12,10 @@ import {
 } from "../../../client/admin/stream-programs/reset-program.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, type Change, type Outcome } from "../change-plan.ts";
+import type { Change, Outcome } from "../change-plan.ts";
 import { groupDeletions } from "./group-delete.ts";
 import { deleteInternalTopics, internalTopicsByGroup, topicDeletion } from "./internal-topics.ts";
+import { carryOutWithUndo } from "../undo.ts";
 
 const TYPE = "Streams";
 
@@ -39,7 +40,7 @@ export function runDelete(
     const topics = new Map(await internalTopicsByGroup(cluster, open));
     for (const [name, program] of programs) topics.set(name, topicsOfProgram(program));
     const count = [...topics.values()].flat().length;
-    return carryOut(terminal, options, {
+    return carryOutWithUndo(terminal, options, cluster, {
       changes: [...groups, ...[...topics.values()].flat().map(topicDeletion)],
       question: `Delete ${countText(open.length, "group")} with all committed offsets and ${countText(count, "internal topic")}: ${open.join(", ")}?`,
       apply: (changes) => deleteWithTopics(cluster, changes, topics, programs),

@@ -1,5 +1,5 @@
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { carryOut, type Change } from "../change-plan.ts";
+import type { Change } from "../change-plan.ts";
 import { topicDeletion } from "./internal-topics.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { streamsReset } from "../../specs/streams.ts";
@@ -33,6 +33,8 @@ import { planStepReset, resetSteps } from "../../../client/admin/stream-programs
 import { readStoredManifest } from "../../../client/admin/stream-programs/stored-manifest.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { describeStates } from "./reset-states.ts";
+import { carryOutWithUndo, ownSubject } from "../undo.ts";
+import { manifestTopicOf } from "../../../client/admin/stream-programs/program-names.ts";
 
 /** `moldau streams reset`. */
 export function run(
@@ -90,13 +92,17 @@ async function moveProgram(
     part === undefined
       ? `${name}, and delete its`
       : `${part.rebuilt.join(", ")} of ${name}, and delete that`;
-  return carryOut<Change>(terminal, options, {
+  return carryOutWithUndo<Change>(terminal, options, cluster, {
     changes: [
       ...changesOf(name, moves, "reset"),
       ...topics.map(topicDeletion),
       ...states.changes,
       { kind: "group", name, action: "reset", differences: [], note: states.note },
     ],
+    subjectsOf: (change) =>
+      change.kind === "group"
+        ? [{ kind: "topic", name: manifestTopicOf(name) }, ...ownSubject(change)]
+        : ownSubject(change),
     question: `Reset ${what} state with ${countText(topics.length, "internal topic")}${states.although}?`,
     countsOffsets: true,
     view: (wide) => movesTable(terminal, moves, wide) + deletionsText(topics) + states.plan,

@@ -1,6 +1,6 @@
 import { deleteRecords } from "../../../client/admin/offsets.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { difference, type Change } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { recordDelete } from "../../specs/record.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -19,6 +19,7 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import { lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
+import { carryOutWithUndo } from "../undo.ts";
 
 interface Deletion extends Change, TopicPartition {
   readonly before: number;
@@ -79,8 +80,9 @@ export function run(
         cluster,
         repeated.map((change) => ({ ...change, before: Math.min(change.before, at.offset) })),
       );
-    return carryOut(terminal, options, {
+    return carryOutWithUndo(terminal, options, cluster, {
       changes,
+      subjectsOf: ({ topic }) => [{ kind: "topic", name: topic }],
       question: `Delete up to ${countText(sum, "record")}?`,
       apply: (open) => deleteRecords(cluster, open),
     });

@@ -24,8 +24,8 @@ import type { Difference } from "../../shapes/change.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { lossBySettings, lossOf } from "../../../client/admin/names/internal-topics.ts";
-import { tellUndo } from "./undo-note.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
+import { carryOutWithUndo } from "../undo.ts";
 
 const UNKNOWN = "unknown";
 const KEYS_MOVE =
@@ -309,24 +309,16 @@ export function runDelete(
       };
     });
     const shown = topics.map(({ name }) => name).join(", ");
-    let deleted: readonly TopicDescription[] = [];
-    const exitCode = await carryOut(terminal, options, {
+    return carryOutWithUndo(terminal, options, cluster, {
       changes: [...changes, ...missing],
       countsOffsets: true,
       question: `Delete ${countText(topics.length, "topic")} with all records: ${shown}?`,
-      apply: async (open) => {
-        const outcomes = await deleteTopics(
+      apply: (open) =>
+        deleteTopics(
           cluster,
           open.map(({ name }) => name),
-        );
-        deleted = topics.filter((_, index) => outcomes[index]?.error === undefined);
-        return outcomes;
-      },
+        ),
     });
-    // With JSON, stderr has only errors as JSON.
-    if (options.output !== "json" && options.output !== "ndjson")
-      await tellUndo(terminal, cluster, deleted);
-    return exitCode;
   });
 }
 
@@ -388,7 +380,7 @@ export function runEmpty(
       counts.size < topics.length
         ? "all records"
         : `${countText(sum, "record")} (counted by offsets)`;
-    return carryOut(terminal, options, {
+    return carryOutWithUndo(terminal, options, cluster, {
       changes: [...changes, ...found.missing.map((change) => ({ ...change, partitions: [] }))],
       countsOffsets: true,
       question: `Delete ${records} of ${topics.map(({ name }) => name).join(", ")}?`,

@@ -17,6 +17,7 @@ import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import { ReadingCore, type RecordLoop } from "../../reading/reading-core.ts";
 import type { LoopOwner, RecordTaker } from "../../reading/record-taker.ts";
 import { TopicTracker } from "../../reading/topic-tracker.ts";
+import { TOPIC_EPOCH_GAP } from "../../../core/restored-topic.ts";
 
 /** A loop over the records of a consumer. */
 export type ConsumerLoop = RecordLoop<AssignedPartition>;
@@ -356,13 +357,13 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   #onTopics(topics: readonly TopicMetadata[]): void {
     for (const { name, topicId, partitions, isInternal } of topics) {
       if (name === null) continue;
-      for (const { partitionIndex } of partitions) {
+      for (const { partitionIndex, leaderEpoch } of partitions) {
         const known = this.partitions.get(topicPartitionName(name, partitionIndex));
         if (known === undefined) continue;
         if (leaderEpochOf(this.cluster, known) > known.leaderEpoch) known.retryAtMs = 0;
         if (topicId === ZERO_UUID) continue;
         if (known.topicId === ZERO_UUID) known.topicId = topicId;
-        else if (known.topicId !== topicId) this.#onOtherId(known, topicId);
+        else if (known.topicId !== topicId) this.#onOtherId(known, topicId, leaderEpoch);
       }
       this.onTopic?.(name, partitions.length, isInternal);
     }
@@ -373,20 +374,21 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   /** Called for each topic in a Metadata response, for owners that follow topics. */
   onTopic: ((topic: string, partitions: number, isInternal: boolean) => void) | undefined;
 
-  #onOtherId(partition: AssignedPartition, topicId: Uuid): void {
+  #onOtherId(partition: AssignedPartition, topicId: Uuid, leaderEpoch: number): void {
     // A broker that lags behind still reports the former topic.
     if (this.history.pastIds.has(topicId)) return;
     this.history.pastIds.add(partition.topicId);
-    this.#onRecreated(partition);
+    // The epoch shows a restore also to consumers that may not read the settings of the topic.
+    this.#onRecreated(partition, this.membership !== undefined && leaderEpoch >= TOPIC_EPOCH_GAP);
   }
 
-  /** The topic was deleted and created again, so it is read from its beginning. */
-  #onRecreated(partition: AssignedPartition): void {
+  /** The topic was deleted and created again, so it is read from its beginning, unless a restore has given the group an offset. */
+  #onRecreated(partition: AssignedPartition, isRestored: boolean): void {
     const { topic, partition: index, name } = partition;
-    this.cluster.logger.warn("a topic was created again and is read from its beginning", {
-      topic,
-      partition: index,
-    });
+    const warning = isRestored
+      ? "a topic was restored and is read from the offset of the group"
+      : "a topic was created again and is read from its beginning";
+    this.cluster.logger.warn(warning, { topic, partition: index });
     if (this.options.onOutOfRange === "fail") {
       const message = `partition ${name}: the topic was deleted and created again; its offsets mean other records`;
       this.buffer.drop(partition);
@@ -403,10 +405,11 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     }
     const { isPaused } = partition;
     this.remove([partition]);
-    this.add([{ topic, partition: index }], "earliest");
+    this.add([{ topic, partition: index }], isRestored ? undefined : "earliest");
     const added = this.assigned(partition);
     added.isPaused = isPaused;
     added.isRecreated = true;
+    added.startsWithoutCommit = "earliest";
   }
 
   #onMissing(topic: string): void {

@@ -225,6 +225,7 @@ export class Positioner {
         partition.fetchOffset = offset;
         partition.wanted = { kind: "reset", offset };
       }
+      if (partition.isRecreated) this.#context.rules?.onReset?.(partition);
     }
     for (const partition of asked) {
       const isUnanswered = places.has(partition) && isStill(partition, "start");

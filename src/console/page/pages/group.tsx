@@ -18,12 +18,13 @@ import { Topology } from "../parts/groups/topology.tsx";
 import { deleteGroupSnippets } from "../parts/code/change-snippets.ts";
 import { groupSnippets } from "../parts/code/snippets.ts";
 import { showToast, showProblem } from "../parts/common/toast.tsx";
-import { apiPath, call, useGet } from "../state/api.ts";
+import { apiPath, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups, overview } from "../state/live.ts";
 import { go, linkTo } from "../state/router.ts";
 import { Figure, RecordFigure } from "../parts/common/figure.tsx";
 import { HealthNotice } from "../parts/streams/health.tsx";
+import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
 
 /** How often members and verdicts are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -416,7 +417,7 @@ function verdictName(kind: Verdict["kind"]): string {
 function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
   const remove = async (): Promise<void> => {
     try {
-      await call("DELETE", apiPath(["groups", name]));
+      await callWithUndo("DELETE", apiPath(["groups", name]));
       showToast(`Group ${name} deleted`);
       go("#/groups");
     } catch (thrown) {
@@ -441,6 +442,7 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
         group id later starts where its auto.offset.reset says. A group with members cannot be
         deleted.
       </p>
+      <UndoOutlook />
       {groups.value.get(name)?.program === undefined ? null : (
         <p class="notice warning">
           This group belongs to a stream program, whose state depends on these offsets. To remove

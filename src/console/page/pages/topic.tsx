@@ -34,6 +34,7 @@ import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
 import { lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "../parts/topics/loss-notice.tsx";
 import { programOfTopic } from "../state/programs.ts";
+import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
 
 /** How often offsets and groups are fetched while their tab is open. */
 const REFRESH_MS = 2000;
@@ -503,7 +504,7 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      await call("DELETE", apiPath(["topics", name]));
+      await callWithUndo("DELETE", apiPath(["topics", name]));
       showToast(`Topic ${name} deleted`);
       go("#/topics");
     } catch (thrown) {
@@ -515,13 +516,13 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
     <>
       This {hasBackup ? "" : "permanently "}deletes all records of <strong>{name}</strong> and the
       offsets that groups have committed in it.
-      {hasBackup ? " The page Backup can restore what the last recovery point has." : ""}
     </>
   );
   return (
     <Dialog title="Delete the topic" onClose={onClose}>
       <form class="page" onSubmit={(event) => void submit(event)}>
         <p>{warning}</p>
+        <UndoOutlook />
         <LossNotice losses={[lossOf(name, programOfTopic(name))]} />
         <ConfirmName noun="topic" typed={typed} onInput={setTyped} autofocus />
         <div class="row">

@@ -262,8 +262,8 @@ function BulkTopics({
       title={isDelete ? "Delete topics" : "Delete the records of topics"}
       about={
         isDelete
-          ? "This permanently deletes these topics with all their records, and the offsets that groups have committed in them."
-          : "This permanently deletes all records of these topics. The topics keep their settings, and groups keep their offsets."
+          ? "This deletes these topics with all their records, and the offsets that groups have committed in them."
+          : "This deletes all records of these topics. The topics keep their settings, and groups keep their offsets."
       }
       verb={isDelete ? "Delete" : "Delete the records of"}
       noun="topic"

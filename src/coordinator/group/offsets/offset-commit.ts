@@ -13,6 +13,7 @@ import type { ConsumerGroup } from "../consumer/consumer-group.ts";
 import type { StreamsGroup } from "../streams/streams-group.ts";
 import type { Group, GroupMachine } from "../group-machine.ts";
 import { NO_EXPIRE_TIME, type GroupRecord } from "../group-records.ts";
+import { isRestoringGroups } from "../../../metadata/restore-order.ts";
 
 export interface OffsetToCommit {
   readonly topic: string;
@@ -51,7 +52,10 @@ export function decideOffsetCommit(
   commit: OffsetsToCommit,
 ): Decision<GroupRecord, readonly ErrorCode[]> {
   const group = machine.group(commit.groupId);
-  const error = validateCommit(group, commit);
+  const error =
+    group?.type !== "share" && isOfRestore(machine, commit)
+      ? ErrorCode.NONE
+      : validateCommit(group, commit);
   if (error !== ErrorCode.NONE) {
     return { records: [], reply: commit.offsets.map(() => error) };
   }
@@ -88,6 +92,15 @@ export function decideOffsetCommit(
     });
   }
   return { records, reply };
+}
+
+/** Unlike Kafka, a group with members accepts such a commit. That is safe, because none of them can read the topic. */
+function isOfRestore({ image }: GroupMachine, commit: OffsetsToCommit): boolean {
+  return (
+    commit.generationIdOrMemberEpoch < 0 &&
+    commit.memberId === "" &&
+    commit.offsets.every(({ topic }) => isRestoringGroups(image, topic))
+  );
 }
 
 /** Why the commit is refused for all its partitions, or NONE. */

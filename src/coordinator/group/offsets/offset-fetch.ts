@@ -11,6 +11,7 @@ import type { Decision } from "../../runtime/coordinator-machine.ts";
 import type { EpochMember } from "../epoch-member.ts";
 import type { GroupMachine } from "../group-machine.ts";
 import type { StoredOffset } from "./offset-store.ts";
+import { isRestoringGroups } from "../../../metadata/restore-order.ts";
 
 /** The requested offsets of one group. */
 export interface OffsetsWanted {
@@ -59,7 +60,7 @@ export function readOffsets(machine: GroupMachine, wanted: OffsetsWanted): Fetch
   const { offsets } = machine;
   return wanted.topics === null
     ? allOffsets(offsets.committedOfGroup(groupId), (offset) => fetched(offset))
-    : namedOffsets(wanted.topics, (topic, partition, topicId) =>
+    : namedOffsets(machine, wanted.topics, (topic, partition, topicId) =>
         fetchedOf(partition, topicId, offsets.getCommitted(groupId, topic, partition)),
       );
 }
@@ -89,7 +90,7 @@ function stableOffsets(machine: GroupMachine, wanted: OffsetsWanted): FetchedOff
           ? none(offset.partition, ErrorCode.UNSTABLE_OFFSET_COMMIT)
           : fetched(offset),
       )
-    : namedOffsets(wanted.topics, (topic, partition, topicId) =>
+    : namedOffsets(machine, wanted.topics, (topic, partition, topicId) =>
         offsets.isUnstable(groupId, topic, partition)
           ? none(partition, ErrorCode.UNSTABLE_OFFSET_COMMIT)
           : fetchedOf(partition, topicId, offsets.get(groupId, topic, partition)),
@@ -103,14 +104,20 @@ function validateFetch(wanted: OffsetsWanted, member: EpochMember | undefined): 
   return wanted.memberEpoch === member.memberEpoch ? ErrorCode.NONE : ErrorCode.STALE_MEMBER_EPOCH;
 }
 
+/** An offset that a restore may still set is unstable. If it were missing, a member would skip or repeat records. */
 function namedOffsets(
+  { image }: GroupMachine,
   wanted: readonly TopicWanted[],
   offsetOf: (topic: string, partition: number, topicId: string) => FetchedPartition,
 ): FetchedOffsets {
   const topics = wanted.map(({ name, topicId, partitions }) => ({
     name,
     topicId,
-    partitions: partitions.map((partition) => offsetOf(name, partition, topicId)),
+    partitions: partitions.map((partition) => {
+      const found = offsetOf(name, partition, topicId);
+      const isAwaited = found.committedOffset < 0 && isRestoringGroups(image, name);
+      return isAwaited ? none(partition, ErrorCode.UNSTABLE_OFFSET_COMMIT) : found;
+    }),
   }));
   return { error: ErrorCode.NONE, topics };
 }

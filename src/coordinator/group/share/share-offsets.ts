@@ -19,6 +19,7 @@ import type { GroupMachine, ShareStateWriter } from "../group-machine.ts";
 import type { GroupRecord } from "../group-records.ts";
 import type { GroupRuntime } from "../group-request.ts";
 import { addAll, removeAll, writeState, type TopicState } from "./share-state-partitions.ts";
+import { isRestoringGroups } from "../../../metadata/restore-order.ts";
 
 /** An error of the whole request; or the epoch of the group, and the topics that have offsets. */
 type EmptyGroup =
@@ -30,7 +31,15 @@ export async function alterShareOffsets(
   shareState: ShareStateWriter,
   { groupId, topics }: AlterShareGroupOffsetsRequest,
 ): Promise<AlterShareGroupOffsetsResponseInput> {
-  const group = await write(runtime, groupId, (machine) => decideEmpty(machine, groupId, true));
+  const group = await write<EmptyGroup>(runtime, groupId, (machine) => {
+    const known = machine.shareGroup(groupId);
+    // A restore need not wait for the members to stop, because none of them can read its topic.
+    const isOfRestore =
+      topics.length > 0 &&
+      topics.every(({ topicName }) => isRestoringGroups(machine.image, topicName));
+    if (known === undefined || !isOfRestore) return decideEmpty(machine, groupId, true);
+    return { records: [], reply: { epoch: known.epoch, topics: known.state.initializedTopics } };
+  });
   if ("error" in group) return { errorCode: group.error, responses: [] };
   const done: TopicState[] = [];
   const responses = await Promise.all(

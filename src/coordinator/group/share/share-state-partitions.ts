@@ -6,6 +6,7 @@ import { GroupChange } from "../consumer/group-change.ts";
 import type { GroupMachine } from "../group-machine.ts";
 import type { StatePartitions } from "./share-group-records.ts";
 import type { ShareGroup } from "./share-group.ts";
+import { isRestoringGroups } from "../../../metadata/restore-order.ts";
 
 /** Partitions of a topic, by name and id. */
 export type TopicState = StatePartitions["initializedTopics"][number];
@@ -24,7 +25,8 @@ export function initializeMissing(
   const missing: TopicState[] = [];
   for (const topicName of group.subscribedTopics()) {
     const topic = machine.image.topic(topicName);
-    if (topic === undefined) continue;
+    // A late initialization would replace the state that a restore has set.
+    if (topic === undefined || isRestoringGroups(machine.image, topicName)) continue;
     const known = state.initializedTopics.find(({ topicId }) => topicId === topic.id);
     const partitions = topic.partitions.flatMap((_, partition) =>
       known?.partitions.includes(partition) === true ||

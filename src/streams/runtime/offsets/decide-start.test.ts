@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
-import { decideStart, type StartFacts } from "./decide-start.ts";
+import { decideStart, type StartFacts, type RestoreFacts } from "./decide-start.ts";
 import { encodeMetadata } from "./offset-metadata.ts";
 
 const metadata = encodeMetadata({
@@ -24,8 +24,52 @@ const usual: StartFacts = {
   hasState: true,
 };
 
+/** The topic was restored up to offset 60, with the group at offset 40. */
+function restored(
+  copy: StartFacts["copy"],
+  facts: Partial<RestoreFacts> = {},
+): Partial<StartFacts> {
+  const ends = new Map([[shortKey("id"), 60]]);
+  const restore = { ends, hasRestoredState: false, isStateAtCommit: false, ...facts };
+  return { topicId: "new", committed: { offset: 40, metadata }, copy, restore };
+}
+const passed = { ...closed, offset: 61 };
+
 const rows: [string, Partial<StartFacts>, offset: number, doubt?: string][] = [
   ["a new program", {}, 10],
+  ["restored, and closed after the point", restored(closed), 50],
+  ["restored, and closed after the restored end", restored(passed), 60, "INPUT_LOST"],
+  ["restored after a crash", restored(crashed), 40, "OFFSETS_CHANGED"],
+  [
+    "restored after a crash, with unchanged state",
+    restored(crashed, { isStateAtCommit: true }),
+    40,
+  ],
+  [
+    "restored with all its state",
+    restored(passed, { hasRestoredState: true, isStateAtCommit: true }),
+    40,
+  ],
+  [
+    "restored with a part of its state",
+    restored(closed, { hasRestoredState: true }),
+    40,
+    "OFFSETS_CHANGED",
+  ],
+  [
+    "restored after another topic was read",
+    restored({ ...closed, topicId: "other" }),
+    40,
+    "OFFSETS_CHANGED",
+  ],
+  ["restored, and crashed before the first commit", restored({ ...crashed, topicId: "new" }), 50],
+  ["restored without offsets", { ...restored(closed), committed: undefined }, 50],
+  [
+    "restored without offsets and the last records",
+    { ...restored(passed), committed: undefined },
+    60,
+    "INPUT_LOST",
+  ],
   ["the offset of a former consumer", { committed: { offset: 30 } }, 30],
   ["its own offset", { committed: { offset: 90, metadata }, copy: crashed }, 90],
   ["expired after a close", { copy: closed }, 50],

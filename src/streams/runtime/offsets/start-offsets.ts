@@ -4,7 +4,7 @@ import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { leaderEpochOf } from "../../../client/reading/leaders.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import type { RuntimeContext } from "../context.ts";
-import type { InputSpec } from "../layout.ts";
+import type { InputSpec, TaskSpec } from "../layout.ts";
 import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
 import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
 import { pause, retry } from "../retries.ts";
@@ -12,6 +12,8 @@ import { decideStart, type StartDecision } from "./decide-start.ts";
 import type { InputOffset, OffsetCopies } from "./offset-copies.ts";
 import { decodeMetadata, type OffsetMetadata } from "./offset-metadata.ts";
 import { rebuildRemedy } from "../../rebuild/skipped-input.ts";
+import { withRestores } from "./restored-task.ts";
+import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
 
 /**
  * A former coordinator or leader may briefly return stale offsets, so a suspicious start is checked this many
@@ -37,12 +39,12 @@ export interface InputStart extends InputSpec, InputOffset, StartDecision {
 export async function startOffsets(
   context: RuntimeContext,
   copies: OffsetCopies,
-  inputs: readonly InputSpec[],
+  spec: TaskSpec,
   signal: AbortSignal,
 ): Promise<InputStart[]> {
   const { cluster, plan, settings } = context;
   const find = (): Promise<InputStart[]> =>
-    retry(context, "fetching offsets", signal, () => lookUp(context, copies, inputs, signal));
+    retry(context, "fetching offsets", signal, () => lookUp(context, copies, spec, signal));
   let starts = await find();
   for (
     let attempt = 1;
@@ -74,11 +76,13 @@ export async function startOffsets(
 }
 
 async function lookUp(
-  { cluster, plan, settings }: RuntimeContext,
+  context: RuntimeContext,
   copies: OffsetCopies,
-  inputs: readonly InputSpec[],
+  spec: TaskSpec,
   signal: AbortSignal,
 ): Promise<InputStart[]> {
+  const { cluster, plan, settings } = context;
+  const { inputs } = spec;
   // In this order, a concurrent commit or purge cannot put the offset outside the bounds.
   const startOf = await logStarts(cluster, inputs, signal);
   const query = { group: plan.name, partitions: inputs, requireStable: true };
@@ -95,16 +99,21 @@ async function lookUp(
     });
   }
   const committedOf = byPartition(offsets);
-  const areOwn = inputs.every(
-    (input) => decodeMetadata(committedOf(input)?.metadata) !== undefined,
+  const found = await Promise.all(
+    inputs.map(async (input) => {
+      const { topicId } = await cluster.topic(input.topic, { signal });
+      return { ...input, topicId, metadata: decodeMetadata(committedOf(input)?.metadata) };
+    }),
   );
+  const areOwn = found.every(({ metadata, topicId }) => metadata?.topic === shortKey(topicId));
   const copyOf = areOwn ? undefined : await copies.read();
   const hasState = plan.stages.some(({ stores }) => stores.length > 0);
-  const starts = inputs.map(async (input) => {
-    const { topicId } = await cluster.topic(input.topic, { signal });
+  const histories = await withRestores(
+    { context, spec, signal },
+    found.map((input) => ({ ...input, copy: copyOf?.(input) })),
+  );
+  return histories.map(({ topicId, metadata, copy, restore, ...input }) => {
     const committed = committedOf(input);
-    const metadata = decodeMetadata(committed?.metadata);
-    const copy = copyOf?.(input);
     const decision = decideStart({
       kind: input.kind,
       topicId,
@@ -113,6 +122,7 @@ async function lookUp(
       committed,
       copy,
       hasState,
+      restore,
     });
     const leaderEpoch =
       committed?.offset === decision.offset && !settings.acceptOffsets ? committed.leaderEpoch : -1;
@@ -122,10 +132,11 @@ async function lookUp(
       topicId,
       leaderEpoch,
       committed,
-      metadata,
+      // The times of a restored commit do not apply to another offset.
+      metadata:
+        restore === undefined || committed?.offset === decision.offset ? metadata : undefined,
       hasLag: decision.offset < endOf(input),
       isNew: metadata === undefined && copy === undefined,
     };
   });
-  return Promise.all(starts);
 }

@@ -180,7 +180,7 @@ export class LocalTask {
     const { context, copies } = this.#services;
     if (delayMs > 0) await pause(context.cluster, delayMs, signal);
     await this.#services.whenStartable();
-    const starts = await startOffsets(context, copies, this.spec.inputs, signal);
+    const starts = await startOffsets(context, copies, this.spec, signal);
     if (this.spec.stores.length > 0 && starts.some(({ isNew }) => !isNew))
       await retry(context, "checking changelogs", signal, () => copies.checkLosses(this.spec));
     // Mark the copies as running, because a final copy would be wrong after the next commit.

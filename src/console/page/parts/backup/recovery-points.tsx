@@ -45,6 +45,7 @@ export function RecoveryPoints({
               <th>Point</th>
               <th>Time</th>
               <th>State</th>
+              <th class="hide-narrow">Why it is kept</th>
               <th class="hide-narrow">What happened next</th>
               <th class="hide-narrow">Holds</th>
             </tr>
@@ -57,6 +58,7 @@ export function RecoveryPoints({
                 <td>
                   <span class={`badge ${TONES[point.state]}`}>{point.state}</span>
                 </td>
+                <td class="hide-narrow">{point.reasons.join(", ")}</td>
                 <td class="hide-narrow">{eventsText(point)}</td>
                 <td class="hide-narrow">{point.holds.join(", ")}</td>
               </tr>

@@ -17,17 +17,34 @@ interface RestoreDialogProps {
 }
 
 export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps): JSX.Element {
-  const [name, setName] = useState(topic.isNameTaken ? `${topic.name}-old` : topic.name);
-  const [groups, setGroups] = useState(false);
+  const choose = (replace: boolean): Required<RestoreRequest> => {
+    const isCopy = topic.isNameTaken && !replace;
+    return {
+      as: isCopy ? `${topic.name}-old` : topic.name,
+      point: topic.point,
+      groups: !isCopy,
+      replace,
+    };
+  };
+  const [request, setRequest] = useState(choose(false));
+  const [planned, setPlanned] = useState<
+    { request: RestoreRequest; answer: RestoreAnswer } | undefined
+  >(undefined);
   const [isSending, setSending] = useState(false);
   const [started, setStarted] = useState<RestoreAnswer | undefined>(undefined);
+  const { as: name, replace } = request;
+  // Only a request whose plan the user has seen is carried out.
+  const plan = planned?.request === request ? planned.answer : undefined;
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     setSending(true);
-    const request: RestoreRequest = { as: name, point: topic.point, groups };
-    await call<RestoreAnswer>("POST", apiPath(["topics", topic.name, "restore"]), request)
-      .then(setStarted)
-      .then(onStarted, showProblem);
+    const dryRun = plan === undefined;
+    const path = apiPath(["topics", topic.name, "restore"]);
+    await call<RestoreAnswer>("POST", path, { ...request, dryRun }).then((answer) => {
+      if (dryRun) return setPlanned({ request, answer });
+      setStarted(answer);
+      return onStarted();
+    }, showProblem);
     setSending(false);
   };
   return (
@@ -38,25 +55,22 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
             The topic is restored with {format.plural(topic.partitions, "partition")}, as it was at{" "}
             {format.dateAndTime(topic.timeMs)}. Later records are not restored.
           </p>
-          <label class="field">
-            <span>Name of the restored topic</span>
-            <input
-              class="input"
-              autofocus
-              required
-              autocapitalize="none"
-              readOnly={isSending}
-              value={name}
-              onInput={(event) => setName(event.currentTarget.value)}
-            />
-          </label>
-          <label class="check">
-            <input type="checkbox" checked={groups} onChange={() => setGroups(!groups)} />
-            Also restore the offsets of its groups
-          </label>
+          {topic.isNameTaken ? (
+            <label class="check">
+              <input
+                type="checkbox"
+                checked={replace}
+                disabled={isSending}
+                onChange={() => setRequest(choose(!replace))}
+              />
+              Replace the present {topic.name}, after saving it in a recovery point
+            </label>
+          ) : null}
+          <Fields request={request} isFixed={isSending || replace} onChange={setRequest} />
+          {plan === undefined ? null : <Differences plan={plan} />}
           <div class="row">
             <button type="submit" class="button primary" disabled={isSending}>
-              Restore
+              {plan === undefined ? "Show the plan" : "Restore"}
             </button>
           </div>
         </form>
@@ -75,17 +89,62 @@ function Started({ name, answer }: { name: string; answer: RestoreAnswer }): JSX
         <a href={linkTo(["topics", name])}>{name}</a>. Clients can use the topic when all its
         records are back.
       </p>
-      {answer.warnings.map((warning) => (
-        <div key={warning} class="notice warning">
-          {warning}
-        </div>
-      ))}
+      <Differences plan={answer} />
       {answer.retentionCommand === undefined ? null : (
         <>
-          <p>Its retention is off. To let its old records expire as before, run:</p>
+          <p>Its retention and compaction are off. To allow them again, run:</p>
           <Code text={`${answer.retentionCommand}${addressFlag()}`} label="commands" />
         </>
       )}
+    </div>
+  );
+}
+
+interface FieldsProps {
+  readonly request: Required<RestoreRequest>;
+  /** Whether the name cannot be changed. */
+  readonly isFixed: boolean;
+  readonly onChange: (request: Required<RestoreRequest>) => void;
+}
+
+function Fields({ request, isFixed, onChange }: FieldsProps): JSX.Element {
+  const { as: name, groups } = request;
+  return (
+    <>
+      <label class="field">
+        <span>Name of the restored topic</span>
+        <input
+          class="input"
+          autofocus
+          required
+          autocapitalize="none"
+          readOnly={isFixed}
+          value={name}
+          onInput={(event) => onChange({ ...request, as: event.currentTarget.value })}
+        />
+      </label>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={groups}
+          onChange={() => onChange({ ...request, groups: !groups })}
+        />
+        Also restore the offsets of its groups
+      </label>
+    </>
+  );
+}
+
+function Differences({ plan }: { plan: RestoreAnswer }): JSX.Element {
+  const messages = new Set([...plan.warnings, ...plan.differences.map(({ message }) => message)]);
+  return (
+    <div class="page" role="status" aria-label="Differences">
+      {messages.size === 0 ? <p>The plan has no difference from the saved topic.</p> : null}
+      {Array.from(messages, (message) => (
+        <div key={message} class="notice warning">
+          {message}
+        </div>
+      ))}
     </div>
   );
 }

@@ -1,5 +1,6 @@
 /** The flags and the client options with which a snippet connects to the cluster. */
 import type { ClientConnection, ClusterInfo } from "../../../shared/cluster-api.ts";
+import { shellWord } from "../../../../core/shell-word.ts";
 
 /** The certificate of the cluster's CA, as `moldau secure` names it. */
 export const AUTHORITY = "authority.pem";
@@ -54,9 +55,4 @@ export function connectionOptions({ tls, sasl }: ClientConnection): string {
     options += `  sasl: {\n    mechanism: "${sasl.mechanism}",\n    ${credentials},\n  },\n`;
   }
   return options === "" ? "" : `, {\n${options}}`;
-}
-
-/** A word for the shell, quoted if necessary. */
-export function shellWord(text: string): string {
-  return /^[\w./:=@,+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -4,9 +4,9 @@ import {
   AUTHORITY,
   connectionFlags,
   connectionOptions,
-  shellWord,
   userConnection,
 } from "./connection-code.ts";
+import { shellWord } from "../../../../core/shell-word.ts";
 
 export { shellWord };
 

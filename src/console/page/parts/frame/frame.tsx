@@ -10,6 +10,7 @@ import { ClusterSwitch } from "./cluster-switch.tsx";
 import { showProblem } from "../common/toast.tsx";
 import { Icon, type IconName } from "../common/icons.tsx";
 import { toggleTheme } from "./theme.ts";
+import { UndoNotice } from "../backup/undo.tsx";
 
 const entries: readonly (readonly [path: string, title: string, icon: IconName])[] = [
   ["", "Overview", "overview"],
@@ -61,6 +62,7 @@ export function Frame({ children }: { children: ComponentChildren }): JSX.Elemen
       </header>
       <main class="main" id="main" tabIndex={-1}>
         <WaitingNotice />
+        <UndoNotice />
         {children}
       </main>
     </div>

@@ -8,6 +8,7 @@ import { resetSnippets } from "../code/change-snippets.ts";
 import { Figure } from "../common/figure.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showToast, showProblem } from "../common/toast.tsx";
+import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
 
 type Kind = "earliest" | "latest" | "time" | "shift" | "offsets";
 
@@ -52,7 +53,7 @@ export function ResetDialog({
   const send = async (dryRun: boolean): Promise<void> => {
     try {
       const path = apiPath(["groups", detail.name, "offsets"]);
-      const answer = await call<OffsetsPlan>("POST", path, reset(dryRun));
+      const answer = await (dryRun ? call : callWithUndo)<OffsetsPlan>("POST", path, reset(dryRun));
       if (dryRun) {
         setPlan(answer);
       } else {
@@ -197,6 +198,7 @@ export function ResetDialog({
         </button>
         <AsCode of={resetSnippets(detail.name, reset(true), detail.type === "share")} />
       </div>
+      <UndoOutlook />
     </Dialog>
   );
 }

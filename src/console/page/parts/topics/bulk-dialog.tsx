@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import type { BulkAction, BulkResults } from "../../../shared/api.ts";
-import { apiPath, call } from "../../state/api.ts";
+import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { bulkSnippets } from "../code/change-snippets.ts";
 import { AsCode } from "../code/code.tsx";
@@ -10,6 +10,7 @@ import { showProblem } from "../common/toast.tsx";
 import { lossOf } from "../../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
 import { programOfTopic } from "../../state/programs.ts";
+import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
 
 /** Names in one request. */
 const REQUEST_NAMES = 50;
@@ -66,7 +67,7 @@ export function BulkDialog({
     try {
       for (let from = 0; from < names.length && !controller.signal.aborted; from += REQUEST_NAMES) {
         const part: BulkAction = { action, names: names.slice(from, from + REQUEST_NAMES) };
-        const answer = await call<BulkResults>("POST", apiPath(["bulk"]), part);
+        const answer = await callWithUndo<BulkResults>("POST", apiPath(["bulk"]), part);
         all = [...all, ...answer.results];
         setResults(all);
       }
@@ -88,6 +89,7 @@ export function BulkDialog({
         ) : (
           <>
             <p>{about}</p>
+            <UndoOutlook />
             {noun === "topic" ? (
               <LossNotice losses={names.map((name) => lossOf(name, programOfTopic(name)))} />
             ) : null}

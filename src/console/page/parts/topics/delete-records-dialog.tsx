@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { RecordsDeleted, RecordsToDelete } from "../../../shared/topic-api.ts";
-import { apiPath, call } from "../../state/api.ts";
+import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { deleteRecordsSnippets } from "../code/change-snippets.ts";
 import { AsCode } from "../code/code.tsx";
@@ -11,6 +11,7 @@ import { showProblem, showToast } from "../common/toast.tsx";
 import { lossOf } from "../../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
 import { programOfTopic } from "../../state/programs.ts";
+import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
 
 /** Deletes all records of a topic, or those of one partition before an offset. */
 export function DeleteRecordsDialog({
@@ -36,7 +37,7 @@ export function DeleteRecordsDialog({
     event.preventDefault();
     try {
       const path = apiPath(["topics", topic, "delete-records"]);
-      const { deleted } = await call<RecordsDeleted>("POST", path, records);
+      const { deleted } = await callWithUndo<RecordsDeleted>("POST", path, records);
       showToast(`Up to ${format.plural(deleted, "record")} deleted`);
       onDone();
     } catch (thrown) {
@@ -47,9 +48,10 @@ export function DeleteRecordsDialog({
     <Dialog title="Delete records" onClose={onClose}>
       <form class="page" onSubmit={(event) => void submit(event)}>
         <p>
-          This permanently deletes records of <strong>{topic}</strong>. The topic keeps its
-          settings, and groups keep their offsets.
+          This deletes records of <strong>{topic}</strong>. The topic keeps its settings, and groups
+          keep their offsets.
         </p>
+        <UndoOutlook />
         <LossNotice losses={[lossOf(topic, programOfTopic(topic))]} />
         <label class="field">
           <span>Records of</span>

@@ -1,0 +1,51 @@
+import { planGroupRestore, restoreGroup } from "../../../client/admin/group-restore.ts";
+import { offsetsSubject } from "../../../client/admin/undo.ts";
+import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { parseInstant } from "../../parsing/log-position.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { groupRestore } from "../../specs/group.ts";
+import { escapeMessage } from "../../terminal/control-characters.ts";
+import type { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { difference } from "../change-plan.ts";
+import { carryOutWithUndo } from "../undo.ts";
+import { refuseMembers } from "./group-reset.ts";
+
+/** `moldau group restore`. */
+export function run(
+  terminal: Terminal,
+  [group = ""]: readonly string[],
+  options: Options<typeof groupRestore>,
+): Promise<ExitCode> {
+  const { at, point = "", topic: topics } = options;
+  if ((at === undefined) === (point === "")) throw usageProblem("use one of --at and --point");
+  const timeMs = at === undefined ? -1 : parseInstant(at, terminal.platform.clock.nowMs(), "at");
+  return withCluster(terminal, options, async (cluster) => {
+    const plan = await planGroupRestore(cluster, { group, point, timeMs, topics });
+    if (!options["dry-run"]) await refuseMembers(cluster, group);
+    const time = new Date(plan.choice.timeMs).toISOString();
+    const differences = [
+      difference("point", null, plan.choice.point),
+      difference("time", null, time),
+      ...plan.offsets.map(({ topic, partition, before, after }) =>
+        difference(topicPartitionName(topic, partition), before, after),
+      ),
+    ];
+    const loss = plan.warnings.map(escapeMessage);
+    if (timeMs > plan.choice.timeMs)
+      loss.push(
+        `The last offsets before ${new Date(timeMs).toISOString()} were saved at ${time}. The group repeats the records that it processed in between.`,
+      );
+    return carryOutWithUndo(terminal, options, cluster, {
+      changes: [{ kind: "group", name: group, action: "restore", differences, loss }],
+      question: `Give ${group} the offsets of recovery point ${plan.choice.point}?`,
+      subjectsOf: () => [offsetsSubject(group, plan.offsets)],
+      apply: async () => {
+        await restoreGroup(cluster, plan);
+        return [{}];
+      },
+    });
+  });
+}

@@ -1,0 +1,113 @@
+/** Commands that destroy records or offsets make a recovery point first, and print how to undo their change. */
+import {
+  prepareUndo,
+  undoCommands,
+  type PreparedUndo,
+  type UndoObstacle,
+  type UndoSubject,
+} from "../../client/admin/undo.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { readByPeople } from "../output/listing.ts";
+import type { ChangeOptions } from "../specs/common.ts";
+import { escapeMessage } from "../terminal/control-characters.ts";
+import type { ExitCode } from "../terminal/exit-code.ts";
+import { canAsk, confirm } from "../terminal/prompt.ts";
+import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
+import { carryOut, type Change, type Plan } from "./change-plan.ts";
+
+const CENTURY_MS = 100 * 365 * 86_400_000;
+
+export interface UndoablePlan<C extends Change> extends Plan<C> {
+  /** The topics and groups that a change harms. By default, that is the topic or group that it names. */
+  readonly subjectsOf?: (change: C) => readonly UndoSubject[];
+}
+
+export function ownSubject({ kind, name }: Change): UndoSubject[] {
+  return kind === "topic" || kind === "group" ? [{ kind, name }] : [];
+}
+
+/** Like {@link carryOut}. The point is made after the question, so that it has all records up to the change. */
+export async function carryOutWithUndo<C extends Change>(
+  terminal: Terminal,
+  options: ChangeOptions,
+  cluster: Cluster,
+  plan: UndoablePlan<C>,
+): Promise<ExitCode> {
+  const { subjectsOf = ownSubject } = plan;
+  const subjects = plan.changes.filter(({ settled }) => settled === undefined).flatMap(subjectsOf);
+  const isAsked = !options.yes && canAsk(terminal);
+  const forPeople = isAsked || readByPeople(terminal, options);
+  let undo = await prepareUndo(cluster, isAsked || options["dry-run"] ? subjects : [], {
+    isDryRun: true,
+  });
+  await tellObstacle(terminal, undo.obstacle, forPeople);
+  let harmed: readonly UndoSubject[] = [];
+  try {
+    return await carryOut(terminal, options, {
+      ...plan,
+      async prepare() {
+        const known = undo.obstacle;
+        undo = await prepareUndo(cluster, subjects);
+        if (undo.obstacle === undefined || undo.obstacle.message === known?.message) return true;
+        await tellObstacle(terminal, undo.obstacle, forPeople);
+        return !isAsked || confirm(terminal, "Continue anyway?");
+      },
+      async apply(open) {
+        // If the change throws, a part of it may be done.
+        harmed = subjects;
+        const outcomes = await plan.apply(open);
+        harmed = open
+          .filter((_, index) => outcomes[index]?.error === undefined)
+          .flatMap(subjectsOf);
+        return outcomes;
+      },
+    });
+  } finally {
+    // With JSON, stderr has only errors as JSON.
+    if (options.output !== "json" && options.output !== "ndjson")
+      await tellUndo(terminal, undo, harmed);
+  }
+}
+
+/** The same for Kafka's tools, which ask no question. */
+export async function withUndo<T>(
+  terminal: Terminal,
+  cluster: Cluster,
+  subjects: readonly UndoSubject[],
+  change: () => Promise<T>,
+): Promise<T> {
+  const undo = await prepareUndo(cluster, subjects);
+  await tellObstacle(terminal, undo.obstacle, canAsk(terminal));
+  return change().finally(() => tellUndo(terminal, undo, subjects));
+}
+
+/** Scripts are not told each time that their cluster has no backup. */
+async function tellObstacle(
+  terminal: Terminal,
+  obstacle: UndoObstacle | undefined,
+  forPeople: boolean,
+): Promise<void> {
+  if (obstacle === undefined || (obstacle.kind === "no-backup" && !forPeople)) return;
+  const label = paintFor(terminal, terminal.stderr).yellow(
+    obstacle.kind === "failed" ? "warning:" : "note:",
+  );
+  await write(terminal.stderr, `${label} ${escapeMessage(obstacle.message)}\n`);
+}
+
+async function tellUndo(
+  terminal: Terminal,
+  undo: PreparedUndo,
+  subjects: readonly UndoSubject[],
+): Promise<void> {
+  if (undo.point === undefined) return;
+  const { timeMs, remainingMs } = undo.point;
+  const until =
+    remainingMs === 0
+      ? "For the next few minutes"
+      : `Until ${new Date(timeMs + Math.min(remainingMs, CENTURY_MS)).toISOString()}`;
+  for (const { subject, command } of undoCommands(undo, subjects)) {
+    const name = subject.kind === "group" ? `group ${subject.name}` : subject.name;
+    const text = `${until} you can bring ${name} back as it was at ${new Date(timeMs).toISOString()}: ${command}`;
+    await write(terminal.stderr, `${escapeMessage(text)}\n`);
+  }
+}

@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { withApplication } from "./application.fixture.ts";
+
+for (const isRepartitioned of [false, true]) {
+  test(`a stream program ${isRepartitioned ? "with" : "without"} a repartition continues with its state`, () =>
+    withApplication(async (app, operator) => {
+      await app.count(isRepartitioned);
+      for (const mistake of [
+        "topic delete jobs",
+        "topic delete app-total-changelog",
+        "streams reset app --to latest",
+        "streams delete app",
+      ]) {
+        await app.undo(await operator.ok(`${mistake} -y`));
+        await app.count(isRepartitioned);
+      }
+      await app.count(isRepartitioned, async (ended) => {
+        const failed = assert.rejects(ended);
+        const printed = await operator.ok("topic delete jobs -y");
+        await failed;
+        await app.undo(printed);
+      });
+      await app.count(isRepartitioned);
+    }));
+}
+
+for (const [name, code] of [
+  ["jobs", "INPUT_LOST"],
+  ["app-total-changelog", "STATE_LOST"],
+]) {
+  test(`a stream program refuses ${name} from a point that it had passed`, () =>
+    withApplication(async (app, operator) => {
+      await app.count(false);
+      const [, point] = /"(\d+\.\d+)"/.exec(await operator.ok("backup now"))!;
+      await app.count(false);
+      await operator.ok(`topic delete ${name} -y`);
+      assert.match(
+        await operator.ok(`topic restore ${name} --point ${point} --groups -y`),
+        /stream program app .* refuse/,
+      );
+      await assert.rejects(app.count(false), { code });
+    }));
+}
+
+test("a stream program refuses a repartition topic that was restored by itself", () =>
+  withApplication(async (app, operator) => {
+    await app.count(true);
+    assert.match(
+      await app.undo(await operator.ok("topic delete app-moved-repartition -y")),
+      /will refuse to start/,
+    );
+    await assert.rejects(app.count(true), { code: "STATE_LOST", remedy: /acceptOffsets/ });
+  }));
