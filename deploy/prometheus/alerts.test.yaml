@@ -560,6 +560,20 @@ tests:
               summary: "Objects of the backup are missing or damaged."
               description: Some recovery points cannot be restored in full. Run moldau backup verify to list them.
 
+  - interval: 1m
+    input_series:
+      - series: 'moldau_bucket_loss{job="kafka",instance="one:9404"}'
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: MoldauBucketLostObjects, eval_time: 14m }
+      - alertname: MoldauBucketLostObjects
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka" }
+            exp_annotations:
+              summary: "The bucket has lost objects that the brokers cannot upload again."
+              description: Stop the rule or program that deletes them. moldau cluster health says how to repair or accept the loss.
+
   # The first point is never made.
   - interval: 1m
     input_series:

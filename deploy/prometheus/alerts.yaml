@@ -271,6 +271,14 @@ groups:
           summary: "Partitions have lost their disks or committed records."
           description: Records that were not in the bucket are gone. moldau cluster health names the partitions or the last recovery point before the loss.
 
+      - alert: MoldauBucketLostObjects
+        expr: max by (job, namespace) (moldau_bucket_loss) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The bucket has lost objects that the brokers cannot upload again."
+          description: Stop the rule or program that deletes them. moldau cluster health says how to repair or accept the loss.
+
       - alert: MoldauBackupDamaged
         expr: max by (job, namespace) (moldau_backup_damaged_objects) > 0
         for: 5m

@@ -28,6 +28,7 @@ export const BackupAction = {
   LIST_DELETED_TOPICS: 6,
   PREPARE_RESTORE: 7,
   RESTORE_GROUP: 10,
+  FORGET_DAMAGED: 40,
 } as const;
 
 export const BackupStatus = {

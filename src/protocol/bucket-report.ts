@@ -51,6 +51,13 @@ const verification = struct("BackupVerification", {
 });
 export type VerificationReport = ValueOf<typeof verification>;
 
+const losses = struct("BucketLosses", {
+  /** Whether the broker found no trace of its cluster at the address that it had used before. */
+  isEmptied: bool("0+"),
+  /** For each partition, the span of the lost segments that its leader no longer has on disk. */
+  unreadable: array("0+", offsets),
+});
+
 /** The figures of partitions are about those that the broker leads. */
 const bucketReport = struct("BucketReport", {
   hasBucket: bool("0+"),
@@ -77,6 +84,7 @@ const bucketReport = struct("BucketReport", {
   /** The generation of the last claim of the cluster, or 0. */
   claimGeneration: int32("0+", { tag: 8, taggedVersions: "0+" }),
   verification: nested("0+", verification, { tag: 12, taggedVersions: "0+" }),
+  losses: nested("0+", losses, { tag: 40, taggedVersions: "0+" }),
 });
 export type BucketReport = ValueOf<typeof bucketReport>;
 

@@ -572,6 +572,7 @@ export class LogManager {
     if (moved.damage.isDamaged) moved.damage.update();
     moved.space.usesReserve = log.space.usesReserve;
     moved.tiering.onRoll = log.tiering.onRoll;
+    moved.tiering.confirmedBelow = log.tiering.confirmedBelow;
     moved.tiering.highestOffset = log.tiering.highestOffset;
     return moved;
   }

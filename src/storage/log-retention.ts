@@ -46,7 +46,7 @@ export class LogRetention {
       count = this.#expired(isDiskFull ? KEEP_NOTHING : this.#localConfig, nowMs, countMax);
       const savedCount = this.#segments.floorIndex(log.tiering.snapshotsSavedTo);
       if (count > savedCount) this.#awaitedSnapshot = this.#segments.at(count)!.baseOffset;
-      count = Math.min(count, savedCount);
+      count = this.#withConfirmedCopies(Math.min(count, savedCount));
     }
     return isDiskFull ? count : log.pins.deletable(count);
   }
@@ -86,6 +86,15 @@ export class LogRetention {
       this.#segments.length === 1 &&
       this.#expired(this.#localConfig, nowMs, 1) === 1
     );
+  }
+
+  /** Reduces a number of segments to those that are below the log start, or whose copies still exist. */
+  #withConfirmedCopies(count: number): number {
+    const { logStartOffset, tiering } = this.#log;
+    const offset = count > 0 ? this.#segments.at(count)!.baseOffset : 0;
+    if (offset <= logStartOffset) return count;
+    const confirmed = Math.max(logStartOffset, tiering.confirmedBelow(offset));
+    return Math.min(count, Math.max(0, this.#segments.floorIndex(confirmed)));
   }
 
   /** Local retention also applies with an empty `cleanup.policy`. */

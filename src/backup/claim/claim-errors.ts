@@ -27,6 +27,16 @@ export function otherBucket(url: string, expectedUrl: string | undefined): Molda
   });
 }
 
+/** A starting broker cannot tell an emptied bucket from a wrong one with the same address, so an operator decides. */
+export class BucketEmptiedError extends MoldauError {
+  constructor(url: string) {
+    super(otherBucket(url, url).message, {
+      code: "BUCKET_MISMATCH",
+      remedy: `Correct --tier, or mount the folder. If the bucket was emptied, run "moldau backup copy COPY ${url} --repair". Without a copy, accept the loss with "moldau backup claim ${url} --new".`,
+    });
+  }
+}
+
 export function copiedDisk(url: string): MoldauError {
   return new MoldauError(
     `brokers with another copy of this cluster's disks have written to ${url}, so this broker changes nothing there`,

@@ -12,11 +12,12 @@ import {
   writeClaim,
 } from "../format/claims.ts";
 import { unlessLost } from "../format/framing.ts";
-import { claimKey, FIRST_GENERATION, type ClaimName } from "../format/keys.ts";
+import { claimKey, FIRST_GENERATION, parseNumberedKey, type ClaimName } from "../format/keys.ts";
 import { listPointKeys, readMetadata, readPoint } from "../format/points.ts";
 import { parseBinding, type Binding } from "./binding.ts";
 import {
   bucketClaimed,
+  BucketEmptiedError,
   ClusterReplacedError,
   copiedDisk,
   notReady,
@@ -84,9 +85,10 @@ async function writeMissingClaim(claimant: Claimant): Promise<ClaimName[]> {
   }
   // Another broker of this cluster may have been first.
   const claims = await newestClaims(store);
-  if (claims.length === 0 && generation === undefined)
-    throw refusal ?? otherBucket(store.url, known?.firstUse?.url);
-  return claims;
+  if (claims.length > 0 || generation !== undefined) return claims;
+  if (refusal === undefined && claimant.knownUrl === store.url)
+    throw new BucketEmptiedError(store.url);
+  throw refusal ?? otherBucket(store.url, known?.firstUse?.url);
 }
 
 /**
@@ -99,11 +101,15 @@ async function lostGeneration(store: ObjectStore, ownerId: Uuid): Promise<number
   );
   const [key] = await listPointKeys(store);
   if (key !== undefined) {
-    const point = await readPoint(store, key);
-    const records = await readMetadata(store, point);
-    if (!records.some(({ kind, value }) => kind === "TopicRecord" && value.topicId === ownerId))
-      return undefined;
-    generations.push(point.generation);
+    const point = await unlessLost(readPoint(store, key));
+    const { generation } = point ?? parseNumberedKey(key)!;
+    const records = point && (await unlessLost(readMetadata(store, point)));
+    // Unchanged metadata are older than their point, so the same rule may have deleted them.
+    const isOwn =
+      records?.some(({ kind, value }) => kind === "TopicRecord" && value.topicId === ownerId) ??
+      generations.includes(generation);
+    if (!isOwn) return undefined;
+    generations.push(generation);
   }
   return generations.length === 0 ? undefined : largest(generations);
 }

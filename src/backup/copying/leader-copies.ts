@@ -79,7 +79,7 @@ export class LeaderCopies {
         : await readObject(store, contentsSchema, contentsKey, { signal, clock });
     const ledKeys = new Set(led.map(partitionIdKey));
     for (const key of this.#partitions.keys()) if (!ledKeys.has(key)) this.#partitions.delete(key);
-    // If the bucket has lost all points, it may have lost the tiered segments too.
+    // Without a previous point there is no saved state to compare a log with.
     if (contentsKey === null) {
       for (const [key, { copies }] of this.#partitions) this.#partitions.set(key, { copies });
     }

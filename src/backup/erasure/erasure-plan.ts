@@ -20,7 +20,7 @@ export interface AffectedPoint {
   readonly copies: ReadonlyMap<Uuid, readonly string[]>;
 }
 
-interface Selection {
+export interface Selection {
   readonly points: readonly ListedPoint[];
   readonly isDropped: (point: ListedPoint) => boolean;
   readonly topics: readonly string[];

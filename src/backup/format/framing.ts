@@ -70,9 +70,23 @@ export async function readObject<M extends AnyMessage>(
 
 /** @throws MoldauError BACKUP_DAMAGED */
 export function checkFrame(store: ObjectStore, key: string, bytes: Buffer): void {
-  if (bytes.length < HEAD_BYTES || bytes.readUInt32BE() !== crc32c(bytes.subarray(TYPE_AT))) {
-    throw damagedBackup(store, key, "its checksum is wrong");
-  }
+  if (!hasChecksum(bytes)) throw damagedBackup(store, key, "its checksum is wrong");
+}
+
+/** Returns `undefined` for damaged bytes, and for another type or version. */
+export function decodeIfIntact<M extends AnyMessage>(
+  schema: M,
+  bytes: Buffer,
+): ValueOf<M> | undefined {
+  const isReadable =
+    hasChecksum(bytes) &&
+    bytes.readInt16BE(TYPE_AT) === schema.traits.apiKey &&
+    bytes.readInt16BE(VERSION_AT) === FORMAT_VERSION;
+  return isReadable ? decodeMessage(schema, FORMAT_VERSION, bytes.subarray(HEAD_BYTES)) : undefined;
+}
+
+function hasChecksum(bytes: Buffer): boolean {
+  return bytes.length >= HEAD_BYTES && bytes.readUInt32BE() === crc32c(bytes.subarray(TYPE_AT));
 }
 
 export function damagedBackup(store: ObjectStore, key: string, reason: string): MoldauError {

@@ -9,6 +9,7 @@ export const HEARTBEATS_PREFIX = "moldau/heartbeats/";
 export const POINTS_PREFIX = "moldau/points/";
 export const DRAFTS_PREFIX = "moldau/drafts/";
 export const HOLDS_PREFIX = "moldau/holds/";
+export const RELEASES_PREFIX = "moldau/released/";
 export const DATA_PREFIX = "moldau/data/";
 export const TIMES_PREFIX = "moldau/times/";
 export const DAMAGED_PREFIX = "moldau/damaged/";

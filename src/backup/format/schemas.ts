@@ -90,6 +90,12 @@ const stalePartition = struct("StalePartition", {
 });
 export type StalePartition = ValueOf<typeof stalePartition>;
 
+const notedHold = struct("NotedHold", {
+  pointKey: string("0+"),
+  name: string("0+"),
+  untilMs: int64("0+"),
+});
+
 /** A recovery point. It is written after all objects that it needs. */
 export const pointSchema = message("RecoveryPoint", traits(2), {
   generation: int32("0+"),
@@ -124,6 +130,10 @@ export const pointSchema = message("RecoveryPoint", traits(2), {
   protection: string("0+", { tag: 16, taggedVersions: "0+" }),
   /** The command that asked for the point; empty for a scheduled point. */
   requestedFor: string("0+", { tag: 20, taggedVersions: "0+" }),
+  /** The time of the first point of this history; 0 if an earlier version has written one of its points. */
+  historyStartMs: int64("0+", { tag: 40, taggedVersions: "0+" }),
+  /** The holds that were in force, so that the loss of their objects is noticed. */
+  holds: array("0+", notedHold, { tag: 41, taggedVersions: "0+" }),
 });
 export type RecoveryPoint = ValueOf<typeof pointSchema>;
 
@@ -254,6 +264,15 @@ export const timesSchema = message("BackupTimes", traits(20), {
 });
 export type Times = ValueOf<typeof timesSchema>;
 
+/** The file `backup-history` of a broker. */
+export const knownPointSchema = message("KnownPoint", traits(16), {
+  /** The key of the claim under which the broker has seen the point. */
+  claim: string("0+"),
+  key: string("0+"),
+  /** The whole object of the point. */
+  point: bytes("0+"),
+});
+
 export const backupSchemas = [
   claimSchema,
   heartbeatSchema,
@@ -263,4 +282,5 @@ export const backupSchemas = [
   partSchema,
   holdSchema,
   timesSchema,
+  knownPointSchema,
 ];

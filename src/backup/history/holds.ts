@@ -2,7 +2,7 @@
 import { MoldauError } from "../../core/errors.ts";
 import { listObjects, type CallOptions, type ObjectStore } from "../../platform/object-store.ts";
 import { encodeObject, readObject, unlessLost } from "../format/framing.ts";
-import { HOLDS_PREFIX, POINTS_PREFIX } from "../format/keys.ts";
+import { HOLDS_PREFIX, POINTS_PREFIX, RELEASES_PREFIX } from "../format/keys.ts";
 import { holdSchema } from "../format/schemas.ts";
 import { notInBackup, readHistory, type HistoryPoint } from "./history.ts";
 
@@ -45,20 +45,22 @@ export async function holdPoint(
   const isRenewal = before !== undefined && isInForce(before, historyMs);
   const untilMs = durationMs === undefined ? UNTIL_RELEASED : Math.ceil(historyMs + durationMs);
   await store.put(key, encodeObject(holdSchema, { untilMs }), call);
+  if (before === undefined) await store.delete(releaseKey({ pointKey, name }), call);
   const newest = await readNewest(store, call);
   const entry = [newest, ...(newest?.earlier ?? [])].find((point) => point?.key === pointKey);
   if (entry !== undefined && (isRenewal || !entry.isExpiring)) return;
-  await store.delete(key, call);
+  await releaseHold(store, { pointKey, name }, call);
   throw notInBackup(`the recovery point ${pointKey} in ${store.url} has expired`);
 }
 
-/** Also succeeds if there is no such hold. */
-export function releaseHold(
+/** Leaves a mark that tells the release from a loss. Also succeeds if there is no such hold. */
+export async function releaseHold(
   store: ObjectStore,
   hold: HoldName,
   call: CallOptions = {},
 ): Promise<void> {
-  return store.delete(holdKey(hold), call);
+  await store.put(releaseKey(hold), new Uint8Array(), call);
+  await store.delete(holdKey(hold), call);
 }
 
 /** Lists all holds, including those that have ended. A damaged hold lasts until it is released. */
@@ -96,6 +98,10 @@ async function readNewest(
   return (await readHistory(store, call).next()).value;
 }
 
-function holdKey({ pointKey, name }: HoldName): string {
+export function holdKey({ pointKey, name }: HoldName): string {
   return `${HOLDS_PREFIX}${pointKey.slice(POINTS_PREFIX.length)}.${name}.hold`;
+}
+
+export function releaseKey({ pointKey, name }: HoldName): string {
+  return `${RELEASES_PREFIX}${pointKey.slice(POINTS_PREFIX.length, -".point".length)}.${name}.release`;
 }

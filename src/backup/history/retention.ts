@@ -132,7 +132,10 @@ function withEvents(previous: PreviousPoint, next: NextPointFacts): EarlierPoint
   });
 }
 
-function newEntry(point: PreviousPoint, next: NextPointFacts): EarlierPoint {
+export function newEntry(
+  point: PreviousPoint,
+  next: Pick<NextPointFacts, "historyMs" | "retentionMs">,
+): EarlierPoint {
   return {
     key: point.key,
     isComplete: isComplete(point),

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { readOnlyStore } from "../../tiering/objects/read-only-store.ts";
 import {
+  claimKey,
   CLAIMS_PREFIX,
   COPY_KEY,
   HEARTBEATS_PREFIX,
@@ -132,7 +133,9 @@ test("the copy keeps what the source has lost, and regains what it has lost itse
     await from.remove(".log");
     await from.addPoint();
     await to.remove(".indexes", 1);
-    await copyBackup({ from, to, prunes: true });
+    assert.equal((await copyBackup({ from, to, prunes: true })).damaged.length, 1);
+    await assertWhole(to, "1.2", "1.1");
+    await copyBackup({ from, to, prunes: true, skipsDamaged: true });
     await assertWhole(to, "1.3", "1.2", "1.1");
   }));
 
@@ -195,12 +198,47 @@ test("nothing is pruned if another copy has written a newer point", () =>
     );
   }));
 
-test("a place without points is neither copied nor repaired", () =>
+test("a place without points is no source, and is repaired unless another cluster has it", () =>
   SmallBackup.run(async (full, empty) => {
     for (const run of [copyBackup, repairFromCopy])
       await assert.rejects(run({ from: empty, to: full }), { code: "BACKUP_NOT_FOUND" });
-    await assert.rejects(repairFromCopy({ from: full, to: empty }), { code: "BACKUP_NOT_FOUND" });
+    await empty.store.put(claimKey({ generation: 1, ownerId: ORDERS.topicId }), BYTE);
+    await assert.rejects(repairFromCopy({ from: full, to: empty }), REFUSED);
+    await empty.remove(CLAIMS_PREFIX);
+    await repairFromCopy({ from: full, to: empty, isDryRun: true });
+    assert.deepEqual(empty.keys(), []);
+    await repairFromCopy({ from: full, to: empty });
+    assert.deepEqual(empty.keys(), full.keys());
   }));
+
+const COPIED = { timeMs: 50, historyStartMs: 10, historyMs: 40, erasures: 1, retentionMs: 99 };
+const OTHER_FIRST_POINT = pointKey({ generation: 1, sequence: 1 }, ORDERS.topicId);
+const BEFORE_RESTORE = { key: OTHER_FIRST_POINT, retentionMs: 99, events: [{ reason: "restore" }] };
+
+for (const [name, changes] of Object.entries({
+  "has begun a new history": { historyStartMs: 60 },
+  "was written by a version without a history": { historyMs: 0, retentionMs: -1 },
+  "lacks an erasure": { erasures: 0 },
+  "has used the numbers of points again": { timeMs: 60, earlier: [{ key: OTHER_FIRST_POINT }] },
+  "had lost the copied point before a restore": { generation: 2, earlier: [BEFORE_RESTORE] },
+})) {
+  test(`a source that ${name} does not replace the copy`, () =>
+    SmallBackup.run(async (from, to) => {
+      await from.rewritePoints(COPIED);
+      await copyBackup({ from, to });
+      const before = to.keys();
+      await from.expire(2);
+      await from.rewritePoints(COPIED);
+      await copyBackup({ from, to, isDryRun: true });
+      await from.rewritePoints(changes);
+      await from.store.put(OTHER_FIRST_POINT, await from.store.get(from.kept[0]!));
+      await assert.rejects(
+        copyBackup({ from, to, prunes: true, skipsDamaged: true }),
+        /does not continue/,
+      );
+      assert.deepEqual(to.keys(), before);
+    }));
+}
 
 test("a repair puts back what the copy has, and reports the rest", () =>
   SmallBackup.run(async (to, from) => {

@@ -93,7 +93,7 @@ export async function copyItem(
   }
 }
 
-async function copyData(
+export async function copyData(
   options: CopyOptions,
   counts: CopyCounts,
 ): Promise<Pass & Pick<CopyOutcome, "unusedKeys">> {
@@ -108,7 +108,9 @@ async function copyData(
     if (item.problem !== undefined || item.id.startsWith(POINTS_PREFIX)) continue;
     const problem = source.findProblem(item);
     const isInTarget = target.findProblem(item) === undefined;
-    if (problem !== undefined) item.problem = isInTarget ? undefined : problem;
+    // The copy may have the last intact version, so the operator must hear of the loss before it expires.
+    if (problem !== undefined)
+      item.problem = isInTarget && options.skipsDamaged === true ? undefined : problem;
     else if (!isInTarget) wanted.push(item);
   }
   let done = 0;

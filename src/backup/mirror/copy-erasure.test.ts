@@ -29,14 +29,15 @@ for (const state of ["older", "missing", "damaged"]) {
       if (state === "missing") await from.remove(".pack");
       if (state === "damaged") await from.change(".pack", 0, flipBit(0));
       to.calls.hold("put", { name: ".pack" }).fail();
-      await assert.rejects(copyBackup({ from, to }), { kind: "unavailable" });
-      const { isErasurePending } = await copyBackup({ from, to });
+      const options = { from, to, skipsDamaged: state === "missing" };
+      await assert.rejects(copyBackup(options), { kind: "unavailable" });
+      const { isErasurePending } = await copyBackup(options);
       assert.deepEqual(
         [isErasurePending, await hasSecret(to), await to.damagedPoints()],
         [false, false, []],
       );
       to.calls.hold("get", { name: ".pack" }).fail();
-      await assert.doesNotReject(copyBackup({ from, to }));
+      await assert.doesNotReject(copyBackup(options));
     }));
 }
 

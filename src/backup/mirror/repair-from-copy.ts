@@ -1,13 +1,17 @@
 import { MoldauError } from "../../core/errors.ts";
 import { repeatErasure } from "../erasure/repeated-erasure.ts";
-import { POINTS_PREFIX } from "../format/keys.ts";
+import { listClaims } from "../format/claims.ts";
+import { claimKey, POINTS_PREFIX } from "../format/keys.ts";
+import { listPointKeys } from "../format/points.ts";
 import { listHistory } from "../history/history.ts";
 import { copyTimeline } from "../timeline/timeline-objects.ts";
+import { listHolds } from "../history/holds.ts";
+import { putHoldBack } from "../points/lost-holds.ts";
 import { countErasures } from "../verification/inventory.ts";
 import { ItemListing } from "../verification/item-listing.ts";
-import { itemKeys, transferItems, type Item } from "../verification/item.ts";
+import { itemKeys, transferItems, type BucketAccess, type Item } from "../verification/item.ts";
 import { requirePoints, verifyBackup } from "../verification/verify.ts";
-import { copyItem, type CopyOptions, type CopyOutcome } from "./backup-copy.ts";
+import { copyData, copyItem, type CopyOptions, type CopyOutcome } from "./backup-copy.ts";
 import { copyRefused } from "./copy-target.ts";
 
 /**
@@ -16,15 +20,70 @@ import { copyRefused } from "./copy-target.ts";
  */
 export async function repairFromCopy(options: CopyOptions): Promise<CopyOutcome> {
   const { from, to } = options;
-  for (const { store } of [from, to]) await requirePoints(store);
+  await requirePoints(from.store);
+  if ((await listPointKeys(to.store)).length === 0) return refillBucket(options);
   if ((await countErasures(from)) < (await countErasures(to)))
     throw copyRefused(
       `${from.store.url} may have records that were erased from ${to.store.url}`,
       "First update the copy: swap the two places, and use --skip-damaged instead of --repair.",
     );
+  const outcome = await erasingAgain(to, (written) => putBack(options, written));
+  if (options.isDryRun !== true) await putEarlierClaimsBack(options);
+  return outcome;
+}
+
+/** A cluster writes only its own claim again, but the next copy also looks for those before a restore. */
+async function putEarlierClaimsBack({ from, to }: CopyOptions): Promise<void> {
+  const present = new Set((await listClaims(to.store)).map(claimKey));
+  const copied = (await listClaims(from.store)).map(claimKey).sort();
+  const shared = copied.findLastIndex((key) => present.has(key));
+  for (const key of copied.slice(0, shared + 1))
+    if (!present.has(key)) await to.store.put(key, await from.store.get(key));
+}
+
+/** Copies the whole backup into a bucket without points. Its cluster continues from there. */
+async function refillBucket(options: CopyOptions): Promise<CopyOutcome> {
+  const { from, to } = options;
+  const claims = await listClaims(from.store);
+  const owners = new Set(claims.map(({ ownerId }) => ownerId));
+  if ((await listClaims(to.store)).some(({ ownerId }) => !owners.has(ownerId)))
+    throw copyRefused(
+      `${to.store.url} belongs to another cluster than ${from.store.url}`,
+      "Check the two addresses.",
+    );
+  const counts = { copiedObjects: 0, copiedBytes: 0 };
+  const pass = await copyData(options, counts);
+  const outcome = { ...pass, ...counts, unusedKeys: [], isPruned: false };
+  if (options.isDryRun === true) return outcome;
+  await copyTimeline({ from: from.store, to: to.store }, "repair");
+  // A running cluster has made a point meanwhile, which says what it keeps and what it has erased.
+  if ((await listPointKeys(to.store)).length > 0) {
+    const { items, erasures } = pass.inventory;
+    const rest = await erasingAgain(to, (written) => {
+      for (const item of items.values())
+        if (item.kind !== "description") written.set(item, erasures);
+      return repairFromCopy(options);
+    });
+    return {
+      ...rest,
+      copiedObjects: rest.copiedObjects + counts.copiedObjects,
+      copiedBytes: rest.copiedBytes + counts.copiedBytes,
+    };
+  }
+  for (const hold of await listHolds(from.store)) await putHoldBack(to.store, hold);
+  // The newest point comes first. It names the others, so a second run completes an interrupted one.
+  for (const key of [...pass.inventory.points.keys(), ...claims.map(claimKey).sort().reverse()])
+    await to.store.put(key, await from.store.get(key));
+  return outcome;
+}
+
+async function erasingAgain(
+  to: BucketAccess,
+  repair: (written: Map<Item, number>) => Promise<CopyOutcome>,
+): Promise<CopyOutcome> {
   const written = new Map<Item, number>();
   try {
-    return await putBack(options, written);
+    return await repair(written);
   } finally {
     await repeatErasure(to, written, to.signal).catch((cause: unknown) => {
       if (!(cause instanceof MoldauError)) throw cause;
@@ -44,6 +103,10 @@ async function putBack(options: CopyOptions, written: Map<Item, number>): Promis
   const isOffered = ({ id }: Item): boolean => !id.startsWith(POINTS_PREFIX) || offered.has(id);
   const counts = { copiedObjects: 0, copiedBytes: 0, unusedKeys: [], isPruned: false };
   if (!isDryRun) await copyTimeline({ from: from.store, to: to.store }, "repair");
+  const holds = Map.groupBy(
+    isDryRun ? [] : await listHolds(from.store),
+    ({ pointKey }) => pointKey,
+  );
   const tried = new Set<string>();
   // Loop, because a restored point or part may refer to further lost objects.
   for (;;) {
@@ -56,6 +119,7 @@ async function putBack(options: CopyOptions, written: Map<Item, number>): Promis
       tried.add(item.id);
       await pass.inventory.checkNothingErased();
       if (!isDryRun && item.kind !== "description") written.set(item, pass.inventory.erasures);
+      for (const hold of holds.get(item.id) ?? []) await putHoldBack(to.store, hold);
       if (!isDryRun) await copyItem(options, item, true);
       counts.copiedObjects += itemKeys(item).length;
       counts.copiedBytes += source.get(item)!.sizeBytes;

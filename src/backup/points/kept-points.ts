@@ -5,9 +5,12 @@ import type { PartEntry, RecoveryPoint } from "../format/schemas.ts";
 
 export type ReadContext = Pick<TaskContext, "store" | "clock">;
 
-export interface StoredPoint {
+export interface KeyedPoint {
   readonly key: string;
   readonly point: RecoveryPoint;
+}
+
+export interface StoredPoint extends KeyedPoint {
   readonly parts: readonly PartEntry[];
 }
 
@@ -24,14 +27,14 @@ export async function findNewestPoint(
   context: ReadContext,
   known: StoredPoint | undefined,
   signal?: AbortSignal,
-): Promise<PointListing> {
+): Promise<PointListing & { readonly keys: readonly string[] }> {
   const keys = await listPointKeys(context.store, { signal });
   for (const key of keys) {
     const newest =
       key === known?.key ? known : await readStoredPoint(context, key, { signal, known });
-    if (newest !== undefined) return { lastKey: keys[0], newest };
+    if (newest !== undefined) return { keys, lastKey: keys[0], newest };
   }
-  return { lastKey: keys[0], newest: undefined };
+  return { keys, lastKey: keys[0], newest: undefined };
 }
 
 /** Returns `undefined` if the point or its contents are missing or damaged. */
@@ -53,7 +56,7 @@ export async function readStoredPoint(
 }
 
 /** The key of the newest point, followed by the keys of the points that it keeps. */
-export function keptKeys({ key, point }: StoredPoint): string[] {
+export function keptKeys({ key, point }: KeyedPoint): string[] {
   return [key, ...point.earlier.map((entry) => entry.key)];
 }
 

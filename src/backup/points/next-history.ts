@@ -5,14 +5,22 @@ import { unlessLost } from "../format/framing.ts";
 import type { ClaimName } from "../format/keys.ts";
 import { readMetadata, readPoint, topicNames } from "../format/points.ts";
 import type { RecoveryPoint } from "../format/schemas.ts";
-import { eventsBetween, Reason, type TopicChange } from "../history/events.ts";
+import {
+  eventsBetween,
+  mergeEvents,
+  newEvent,
+  Reason,
+  type TopicChange,
+} from "../history/events.ts";
 import { isInForce, type Hold } from "../history/holds.ts";
 import { earlierPoints, nextHistoryMs, type PreviousPoint } from "../history/retention.ts";
-import type { StoredPoint } from "./kept-points.ts";
+import type { KeyedPoint, StoredPoint } from "./kept-points.ts";
 
 /** The coordinator's inputs for the history of a point. */
 export interface HistoryPlan {
   readonly claim: ClaimName;
+  /** Set if the bucket has lost the end of its history: the point that the next one follows instead. */
+  readonly joined?: KeyedPoint | undefined;
   readonly periodMs: number;
   readonly retentionMs: number;
   /** The command that asked for the point. */
@@ -38,19 +46,35 @@ export async function nextHistory(
   newest: StoredPoint | undefined,
   next: NextPoint,
   call: CallOptions,
-): Promise<Pick<RecoveryPoint, "earlier" | "historyMs" | "retentionMs" | "erasures">> {
-  const { claim, retentionMs, holds, forgottenKeys } = next;
-  if (newest === undefined) return { earlier: [], historyMs: 0, retentionMs, erasures: 0 };
-  const { key, point } = newest;
+): Promise<
+  Pick<
+    RecoveryPoint,
+    "earlier" | "historyMs" | "retentionMs" | "erasures" | "historyStartMs" | "holds"
+  >
+> {
+  const { claim, retentionMs, holds, forgottenKeys, joined } = next;
+  const previous = joined ?? newest;
+  if (previous === undefined)
+    return {
+      earlier: [],
+      holds: [],
+      historyMs: 0,
+      historyStartMs: next.timeMs,
+      retentionMs,
+      erasures: 0,
+    };
+  const { key, point } = previous;
   const { generation } = claim;
   const historyMs = nextHistoryMs(point, next);
-  const changes = [...(await deletedTopics(store, newest, next.image, call)), ...next.changes];
+  const deleted = newest === undefined ? [] : await deletedTopics(store, newest, next.image, call);
+  const changes = [...deleted, ...next.changes];
+  const damage = joined === undefined ? [] : [newEvent(Reason.BACKUP_DAMAGED)];
   const earlier = earlierPoints(
     { ...point, key },
     {
       ...next,
       historyMs,
-      events: eventsBetween(point, { ...next, generation, changes }),
+      events: mergeEvents([...eventsBetween(point, { ...next, generation, changes }), ...damage]),
       origin: point.generation === generation ? undefined : await readOrigin(store, claim, call),
       heldKeys: new Set(
         holds.filter((hold) => isInForce(hold, point.historyMs)).map((hold) => hold.pointKey),
@@ -58,8 +82,11 @@ export async function nextHistory(
       forgottenKeys: new Set(forgottenKeys),
     },
   );
+  const kept = new Set(earlier.map((entry) => entry.key));
   return {
     earlier,
+    holds: holds.filter((hold) => kept.has(hold.pointKey) && isInForce(hold, historyMs)),
+    historyStartMs: point.historyStartMs,
     historyMs,
     retentionMs,
     erasures: point.erasures + (forgottenKeys === undefined ? 0 : 1),

@@ -35,7 +35,7 @@ export interface ClusterCut {
   readonly changes: readonly TopicChange[];
 }
 
-export interface PointPlan extends PointNumber, Pick<HistoryPlan, "claim"> {
+export interface PointPlan extends PointNumber, Pick<HistoryPlan, "claim" | "joined"> {
   readonly clusterId: string;
   readonly logDefaults: LogDefaults;
   readonly protection?: Protection | undefined;

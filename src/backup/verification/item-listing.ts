@@ -15,12 +15,12 @@ export class ItemListing {
 
   /** `onOther` gets the objects that belong to none of the items. */
   static async read(
-    { store, signal }: BucketAccess,
+    { store, signal, prefix = "" }: BucketAccess & { readonly prefix?: string },
     items: ReadonlyMap<string, Item>,
     onOther?: (object: ListedObject) => void,
   ): Promise<ItemListing> {
     const listing = new ItemListing();
-    for await (const object of listObjects(store, "", { signal })) {
+    for await (const object of listObjects(store, prefix, { signal })) {
       const item = items.get(parseObjectKey(object.key)?.segment.id ?? object.key);
       if (item === undefined || !listing.#add(item, object)) onOther?.(object);
     }

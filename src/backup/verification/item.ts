@@ -2,7 +2,11 @@ import { MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { CallOptions, ObjectStore } from "../../platform/object-store.ts";
 import { DamagedFileError } from "../../storage/storage-error.ts";
-import type { OffsetRange, SegmentName } from "../../tiering/catalogue/remote-segment.ts";
+import type {
+  OffsetRange,
+  RemoteSegment,
+  SegmentName,
+} from "../../tiering/catalogue/remote-segment.ts";
 import { OBJECT_KINDS, objectKey } from "../../tiering/objects/object-keys.ts";
 import type { PartitionId, RecordCopy } from "../format/schemas.ts";
 
@@ -49,6 +53,11 @@ export interface SegmentItem extends ItemState, SegmentName, OffsetRange {
 /** The unit that is verified, copied and repaired: one object, or the three of a tiered segment. */
 export type Item = DescriptionItem | DataItem;
 export type DataItem = PackItem | SegmentItem;
+
+/** The item for a segment of a catalogue. */
+export function segmentItem(segment: RemoteSegment): SegmentItem {
+  return { ...segment, kind: "segment", points: 0n };
+}
 
 export function itemKeys(item: Item): string[] {
   return item.kind === "segment" ? OBJECT_KINDS.map((kind) => objectKey(item, kind)) : [item.id];

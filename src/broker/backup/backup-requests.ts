@@ -72,6 +72,7 @@ export class BackupRequests {
       case BackupAction.RESTORE_GROUP:
         return { group: await this.#restores.restoreGroup(request, signal) };
       case BackupAction.FORGET:
+      case BackupAction.FORGET_DAMAGED:
         return this.#erasure.run(request, signal);
       default:
         throw new MoldauError(`this broker does not know the backup action ${request.action}`, {

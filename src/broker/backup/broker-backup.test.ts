@@ -18,7 +18,7 @@ const FEATURES = [...recordsOfImage(Machine.withBrokers(0).image)];
 /** The backup of a single broker, which makes a point every 4 s. Its log has one record. */
 function arrange(scene: RestoreScene) {
   const { context } = scene;
-  const { log } = emptyLog(scene.bucket);
+  const { log, disk } = emptyLog(scene.bucket);
   appendRecords(log, [0]);
   log.advanceHighWatermark(1);
   const creation: { failure?: string | undefined } = {};
@@ -36,6 +36,7 @@ function arrange(scene: RestoreScene) {
   };
   const backup = new BrokerBackup({
     ...context,
+    disk,
     tiering,
     claim: { check: () => ({ generation: 1, ownerId: ID }) },
     topicCreator: { ensure, failureOf: () => creation.failure },

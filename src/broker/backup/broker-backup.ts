@@ -1,9 +1,11 @@
 import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
+import { KnownPoint } from "../../backup/points/known-point.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import type { RestoreReport } from "../../protocol/topic-restore.ts";
+import { storageSettingsOf } from "../../storage/storage-settings.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { apiCall } from "../../wire/api-call.ts";
@@ -83,6 +85,7 @@ export class BrokerBackup {
   readonly #group: TaskGroup;
   readonly #tasks: RepeatedTask[] = [];
   #removal: RepeatedTask | undefined;
+  #verification: RepeatedTask | undefined;
   #lastPoint: LastPoint | undefined;
 
   constructor(options: BrokerBackupOptions) {
@@ -108,6 +111,10 @@ export class BrokerBackup {
     this.replicaHistory = new ReplicaHistory(context);
     this.#maker = new PointMaker(context, {
       claim: options.claim,
+      known: new KnownPoint(options.disk, storageSettingsOf(options.config).metadataLogDir),
+      onListing: (state) => {
+        if (this.#selfCheck.noteHistory(state)) this.#verification?.wake();
+      },
       send: this.#send,
       isBusy: () => this.steps.isBusy,
       damagedKeys: () => this.#selfCheck.damagedKeys,
@@ -120,7 +127,11 @@ export class BrokerBackup {
       requestTimeoutMs: REQUEST_MS_MAX,
     });
     this.#group = new TaskGroup(options, "the backup");
-    this.steps = new StepServer(context, () => (this.#maker.newest?.point.retentionMs ?? 0) > 0);
+    this.steps = new StepServer(
+      context,
+      () => (this.#maker.newest?.point.retentionMs ?? 0) > 0,
+      (request) => this.#maker.isNumberTaken(request),
+    );
     this.restores = new TopicRestores({ ...options, ...context, peers: this.#peers });
     this.requests = new BackupRequests(context, this.#maker, this.restores);
     tiering.policy = {
@@ -146,8 +157,11 @@ export class BrokerBackup {
       this.#group.start(REMOTE_LOG_METADATA_TOPIC, () => this.#activate(), periodMs / 2),
       this.#group.start("the next recovery point", points, periodMs / 4),
       this.#group.start("the wait of compaction", async () => this.replicaHistory.checkWait()),
-      this.#group.start("the verification", (signal) => this.#selfCheck.run(signal)),
     );
+    this.#verification = this.#group.start("the verification", (signal) =>
+      this.#selfCheck.run(signal),
+    );
+    this.#tasks.push(this.#verification);
   }
 
   figures(): BackupFigures {

@@ -38,6 +38,7 @@ export class CoordinatorScene {
       send: (brokerId, request) => this.#send(brokerId, request),
       isBusy: () => this.isBusy,
       onPoint: () => undefined,
+      known: { under: () => undefined, advance: () => Promise.resolve() },
       damagedKeys: () => [],
     });
   }

@@ -2,6 +2,7 @@ import {
   findAffected,
   warnOfErasedCopies,
   type AffectedPoint,
+  type Selection,
 } from "../../backup/erasure/erasure-plan.ts";
 import { selectPoints } from "../../backup/erasure/erasure-rules.ts";
 import { eraseUnusedBytes, packsWithDeleted } from "../../backup/erasure/pack-erasure.ts";
@@ -15,11 +16,12 @@ import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { StoredPoint } from "../../backup/points/kept-points.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { pushAll } from "../../core/lists.ts";
-import type { BackupRequest } from "../../protocol/backup-request.ts";
+import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
 import { isInternalTopic, REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { BackupContext } from "./backup-context.ts";
 import type { PointMaker } from "./point-maker.ts";
 import type { BackupAnswer } from "./running-operations.ts";
+import { findDamagedPoints } from "./verification/damaged-points.ts";
 
 /** Erases whole points, or the history of topics, from the bucket. Each step can be repeated. */
 export class Erasure {
@@ -47,8 +49,7 @@ export class Erasure {
     const context = this.#context;
     const { topics } = request;
     refuseInternal(topics);
-    const points = await describeKeptPoints(context.store, { signal });
-    const isDropped = selectPoints(points, { ...request, nowMs: context.clock.nowMs() });
+    const { points, isDropped } = await this.#select(request, signal);
     const planned = await findAffected(context, { points, isDropped, topics }, signal);
     const segments = new SegmentErasure(context, signal);
     const found = new Set([
@@ -81,7 +82,8 @@ export class Erasure {
       [...planned, ...affected].map((each) => [each.listed.key, each]),
     ).values())
       await segments.note(point);
-    const isGeneral = topics.length + request.points.length === 0;
+    const isGeneral =
+      request.action === BackupAction.FORGET && topics.length + request.points.length === 0;
     const remaining = await this.#erase({ clean, affected, segments, isGeneral }, signal);
     pushAll(remaining, warnOfLiveCopies(context.metadata.image, topics));
     const dropped = affected.filter((point) => point.isDropped).map(({ listed }) => listed.name);
@@ -90,6 +92,20 @@ export class Erasure {
       points: dropped.join(),
     });
     return { points: affected.map(({ listed }) => listed), warnings: remaining };
+  }
+
+  async #select(request: BackupRequest, signal: AbortSignal): Promise<Omit<Selection, "topics">> {
+    const context = this.#context;
+    const damaged =
+      request.action === BackupAction.FORGET_DAMAGED
+        ? new Set(await findDamagedPoints(context, this.#maker, { ...request, signal }))
+        : undefined;
+    const points = await describeKeptPoints(context.store, { signal });
+    if (damaged !== undefined) return { points, isDropped: ({ name }) => damaged.has(name) };
+    return {
+      points,
+      isDropped: selectPoints(points, { ...request, nowMs: context.clock.nowMs() }),
+    };
   }
 
   async #erase(

@@ -214,20 +214,6 @@ for (const [valueBytes, problem] of [
     }));
 }
 
-for (const isOutage of [false, true]) {
-  test(`the first point looks for tiered segments: ${isOutage ? "an outage fails the step" : "a missing one fails its partition"}`, () =>
-    CoordinatorScene.run(async (scene) => {
-      const leader = new LeaderScene(scene, TIERED);
-      leader.request.generation = 1;
-      leader.append();
-      leader.log.tiering.roll();
-      leader.tierFirstRecord();
-      if (!isOutage) return assert.match((await leader.finish()).problem ?? "", /rsm-manifest/);
-      scene.bucket.calls.hold("get", { name: "rsm-manifest" }).fail();
-      await assert.rejects(leader.finish(), { code: "BUCKET_UNAVAILABLE" });
-    }));
-}
-
 for (const problem of [null, "its leader has changed"]) {
   test(`a broker that is elected ${problem === null ? "before" : "after"} it reads the previous point ${problem === null ? "backs up" : "does not back up"} the partition`, () =>
     CoordinatorScene.run(async (scene) => {

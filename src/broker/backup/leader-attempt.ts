@@ -7,7 +7,6 @@ import {
 import type { CopyTarget } from "../../backup/copying/log-copies.ts";
 import { LogCut } from "../../backup/copying/log-cut.ts";
 import { rollBytes } from "../../backup/copying/roll-size.ts";
-import { FIRST_GENERATION } from "../../backup/format/keys.ts";
 import type { PartitionBackup, PartitionTimes } from "../../backup/format/schemas.ts";
 import { Reason } from "../../backup/history/events.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
@@ -16,7 +15,6 @@ import type { CommitHold } from "../../coordinator/transaction/commit-gate.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Log } from "../../storage/log.ts";
 import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
-import { readManifest } from "../../tiering/objects/segment-objects.ts";
 import { checkRunning, sleepInTask } from "../../tiering/tasks/sleep.ts";
 import { totalBytes } from "../../tiering/tasks/untiered-segments.ts";
 import {
@@ -290,10 +288,6 @@ export class LeaderAttempt {
     if (endOffset === undefined) throw new BackupInterruptedError("its leader has changed");
     const { copies, saved, isPartLost } = this.#copies.of(led);
     const { logStartOffset, copyStartOffset, tiered, openTransactions } = cut;
-    // A cluster that was given another bucket has left its tiered segments in the former one.
-    const mayHaveMoved = saved === undefined && this.#next.generation === FIRST_GENERATION;
-    if (mayHaveMoved && tiered[0] !== undefined)
-      await readManifest(this.#context.store, tiered[0], { signal: this.#signal });
     sample.hasLoss =
       this.#reportsRefill(led) || (saved !== undefined && cut.hasLost(saved, endOffset));
     const { clock, periodMs } = this.#context;

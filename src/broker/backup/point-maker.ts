@@ -1,14 +1,17 @@
 import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
 import { unlessLost } from "../../backup/format/framing.ts";
-import { parseNumberedKey } from "../../backup/format/keys.ts";
+import { type PointNumber, parseNumberedKey } from "../../backup/format/keys.ts";
 import { logDefaultsOf } from "../../backup/format/log-defaults.ts";
 import { readPoint } from "../../backup/format/points.ts";
 import { isComplete, type RecoveryPoint } from "../../backup/format/schemas.ts";
 import { logEvents } from "../../backup/history/event-log.ts";
-import { listHolds, releaseHold, type Hold } from "../../backup/history/holds.ts";
+import { holdKey, type Hold } from "../../backup/history/holds.ts";
 import { LOSS_KEPT_DAYS } from "../../backup/history/retention.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
+import { continues, joinHistories } from "../../backup/points/continuity.ts";
 import { findNewestPoint, keptKeys, type StoredPoint } from "../../backup/points/kept-points.ts";
+import type { KnownPoint } from "../../backup/points/known-point.ts";
+import { listAndRepairHolds, removeReleaseMarks } from "../../backup/points/lost-holds.ts";
 import { NeededSegments } from "../../backup/points/needed-segments.ts";
 import { PointRemoval } from "../../backup/points/point-removal.ts";
 import { writePoint, type PointPlan } from "../../backup/points/point-writer.ts";
@@ -21,11 +24,24 @@ import type { CutVerdict } from "./cut-verdict.ts";
 
 /** The backoff between attempts at a point that a client waits for. */
 const RETRY_PAUSES_MS = [100, 300, 1000, 2000, 4000, 8000];
+const POINTS_PER_MARK_REMOVAL = 24;
+
+/** The result of comparing the points in the bucket with those that the cluster has made. */
+export interface HistoryState {
+  readonly newest: StoredPoint | undefined;
+  /** The kept points that the bucket does not list. */
+  readonly lostKeys: readonly string[];
+  /** Whether no point in the bucket names these points yet, so that a verification would overlook them. */
+  readonly isBroken: boolean;
+}
 
 export interface PointMakerOptions {
   /** The objects that the verification has found missing or damaged. */
   readonly damagedKeys: () => readonly string[];
   readonly claim: Pick<BucketClaim, "check">;
+  readonly known: Pick<KnownPoint, "under" | "advance">;
+  /** Called after each listing of the points. */
+  readonly onListing?: (state: HistoryState) => void;
   readonly send: SendStep;
   /** Whether this broker takes part in an attempt. */
   readonly isBusy: () => boolean;
@@ -51,6 +67,8 @@ export class PointMaker {
   readonly #options: PointMakerOptions;
   #newest: StoredPoint | undefined;
   #complete: { readonly key: string; readonly timeMs: number | undefined } | undefined;
+  #known: PointNumber | undefined;
+  #isBroken = false;
   #missingKeys: readonly string[] = [];
   /** Holds whose points are gone. */
   #obsoleteHolds: Hold[] = [];
@@ -73,6 +91,11 @@ export class PointMaker {
     return this.#complete?.timeMs;
   }
 
+  /** Whether the cluster has already made a point with this number, even if the bucket has lost it. */
+  isNumberTaken({ generation, sequence }: PointNumber): boolean {
+    return generation === this.#known?.generation && sequence <= this.#known.sequence;
+  }
+
   /**
    * Lists the bucket and plans the next point. With `"fresh"` it reads the newest point again, so that the
    * next point is not built on a lost one.
@@ -82,6 +105,8 @@ export class PointMaker {
     const claim = await this.#options.claim.check();
     const { generation } = claim;
     const listedAtMs = clock.monotonicMs();
+    // This comes before the listing, which must then show the point or a later one.
+    const known = this.#options.known.under(claim);
     const listing = await findNewestPoint(
       this.#context,
       how === "fresh" ? undefined : this.#newest,
@@ -89,15 +114,31 @@ export class PointMaker {
     );
     const { newest, lastKey } = listing;
     const last = parseNumberedKey(lastKey ?? "");
-    const sequence = last?.generation === generation ? last.sequence : 0;
+    const sequence = Math.max(
+      last?.generation === generation ? last.sequence : 0,
+      known?.point.sequence ?? 0,
+    );
+    const isBroken =
+      known !== undefined && (newest === undefined || !continues(newest.point, known.point));
+    const joined = isBroken ? joinHistories(known, newest) : undefined;
+    this.#known = known?.point;
+    this.#isBroken = isBroken;
+    const listed = new Set(listing.keys);
+    const head = joined ?? newest;
+    const lostKeys = head === undefined ? [] : keptKeys(head).filter((key) => !listed.has(key));
+    this.#options.onListing?.({ newest, lostKeys, isBroken });
     // A listing whose newest point is gone may be out of date.
-    if (newest?.key === lastKey)
+    if (newest?.key === lastKey && !isBroken)
       this.neededSegments.update({ newest, round: sequence, listedAtMs });
     if (newest?.key === lastKey) this.#options.onListing?.(newest?.point, listedAtMs);
     await this.#setNewest(newest, signal);
+    if (newest !== undefined && !isBroken) await this.#options.known.advance(claim, newest);
     // The parts of a point still name the copies of its forgotten topics, which are erased.
     const isBase =
-      newest?.point.generation === generation && newest.point.forgottenTopicIds.length === 0;
+      newest?.point.generation === generation &&
+      newest.point.forgottenTopicIds.length === 0 &&
+      (!isBroken ||
+        (keptKeys(known).includes(newest.key) && newest.point.erasures === known.point.erasures));
     return {
       claim,
       generation,
@@ -106,6 +147,7 @@ export class PointMaker {
       logDefaults: logDefaultsOf(this.#context.config),
       protection: this.#context.protection?.(),
       listing,
+      joined,
       previous: isBase ? newest : undefined,
       missingKeys: [...this.#missingKeys, ...this.#options.damagedKeys()],
     };
@@ -140,13 +182,15 @@ export class PointMaker {
   async removeOld(signal: AbortSignal): Promise<void> {
     const { logger, store, policy } = this.#context;
     const newest = this.#newest;
-    if (newest === undefined) return;
+    if (newest === undefined || this.#isBroken) return;
     this.#missingKeys = await this.removal.runIfDue(newest, signal);
     await this.timeline.removeIfDue(newest.point, signal);
     for (const hold of this.#obsoleteHolds.splice(0)) {
       await policy.checkWritable();
-      await releaseHold(store, hold, { signal });
+      await store.delete(holdKey(hold), { signal });
     }
+    if (newest.point.sequence % POINTS_PER_MARK_REMOVAL === 0)
+      await removeReleaseMarks(this.#context, newest, { signal });
     if (this.#missingKeys.length === 0 || newest.key !== this.#newest?.key) return;
     logger.warn(
       `${store.url} has lost ${summarizeList(this.#missingKeys)}, so the next recovery point copies their content again`,
@@ -164,13 +208,14 @@ export class PointMaker {
     requestedFor,
     forgottenKeys,
   }: PointOptions): Promise<StoredPoint> {
-    const { store, periodMs, retentionMs } = this.#context;
+    const { periodMs, retentionMs } = this.#context;
     const { send, onPoint } = this.#options;
     const fresh = await this.plan("fresh", signal);
     const plan = { ...fresh, missingKeys: [...fresh.missingKeys, ...avoidedPacks] };
     return new CutCoordinator(this.#context, { plan, allowsStale, send, signal }).run(
       async (cut) => {
-        const holds = await listHolds(store, { signal });
+        const last = plan.joined ?? plan.listing.newest;
+        const holds = await listAndRepairHolds(this.#context, last, { signal });
         const compactedRetentionMs = cut.hasCompacted ? this.#context.compactedRetentionMs : 0;
         const history = {
           compactedRetentionMs,
@@ -184,6 +229,8 @@ export class PointMaker {
         const kept = new Set(keptKeys(stored));
         this.#obsoleteHolds = holds.filter(({ pointKey }) => !kept.has(pointKey));
         await this.#setNewest(stored, signal);
+        await this.#options.known.advance(plan.claim, stored);
+        this.#warnOfUndoneErasure(plan);
         this.#log(stored, cut, plan.previous);
         logEvents(this.#context.logger, stored.point);
         await this.timeline.add(stored.point, cut, signal).catch((error: unknown) => {
@@ -195,6 +242,18 @@ export class PointMaker {
         });
         onPoint();
         return stored;
+      },
+    );
+  }
+
+  #warnOfUndoneErasure({ joined, listing }: PointPlan): void {
+    const { logger, store } = this.#context;
+    if ((joined?.point.erasures ?? 0) <= (listing.newest?.point.erasures ?? Infinity)) return;
+    logger.warn(
+      `${store.url} went back to a state before an erasure, so it may have erased records again`,
+      {
+        code: "BACKUP_DAMAGED",
+        remedy: 'Repeat your "moldau backup forget" commands.',
       },
     );
   }

@@ -32,6 +32,7 @@ export class RequestScene {
       send: async () => emptyStepResult(StepStatus.DONE),
       isBusy: () => false,
       onPoint: () => undefined,
+      known: { under: () => undefined, advance: () => Promise.resolve() },
       damagedKeys: () => [],
     });
     this.requests = new BackupRequests({ ...this.#context, logger }, maker, {} as TopicRestores);

@@ -31,11 +31,17 @@ export class StepServer {
   readonly copies: LeaderCopies;
   readonly #context: BackupContext;
   readonly #hasHistory: () => boolean;
+  readonly #isNumberTaken: (request: StepRequest) => boolean;
   #session: Session | undefined;
   #lastAttempt: StepRequest | undefined;
   #isClosed = false;
 
-  constructor(context: BackupContext, hasHistory: () => boolean) {
+  constructor(
+    context: BackupContext,
+    hasHistory: () => boolean,
+    isNumberTaken: (request: StepRequest) => boolean = () => false,
+  ) {
+    this.#isNumberTaken = isNumberTaken;
     this.#hasHistory = hasHistory;
     this.#context = context;
     this.copies = new LeaderCopies(context);
@@ -65,6 +71,8 @@ export class StepServer {
         );
       if (session !== undefined && session.first.coordinatorId !== coordinatorId)
         return emptyStepResult(StepStatus.BUSY);
+      // That coordinator knows less of the history than this broker, which takes over.
+      if (this.#isNumberTaken(request)) return emptyStepResult(StepStatus.BUSY);
       session = this.#begin(request);
     }
     session.expiry?.cancel();

@@ -1,3 +1,4 @@
+import { BucketEmptiedError } from "../../backup/claim/claim-errors.ts";
 import { PassiveGuard } from "../../backup/points/passive-guard.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { TieringConfig } from "../../config/tiering/tiering-config.ts";
@@ -18,6 +19,7 @@ import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { TaskPool } from "../../tiering/tasks/task-pool.ts";
 import { TopicDeletion } from "../../tiering/tasks/topic-deletion.ts";
+import { LostSegments } from "../backup/verification/lost-segments.ts";
 import { BucketRepair } from "../local-repair/bucket-repair.ts";
 import { isInternalTopic, REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
@@ -25,6 +27,7 @@ import type { TieredSegment, TieredSegments } from "../replication/tiered-start.
 import { BucketOwnership, type BucketOwnershipOptions } from "./bucket-ownership.ts";
 import { MetadataTopic, type MetadataTopicOptions } from "./metadata-topic/metadata-topic.ts";
 import { reportBucket, type BackupState } from "./report-bucket.ts";
+import { SegmentSurvey } from "./segment-survey.ts";
 import { TieredReplica, type RecordDeletion } from "./tiered-replica.ts";
 import type { PartitionFigures, TieringFigures } from "./tiering-figures.ts";
 
@@ -62,6 +65,10 @@ export class BrokerTiering implements TieredSegments {
   };
   /** Listeners that are called when a catalogue has loaded, and whenever it changes. */
   readonly catalogueListeners = new Set<(catalogue: SegmentCatalogue) => void>();
+  /** The segments that the bucket lacked at the last verification or survey. */
+  lostSegments = new LostSegments([]);
+  /** Called when local retention finds that the bucket lacks a segment. */
+  onLostSegment = (): void => this.#survey?.wake();
   readonly #options: BrokerTieringOptions;
   readonly #topic: MetadataTopic;
   readonly #tasks: Readonly<Record<"copy" | "deletion" | "metadata", TaskGroup>>;
@@ -74,6 +81,7 @@ export class BrokerTiering implements TieredSegments {
   readonly #pointGuard: PassiveGuard;
   readonly #deletedTopics: TopicDeletion;
   #topicDeletion: RepeatedTask | undefined;
+  #survey: RepeatedTask | undefined;
   #retainedFrom: (partition: Partition) => number = () => Infinity;
   #isClosed = false;
 
@@ -179,6 +187,18 @@ export class BrokerTiering implements TieredSegments {
     }
   }
 
+  /** The losses of the bucket that this broker cannot repair. */
+  losses(): BucketReport["losses"] {
+    const unreadable = [...this.#replicas.values()].flatMap(({ partition: replica, isWriter }) => {
+      const range = isWriter ? this.lostSegments.unreadable(replica) : undefined;
+      return range === undefined
+        ? []
+        : { ...range, topic: replica.topic, partition: replica.partition };
+    });
+    const isEmptied = this.ownership?.refusals().claim.failure instanceof BucketEmptiedError;
+    return { isEmptied, unreadable };
+  }
+
   report(backup: BackupState | undefined): BucketReport {
     const { copy, deletion, metadata } = this.#tasks;
     return reportBucket({
@@ -192,6 +212,7 @@ export class BrokerTiering implements TieredSegments {
       },
       partitions: this.partitionFigures(),
       backup,
+      losses: this.losses(),
       claimGeneration: this.ownership?.claim.generation,
       isReadOnly: this.settings.isReadOnly,
       nowMs: this.#options.clock.nowMs(),
@@ -213,6 +234,7 @@ export class BrokerTiering implements TieredSegments {
       if (changed.has(partition.topic)) this.update(partition);
     }
     if (this.settings.isReadOnly) return;
+    if (!this.settings.backup.isEnabled) this.#survey ??= this.#startSurvey();
     for (const { id } of delta.deletedTopics.values()) this.#deletedTopics.sawDeletion(id);
     this.#topicDeletion ??= this.#tasks.deletion.start("deleted topics", (signal) =>
       this.#deletedTopics.run(signal),
@@ -244,6 +266,7 @@ export class BrokerTiering implements TieredSegments {
         metadataTasks,
         isWriter,
         retainedFrom: (own) => this.#retainedFrom(own),
+        onLostSegment: () => this.onLostSegment(),
         before: replica,
       });
       this.#replicas.set(key, replica);
@@ -267,10 +290,20 @@ export class BrokerTiering implements TieredSegments {
     this.#isClosed = true;
     for (const replica of this.#replicas.values()) replica.stop();
     this.#topicDeletion?.stop();
+    this.#survey?.stop();
     this.ownership?.close();
     this.#topic.close();
     this.reader.close();
     this.store.close();
+  }
+
+  #startSurvey(): RepeatedTask {
+    const { metadata, replicas } = this.#options;
+    const survey = new SegmentSurvey({ ...this.context, metadata, replicas }, (lost) => {
+      this.lostSegments = new LostSegments(lost);
+      this.retainLocally((replica) => this.lostSegments.retainedFrom(replica));
+    });
+    return this.#tasks.copy.start("the search for lost segments", (signal) => survey.run(signal));
   }
 
   #makeContext(): TaskContext {

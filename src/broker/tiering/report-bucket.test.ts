@@ -13,6 +13,7 @@ test("a broker without tiered partitions or a backup reports neutral values", ()
     hasBucket: true,
     isReadOnly: false,
     claimGeneration: 0,
+    losses: { isEmptied: false, unreadable: [] },
     failures: [],
     loadingPartitions: 0,
     tieredBytes: 0,

@@ -33,6 +33,7 @@ interface BucketState {
   readonly backup: BackupState | undefined;
   readonly isReadOnly: boolean;
   readonly claimGeneration?: number | undefined;
+  readonly losses?: BucketReport["losses"];
   readonly nowMs: number;
 }
 
@@ -54,6 +55,7 @@ export function reportBucket(state: BucketState): BucketReport {
     completePointAgeMs: pointMs === undefined ? -1 : Math.max(0, Math.round(nowMs - pointMs)),
     stalePartitions: backup?.stalePartitions ?? 0,
     verification: backup?.verification ?? NOT_VERIFIED,
+    losses: state.losses ?? { isEmptied: false, unreadable: [] },
     restore: backup?.restore ?? {
       isSupported: false,
       noted: [],

@@ -14,6 +14,7 @@ import type { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { totalBytes, untieredSegments } from "../../tiering/tasks/untiered-segments.ts";
 import { within } from "../backup/within.ts";
 import type { Partition } from "../partition/partition.ts";
+import { CopyCheck } from "./copy-check.ts";
 import type { PartitionFigures, RemoteFigures } from "./tiering-figures.ts";
 
 /** DeleteRecords succeeds after this time, even if the catalogue cannot be written. */
@@ -35,6 +36,7 @@ export interface TieredReplicaOptions {
   readonly isWriter: boolean;
   /** The offset from which the local segments must stay although they are tiered. */
   readonly retainedFrom: (partition: Partition) => number;
+  readonly onLostSegment?: () => void;
   /** The same replica in its former role. */
   readonly before: TieredReplica | undefined;
 }
@@ -47,6 +49,10 @@ export class TieredReplica {
   readonly #context: TaskContext;
   readonly #retainedFrom: TieredReplicaOptions["retainedFrom"];
   readonly #copyTask: RepeatedTask;
+  readonly #copyCheck: CopyCheck;
+  /** It starts when local retention first wants to delete a segment. */
+  #checkTask: RepeatedTask | undefined;
+  #isStopped = false;
   readonly #copier: SegmentCopier | undefined;
   readonly #expiryTask: RepeatedTask | undefined;
   readonly #expiry: SegmentExpiry | undefined;
@@ -77,6 +83,17 @@ export class TieredReplica {
       this.#updateHighestOffset();
       return (await this.#copier?.copyNext(signal)) === true ? 0 : context.intervalMs;
     });
+    const checkCopies = async (signal: AbortSignal): Promise<number> => {
+      if ((await this.#copyCheck.run(signal)) && !signal.aborted) this.#updateHighestOffset();
+      return context.intervalMs;
+    };
+    this.#copyCheck = new CopyCheck(context, partition, {
+      onWanted: () => {
+        if (!this.#isStopped)
+          (this.#checkTask ??= options.copyTasks.start(name, checkCopies)).wake();
+      },
+      onLoss: () => options.onLostSegment?.(),
+    });
     if (!isWriter) return;
     const copier = new SegmentCopier(context, partition);
     const expiry = new SegmentExpiry(context, partition, copier);
@@ -95,6 +112,7 @@ export class TieredReplica {
 
   /** Called when the replica's settings or cluster state have changed, or its log was replaced. */
   update(): void {
+    this.partition.log.tiering.confirmedBelow = this.#copyCheck.confirmedBelow;
     this.partition.log.tiering.onRoll = () => this.#copyTask.wake();
     this.catalogueChanged();
     this.#expiryTask?.wake();
@@ -127,7 +145,9 @@ export class TieredReplica {
     for (const resolve of this.#deletions.keys()) resolve();
     this.partition.log.tiering.onRoll = undefined;
     this.#unsubscribe?.();
+    this.#isStopped = true;
     this.#copyTask.stop();
+    this.#checkTask?.stop();
     this.#expiryTask?.stop();
     this.#repairTask?.stop();
   }

@@ -33,6 +33,8 @@ export class LogTiering {
   onRoll: (() => void) | undefined;
   /** Local retention keeps the records from here on, because the object store may have lost them. */
   retainedFrom = Infinity;
+  /** Local retention wants to delete the records below an offset. Returns the offset below which their copies were just seen. */
+  confirmedBelow = (offset: number): number => offset;
   readonly #environment: LogEnvironment;
   readonly #log: TieredLog;
   readonly #parts: TieringParts;

@@ -13,8 +13,12 @@ export function partitionPrefix({ topic, topicId, partition }: TopicIdPartition)
 }
 
 export function objectKey(segment: SegmentName, kind: ObjectKind): string {
+  return `${segmentPrefix(segment)}.${kind}`;
+}
+
+export function segmentPrefix(segment: SegmentName): string {
   const offset = String(segment.startOffset).padStart(OFFSET_DIGITS, "0");
-  return `${partitionPrefix(segment)}${offset}-${segment.id}.${kind}`;
+  return `${partitionPrefix(segment)}${offset}-${segment.id}`;
 }
 
 /** Parses the key of a segment's object. Returns `undefined` for any other key. */

@@ -40,15 +40,6 @@ test("the lost part of a partition without a leader does not spoil the backup of
     await backup.assertEqualsLog();
   }));
 
-test("after the bucket was emptied, points that need its tiered segments are not complete", () =>
-  withBackup({}, async (tiered, backup) => {
-    await tiered.writeSegments(1);
-    await tiered.offloaded();
-    await backup.next(2);
-    for (const key of backup.keys("")) await backup.store.delete(key);
-    assert.equal(isComplete(await backup.next(2)), false);
-  }));
-
 test("a cluster that starts from an old copy of its disk keeps the point with the later topics", () =>
   withBackup({}, async (tiered, backup) => {
     const { disk } = tiered.cluster.world.host("node-1");

@@ -21,7 +21,7 @@ test("a broker keeps lost and damaged records across a restart, until it has upl
     await untilHealth(
       tiered,
       "backup",
-      /^warning: the backup is damaged.*2 objects: orders-.*indexes is missing.*suspended for orders-0 on broker 1\./,
+      /^failed: the backup is damaged.*2 objects: orders-.*indexes is missing.*suspended for orders-0 on broker 1\./,
     );
     assert.equal(tiered.leader().log.localStartOffset, 0);
     tiered.bucket.heal();

@@ -5,29 +5,36 @@ import type { Inventory } from "../../../backup/verification/inventory.ts";
 import type { Item } from "../../../backup/verification/item.ts";
 import { DamagedFileError } from "../../../storage/storage-error.ts";
 import { PinRevokedError } from "../../../storage/tiered/pinned-segment.ts";
+import type { TaskContext } from "../../../tiering/tasks/task-context.ts";
 import type { Partition } from "../../partition/partition.ts";
 import type { BackupContext } from "../backup-context.ts";
+import type { RepairTurns } from "./repair-turns.ts";
+
+export type RepairingBroker = TaskContext & Pick<BackupContext, "metadata" | "replicas">;
 
 interface Repair {
   readonly item: Item;
-  readonly inventory: Inventory;
+  /** Without turns, only the leader uploads a segment. */
+  readonly turns?: RepairTurns;
+  /** The inventory to which a pack belongs. */
+  readonly inventory?: Inventory;
   /** Called before the upload, because an upload that fails may still be stored. */
-  readonly onUpload: () => void;
+  readonly onUpload?: () => void;
 }
 
 /** Uploads an item again from this broker's replicas. Returns false if they do not have it. */
 export async function repairItem(
-  context: BackupContext,
-  { item, inventory, onUpload }: Repair,
+  context: RepairingBroker,
+  { item, inventory, onUpload, turns }: Repair,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { store, chunkBytes, quota, policy, journal, logger } = context;
   const beforeUpload = async (sizeBytes: number): Promise<void> => {
     await quota.take(sizeBytes, signal);
     // A pack is shared by topics, so its repair could bring back the records of an erased one.
-    if (item.kind === "pack") await inventory.checkNothingErased();
+    if (item.kind === "pack") await inventory?.checkNothingErased();
     await policy.checkWritable();
-    onUpload();
+    onUpload?.();
   };
   const repair = { store, chunkBytes, signal, beforeUpload };
   try {
@@ -35,8 +42,8 @@ export async function repairItem(
     if (item.kind === "pack")
       return await rebuildPack(repair, item, (id) => findReplica(context, id)?.log);
     const replica = findReplica(context, item);
-    // The indexes of replicas differ, so only the leader may write the segment.
-    if (replica?.isLeader !== true) return false;
+    if (replica === undefined) return false;
+    if (!replica.isLeader && turns?.isFollowersTurn(replica) !== true) return false;
     const segment = journal
       .catalogueOf(replica)
       ?.segmentsWith(item.startOffset)
@@ -51,7 +58,7 @@ export async function repairItem(
 }
 
 function findReplica(
-  { metadata, replicas }: BackupContext,
+  { metadata, replicas }: RepairingBroker,
   { topicId, partition }: PartitionId,
 ): Partition | undefined {
   const replica = replicas.partitionOf(metadata.image.topicById(topicId)?.name ?? "", partition);

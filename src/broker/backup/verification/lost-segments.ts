@@ -1,8 +1,9 @@
 import type { Item, SegmentItem } from "../../../backup/verification/item.ts";
-import { smallest } from "../../../core/lists.ts";
+import { largest, smallest } from "../../../core/lists.ts";
 import type { Log } from "../../../storage/log.ts";
 import {
   partitionIdKey,
+  type OffsetRange,
   type TopicIdPartition,
 } from "../../../tiering/catalogue/remote-segment.ts";
 
@@ -23,6 +24,19 @@ export class LostSegments {
         damaged.filter((item) => item.kind === "segment"),
         partitionIdKey,
       );
+  }
+
+  /** The offsets of a log from the first to the last lost segment that this replica cannot upload again. */
+  unreadable(replica: LocalReplica): OffsetRange | undefined {
+    const { logStartOffset, localStartOffset } = replica.log;
+    const lost = (this.#byPartition?.get(partitionIdKey(replica)) ?? []).filter(
+      ({ startOffset, endOffset }) => endOffset >= logStartOffset && startOffset < localStartOffset,
+    );
+    if (lost.length === 0) return undefined;
+    return {
+      startOffset: Math.max(logStartOffset, smallest(lost.map(({ startOffset }) => startOffset))),
+      endOffset: largest(lost.map(({ endOffset }) => endOffset)),
+    };
   }
 
   /** The offset from which a replica must keep its local segments, or Infinity. */

@@ -7,6 +7,7 @@ import { addMarks, removeMarks } from "../../../backup/verification/damage-marks
 import type { Item } from "../../../backup/verification/item.ts";
 import {
   affectedPoints,
+  pointNames,
   verifyBackup,
   type Verification,
   type VerifyOptions,
@@ -18,11 +19,15 @@ import { sleepInTask } from "../../../tiering/tasks/sleep.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../../metadata/internal-topics.ts";
 import type { BrokerTiering } from "../../tiering/broker-tiering.ts";
 import type { BackupContext } from "../backup-context.ts";
+import type { HistoryState } from "../point-maker.ts";
 import { repairItem } from "./local-repair.ts";
 import { LostSegments } from "./lost-segments.ts";
+import { RepairTurns } from "./repair-turns.ts";
 import { awaitsOwnPoint, pausePeriods, retryPeriods, RoutineScope } from "./routine-scope.ts";
 
 const EXAMPLE_LENGTH_MAX = 2000;
+/** A point that is under way may not name a segment yet, but the one after it does. */
+const POINTS_AFTER_LOSS = 2;
 
 export interface VerificationFigures extends VerificationReport {
   /** Segments and packs that this broker has uploaded again since its start. */
@@ -48,13 +53,43 @@ export class SelfCheck {
   #verifiedAtMs: number | undefined;
   #repairedObjects = 0;
   #hasNotedVersions = false;
+  readonly #turns: RepairTurns;
+  #history: HistoryState = { newest: undefined, lostKeys: [], isBroken: false };
+  /** Lost points that are reported until a verification of all points has covered them. */
+  #unverifiedKeys: readonly string[] = [];
+  #isFullRoundDue = false;
+  /** How many of the next points start a round, because local retention has missed a segment. */
+  #watchedPoints = 0;
 
   constructor(context: BackupContext, tiering: BrokerTiering) {
     this.#context = context;
     this.#tiering = tiering;
     this.#store = countReads(context.store);
     this.#scope = new RoutineScope(context.random);
+    this.#turns = new RepairTurns(context);
     tiering.retainLocally((replica) => this.#lost.retainedFrom(replica));
+    tiering.onLostSegment = () => (this.#watchedPoints = POINTS_AFTER_LOSS);
+  }
+
+  /** Returns whether a round is due at once, because the bucket has lost or regained objects. */
+  noteHistory(state: HistoryState): boolean {
+    const before = this.#history;
+    this.#history = state;
+    if (state.isBroken) {
+      this.#unverifiedKeys = state.lostKeys;
+      return false;
+    }
+    const isWatched = this.#watchedPoints > 0 && state.newest?.key !== before.newest?.key;
+    if (isWatched) this.#watchedPoints--;
+    const mayBeAccepted =
+      this.#damaged.length > 0 && state.newest?.point.erasures !== before.newest?.point.erasures;
+    const isDue =
+      isWatched ||
+      mayBeAccepted ||
+      before.isBroken ||
+      state.lostKeys.length !== before.lostKeys.length;
+    this.#isFullRoundDue ||= isDue;
+    return isDue;
   }
 
   /** The objects on which the next recovery point must not be built. */
@@ -64,14 +99,17 @@ export class SelfCheck {
 
   /** Returns `undefined` until a recovery point has been verified. */
   figures(): VerificationFigures | undefined {
-    if (this.#verifiedAtMs === undefined) return undefined;
+    const lostKeys = this.#damaged.length === 0 ? this.#unverifiedKeys : [];
+    if (this.#verifiedAtMs === undefined && lostKeys.length === 0) return undefined;
     const { clock, replicas } = this.#context;
     const candidates = this.#damaged.length === 0 ? [] : [...replicas.partitions()];
+    const nowMs = clock.monotonicMs();
+    const problem = lostKeys.length > 0 ? `${lostKeys[0]} is missing` : this.#damaged[0]?.problem;
     return {
-      ageMs: Math.round(clock.monotonicMs() - this.#verifiedAtMs),
-      damagedObjects: this.#damaged.length,
-      damagedPoints: this.#damagedPoints,
-      example: this.#damaged[0]?.problem?.slice(0, EXAMPLE_LENGTH_MAX) ?? "",
+      ageMs: Math.round(nowMs - (this.#verifiedAtMs ?? nowMs)),
+      damagedObjects: this.#damaged.length + lostKeys.length,
+      damagedPoints: [...this.#damagedPoints, ...pointNames(lostKeys)],
+      example: problem?.slice(0, EXAMPLE_LENGTH_MAX) ?? "",
       retainedPartitions: candidates
         .filter((replica) => this.#lost.retainedFrom(replica) < Infinity)
         .map(({ log }) => log.name),
@@ -99,6 +137,7 @@ export class SelfCheck {
     // The bucket of another cluster says nothing about this cluster's segments.
     await policy.checkWritable();
     this.#noteVersions();
+    if (this.#history.isBroken) return periodMs;
     const newest = (await readHistory(this.#store, { signal }).next()).value;
     if (newest !== undefined && awaitsOwnPoint(newest, this.#context.clusterId)) return periodMs;
     await this.#repeatErasure(signal);
@@ -112,7 +151,8 @@ export class SelfCheck {
     if (routine.pointKeys.length === 0) return periodMs;
     const pauseMs = pausePeriods(this.#store.requests) * periodMs;
     const isSuspicious = this.#suspects.size + routine.marks.size > 0;
-    if (isSuspicious) await this.#investigate(routine, signal);
+    if (isSuspicious || this.#isFullRoundDue || this.#unverifiedKeys.length > 0)
+      await this.#investigate(routine, signal);
     else if (isFirst) {
       const history = await this.#verify(signal, { wantsSegments: this.#isOwn });
       if (history.damaged.length > 0) await this.#investigate(history, signal);
@@ -134,13 +174,18 @@ export class SelfCheck {
   /** Verifies all points, repairs what it can, and reads the repaired objects back. */
   async #investigate(earlier: Verification, signal: AbortSignal): Promise<void> {
     const { clock, logger, store, policy } = this.#context;
+    const covered = this.#history.isBroken ? undefined : this.#unverifiedKeys;
+    this.#isFullRoundDue = false;
     let result = await this.#verify(signal, {});
     this.#record(result);
+    if (this.#unverifiedKeys === covered) this.#unverifiedKeys = [];
     const before = this.#repairedObjects;
     const { inventory } = result;
     for await (const item of inSlices(clock, result.damaged)) {
       const onUpload = (): void => void this.#uploaded.set(item, inventory.erasures);
-      if (await repairItem(this.#context, { item, inventory, onUpload }, signal))
+      if (
+        await repairItem(this.#context, { item, inventory, onUpload, turns: this.#turns }, signal)
+      )
         this.#repairedObjects++;
     }
     await this.#repeatErasure(signal);
@@ -189,11 +234,13 @@ export class SelfCheck {
         {
           code: "BACKUP_DAMAGED",
           remedy:
-            "Check that no lifecycle rule and no other program changes objects there. Brokers upload again what they still have; see docs/operate/backup-verification.md#repair.",
+            'Check that no lifecycle rule and no other program changes objects there. Brokers upload again what they still have, and "moldau cluster health" says how to repair the rest.',
         },
       );
     } else if (this.#damaged.length > 0) logger.info(`the backup in ${store.url} is intact again`);
     this.#damaged = damaged;
+    this.#turns.update(damaged);
+    this.#tiering.lostSegments = new LostSegments(damaged);
     this.#damagedPoints = affectedPoints(result, damaged);
     this.#verifiedAtMs = clock.monotonicMs();
     this.#retain(damaged);

@@ -69,12 +69,12 @@ export function run(
         ? damageError(
             to,
             outcome,
-            "The copy has no intact version either; see docs/operate/backup-verification.md#repair.",
+            'The copy has no intact version either. "moldau cluster health" says how to accept the loss.',
           )
         : damageError(
             from,
             outcome,
-            "The copy keeps its earlier points. Repair the source, or add --skip-damaged.",
+            `The copy keeps its earlier points. Repair the source with "moldau backup copy ${to.store.url} ${from.store.url} --repair", or add --skip-damaged.`,
           );
     }),
   );

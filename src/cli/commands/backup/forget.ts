@@ -49,16 +49,20 @@ export function run(
 
 function readRequest(
   points: readonly string[],
-  { topic, before, unused }: ForgetOptions,
+  { topic, before, unused, damaged }: ForgetOptions,
   terminal: Terminal,
 ) {
   if (
-    [points[0], topic, before, unused || undefined].filter((given) => given !== undefined)
-      .length !== 1
+    [points[0], topic, before, unused || undefined, damaged || undefined].filter(
+      (given) => given !== undefined,
+    ).length !== 1
   )
-    throw usageProblem("give one of --topic, --before, --unused, or the names of recovery points");
+    throw usageProblem(
+      "give one of --topic, --before, --unused, --damaged, or the names of recovery points",
+    );
   const beforeMs = before === undefined ? 0 : readPastTime(terminal, before, "before");
-  return { action: BackupAction.FORGET, points, topics: topic?.split(",") ?? [], beforeMs };
+  const action = damaged ? BackupAction.FORGET_DAMAGED : BackupAction.FORGET;
+  return { action, points, topics: topic?.split(",") ?? [], beforeMs };
 }
 
 function summarize(points: readonly DescribedPoint[]): Difference[] {

@@ -32,7 +32,7 @@ const FAILURE_TITLES = {
 type Report = BucketReport & { readonly id: number };
 
 /**
- * The checks `bucket` and `backup`, if a broker reports a bucket. They fail only in a replaced cluster or for missing records, because
+ * The checks `bucket` and `backup`, if a broker reports a bucket. They fail only in a replaced cluster or for lost objects, because
  * other remedies may be a rolling restart with other keys, which waits for a healthy cluster.
  */
 export function bucketHealth(facts: ClusterFacts): HealthCheck[] {
@@ -45,6 +45,7 @@ export function bucketHealth(facts: ClusterFacts): HealthCheck[] {
 function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthCheck {
   const lost = reports.flatMap((report) => report.lost);
   const missing = reports.flatMap((report) => report.missing);
+  const unreadable = reports.flatMap(({ losses }) => losses.unreadable);
   const problems = [
     ...(["produce", "claim", "copy", "deletion", "metadata", "read"] as const).flatMap((one) =>
       failing(reports, one),
@@ -57,9 +58,12 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
         "Copy them back before retention deletes them; see docs/operate/tiered-storage.md#lost-disks.",
     }),
     ...missingRecords(missing),
+    ...lostSegments(unreadable),
     ...unreplicatedMetadata(facts),
   ];
-  const items = [...lost, ...missing].map((one) => topicPartitionName(one.topic, one.partition));
+  const items = [...lost, ...missing, ...unreadable].map((one) =>
+    topicPartitionName(one.topic, one.partition),
+  );
   if (problems.length > 0) return checkWith("bucket", problems, [...new Set(items)]);
   const unknown = facts.nodes
     .filter(({ isFenced, bucket }) => !isFenced && bucket?.loadingPartitions !== 0)
@@ -119,17 +123,17 @@ function damagedBackup(reports: readonly Report[]): HealthProblem[] {
     verification.retainedPartitions.map((name) => `${name} on broker ${id}`),
   );
   return [
-    ...warnIf(worst.damagedObjects > 0, {
+    ...failIf(worst.damagedObjects > 0, {
       title: "The backup is damaged",
       why: `${countText(worst.damagedPoints.length, "recovery point")} cannot be restored in full because of ${countText(worst.damagedObjects, "object")}: ${worst.example}.`,
       remedy:
-        "List the objects with moldau backup verify BUCKET, and see docs/operate/backup-verification.md#repair.",
+        "Stop the rule or program that deletes objects. Brokers upload again what they still have. For the rest, run `moldau backup copy COPY BUCKET --repair`. To accept the loss of what no copy has, run `moldau backup forget --damaged`.",
     }),
     ...warnIf(retained.length > 0, {
       title: "Disks have the last copies of tiered records",
       why: `The bucket has lost segments, so local retention is suspended for ${named(retained)}.`,
       remedy:
-        "A leader uploads the segments that it has in full. If only a follower has them, make it the leader.",
+        "Wait while the brokers upload the segments that they have in full, first the leaders and then the followers.",
     }),
   ];
 }
@@ -139,8 +143,9 @@ function failing(reports: readonly Report[], task: keyof typeof FAILURE_TITLES):
   const found = reports.flatMap(({ id, failures }) =>
     failures.filter((one) => one.task === task).map((one) => ({ ...one, id })),
   );
+  const isEmptied = task === "claim" && reports.some(({ losses }) => losses.isEmptied);
   return found.slice(0, 1).map(({ id, message, remedy }) => ({
-    severity: task === "produce" ? "error" : "warning",
+    severity: task === "produce" || isEmptied ? "error" : "warning",
     title: `${FAILURE_TITLES[task]} on ${brokersText(found.map((one) => one.id))}`,
     why: `Broker ${id} reports: ${message.replace(/\.$/, "")}.`,
     remedy: remedy === "" ? "The broker retries automatically." : remedy,
@@ -158,6 +163,18 @@ function missingRecords(missing: BucketReport["missing"]): HealthProblem[] {
         "Wait while the leader searches the bucket. If it logs that the offsets are neither on the disk nor in the bucket, put their objects back, or delete the records up to the last of these offsets.",
     },
   ];
+}
+
+function lostSegments(unreadable: BucketReport["missing"]): HealthProblem[] {
+  const commands = unreadable.map(
+    ({ topic, partition, endOffset }) =>
+      `\`moldau record delete ${topic}:${partition} --before ${endOffset + 1}\``,
+  );
+  return failIf(unreadable.length > 0, {
+    title: "The bucket has lost tiered segments",
+    why: `The leaders cannot upload the lost segments within ${offsetsText(unreadable)} again, so consumers stop there.`,
+    remedy: `Followers upload those that they still have. With a copy of the backup, run \`moldau backup copy COPY BUCKET --repair\`. To accept the loss, and delete all earlier records too, run ${named(commands)}.`,
+  });
 }
 
 function stalledUploads(reports: readonly Report[]): HealthProblem[] {
@@ -189,6 +206,10 @@ function unreplicatedMetadata({ topics }: ClusterFacts): HealthProblem[] {
 
 function warnIf(holds: boolean, problem: Omit<HealthProblem, "severity">): HealthProblem[] {
   return holds ? [{ severity: "warning", ...problem }] : [];
+}
+
+function failIf(holds: boolean, problem: Omit<HealthProblem, "severity">): HealthProblem[] {
+  return holds ? [{ severity: "error", ...problem }] : [];
 }
 
 function offsetsText(ranges: BucketReport["lost"]): string {

@@ -12,6 +12,10 @@ export const tieringFamilies = {
     "1 while a task fails. The task is copy, deletion, metadata, read, backup, claim or produce.",
     ["task"],
   ),
+  loss: gauge(
+    "moldau_bucket_loss",
+    "1 if the bucket was emptied, or has lost tiered segments that this leader cannot upload again.",
+  ),
   loading: gauge(
     "moldau_tiering_loading_partitions",
     "Replicas whose list of tiered segments is not loaded yet.",
@@ -171,6 +175,8 @@ function addTasks(out: Exposition, tiering: BrokerTiering): void {
     out.add(tieringFamilies.failing, figures[task].failing > 0, [task]);
   for (const [task, { failure }] of Object.entries(tiering.ownership?.refusals() ?? {}))
     out.add(tieringFamilies.failing, failure !== undefined, [task]);
+  const { isEmptied, unreadable } = tiering.losses();
+  out.add(tieringFamilies.loss, isEmptied || unreadable.length > 0);
   out.add(tieringFamilies.copiedBytes, figures.copiedBytes);
   out.add(tieringFamilies.copied, figures.copiedSegments);
   out.add(tieringFamilies.copyRequests, figures.copyRequests);

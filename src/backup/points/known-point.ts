@@ -1,0 +1,52 @@
+import { DiskError, writeFileAtomicallyAsync, type Disk } from "../../platform/disk.ts";
+import { decodeIfIntact, encodeObject } from "../format/framing.ts";
+import { claimKey, type ClaimName } from "../format/keys.ts";
+import { knownPointSchema, pointSchema } from "../format/schemas.ts";
+import type { KeyedPoint } from "./kept-points.ts";
+
+/**
+ * The newest point that this broker has seen, in the file `backup-history` beside the metadata log. The point
+ * lists the history and its holds, so an emptied bucket cannot pass for a new one. A damaged file is treated
+ * as missing.
+ */
+export class KnownPoint {
+  readonly #disk: Disk;
+  readonly #path: string;
+  #known: (KeyedPoint & { readonly claim: string }) | undefined;
+  #isSaved = true;
+  #isSaving = false;
+
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk;
+    this.#path = `${directory}/backup-history`;
+    if (disk.status(this.#path) === undefined) return;
+    const saved = decodeIfIntact(knownPointSchema, disk.readFile(this.#path));
+    const point = saved && decodeIfIntact(pointSchema, saved.point);
+    this.#known = saved && point && { ...saved, point };
+  }
+
+  /** With a new claim an operator accepts the history that the bucket has at that time. */
+  under(claim: ClaimName): KeyedPoint | undefined {
+    return this.#known?.claim === claimKey(claim) ? this.#known : undefined;
+  }
+
+  /** Ignores older points. A disk error must not stop the backup, so the next call tries again. */
+  async advance(claim: ClaimName, { key, point }: KeyedPoint): Promise<void> {
+    if (point.generation === claim.generation && key > (this.under(claim)?.key ?? "")) {
+      this.#known = { claim: claimKey(claim), key, point };
+      this.#isSaved = false;
+    }
+    const known = this.#known;
+    if (known === undefined || this.#isSaved || this.#isSaving) return;
+    this.#isSaving = true;
+    try {
+      const saved = { ...known, point: encodeObject(pointSchema, known.point) };
+      await writeFileAtomicallyAsync(this.#disk, this.#path, encodeObject(knownPointSchema, saved));
+      this.#isSaved = known === this.#known;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+    } finally {
+      this.#isSaving = false;
+    }
+  }
+}
