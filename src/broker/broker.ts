@@ -319,7 +319,7 @@ export class Broker implements BrokerParts {
         this.#directories.remove(partition);
         this.replicaMoves.remove(partition);
         this.tiering?.remove(partition);
-        this.backup?.restores.remove(partition);
+        (this.backup?.restores ?? this.tiering?.refills)?.remove(partition);
       },
     };
   }
@@ -338,8 +338,10 @@ export class Broker implements BrokerParts {
     this.repairs.update(partition);
     this.#directories.update(partition);
     this.backup?.replicaHistory.update(partition);
-    if (this.backup !== undefined) this.backup.restores.update(partition);
-    // A broker without backups cannot fill the log, and must not pass it on as it is.
+    const fills =
+      this.backup?.restores ?? (partition.isRestoring ? undefined : this.tiering?.refills);
+    if (fills !== undefined) fills.update(partition);
+    // A broker without backups cannot restore the log, and must not pass it on as it is.
     else partition.isFilling = partition.isRestoring && partition.isRecovering;
     this.tiering?.update(partition);
   }

@@ -44,7 +44,16 @@ export function tieringMakerOf(
     objectStores !== undefined,
     "the platform of a node with a bucket must have object stores",
   );
-  return ({ nodeId, clusterId, controller, metadata, replicas, producerIds, topicCreator }) =>
+  return ({
+    nodeId,
+    clusterId,
+    controller,
+    metadata,
+    replicas,
+    producerIds,
+    topicCreator,
+    fillListener,
+  }) =>
     new BrokerTiering({
       ...platform,
       nodeId,
@@ -54,6 +63,7 @@ export function tieringMakerOf(
       controller,
       incarnationId,
       objectStores,
+      fillListener,
       metadata,
       replicas,
       producerIds,

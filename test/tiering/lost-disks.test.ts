@@ -19,15 +19,17 @@ async function loseEventsFrom(tiered: TieredCluster, offset: number): Promise<vo
   await tiered.logged("warnings", /has lost events below offset/);
 }
 
-/** The only replica of `single` loses 20 tiered records with its disk, and then gets 10 others. */
+/** The only replica of `single` loses 20 tiered records with its disk, starts without the bucket, and then gets 10 others. */
 async function replaceDisk(tiered: TieredCluster): Promise<void> {
   await tiered.until("broker 1 has the list of segments", () => tiered.catalogue());
   await tiered.start(2);
-  await tiered.createTopic("single", {}, [2]);
+  await tiered.createTopic("single", { "unclean.leader.election.enable": true }, [2]);
   await tierSegments(tiered, 2, "single");
   await tiered.stop(2);
+  const heal = tiered.bucket.plan({ host: "node-2", times: Infinity });
   await tiered.start(2, ["log.dirs=/new-disk"]);
-  await tiered.until("the empty replica leads", () => tiered.leader("single"));
+  await tiered.until("the empty replica leads", () => !tiered.leader("single").isFilling);
+  heal();
   await tierSegments(tiered, 1, "single");
 }
 
@@ -41,6 +43,28 @@ test("records that all replicas have lost are reported, and stay in the bucket u
     await tiered.alter({ "retention.ms": 1 }, "single");
     await tiered.logged("warnings", /the lost records at offsets 0 to 19 have expired/);
     await untilHealth(tiered, "bucket", /^ok: 0 B tiered/);
+    await tiered.stop(2);
+  }));
+
+test("without backups, an empty leader continues after the tiered segments that have not expired", () =>
+  TieredCluster.run({ set }, async (tiered) => {
+    await tiered.until("broker 1 has the list of segments", () => tiered.catalogue());
+    await tiered.start(2);
+    await tiered.createTopic("single", {}, [2]);
+    await tierSegments(tiered, 3, "single");
+    await tiered.alter(
+      { "retention.bytes": (tiered.catalogue(2, "single").sizeBytes * 2) / 3 },
+      "single",
+    );
+    await tiered.until("a segment has expired", () => tiered.objects("single").length === 6);
+    await tiered.stop(2);
+    await tiered.start(2, ["log.dirs=/new-disk"]);
+    await untilHealth(tiered, "bucket", /^warning: .*single-0 continues at offset 30/);
+    const fetched = await (await Reader.of(tiered, 2)).fetchMany({ single: 10 });
+    assert.deepEqual(
+      [tiered.leader("single").log.logStartOffset, fetched.get("single")?.offsets[0]],
+      [10, 10],
+    );
     await tiered.stop(2);
   }));
 

@@ -27,7 +27,9 @@ export async function withLaterSegments(
   const { indexes } = await readManifest(store, last, { signal });
   const epochFile = await readIndex(store, last, indexes.leaderEpoch, { signal });
   const entries = parseLeaderEpochs(epochFile.toString(), objectKey(last, "indexes"));
-  const logStartOffset = Math.max(saved.logStartOffset, entries[0]?.startOffset ?? 0);
+  // Without a saved state, the log starts with the first segment that has not expired since that upload.
+  const savedStart = saved.endOffset === 0 ? later.finished[0]!.startOffset : saved.logStartOffset;
+  const logStartOffset = Math.max(savedStart, entries[0]?.startOffset ?? 0);
   const savedEpoch = epochAt(saved.leaderEpochs, saved.endOffset - 1);
   // An earlier unclean election may have left segments with other records at the same offsets.
   const isSameHistory =

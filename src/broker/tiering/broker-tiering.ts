@@ -24,6 +24,8 @@ import { BucketRepair } from "../local-repair/bucket-repair.ts";
 import { isInternalTopic, REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { TieredSegment, TieredSegments } from "../replication/tiered-start.ts";
+import { PartitionFills, type FillListener } from "../topic-restore/partition-fills.ts";
+import { PointCache } from "../topic-restore/point-cache.ts";
 import { BucketOwnership, type BucketOwnershipOptions } from "./bucket-ownership.ts";
 import { MetadataTopic, type MetadataTopicOptions } from "./metadata-topic/metadata-topic.ts";
 import { reportBucket, type BackupState } from "./report-bucket.ts";
@@ -45,6 +47,7 @@ export interface BrokerTieringOptions
   readonly config: BrokerConfig;
   readonly settings: TieringConfig;
   readonly objectStores: ObjectStores;
+  readonly fillListener?: FillListener;
   /** Whether this node has all metadata that the quorum had committed at `timeMs` on the monotonic clock. */
   readonly hasMetadataOf: (timeMs: number) => boolean;
 }
@@ -58,6 +61,8 @@ export class BrokerTiering implements TieredSegments {
   readonly context: TaskContext;
   /** The claim on the bucket, or `undefined` if the bucket is read-only. */
   readonly ownership: BucketOwnership | undefined;
+  /** Lets empty leaders continue after their tiered segments, unless the backup does that. */
+  readonly refills: PartitionFills | undefined;
   /** Decides what may change in the bucket. To replace it, set it before the first metadata arrive. */
   policy: BucketPolicy = {
     checkWritable: async () => void (await this.ownership?.claim.check()),
@@ -114,6 +119,7 @@ export class BrokerTiering implements TieredSegments {
     this.#pointGuard = new PassiveGuard(this.context, settings.backup.intervalMs);
     if (!settings.isReadOnly)
       this.ownership = new BucketOwnership({ ...options, context: this.context });
+    this.refills = this.#makeRefills();
     this.reader = new TieredReader({
       ...options,
       store: this.store,
@@ -212,6 +218,7 @@ export class BrokerTiering implements TieredSegments {
       },
       partitions: this.partitionFigures(),
       backup,
+      refills: this.refills?.refills(),
       losses: this.losses(),
       claimGeneration: this.ownership?.claim.generation,
       isReadOnly: this.settings.isReadOnly,
@@ -291,10 +298,24 @@ export class BrokerTiering implements TieredSegments {
     for (const replica of this.#replicas.values()) replica.stop();
     this.#topicDeletion?.stop();
     this.#survey?.stop();
+    this.refills?.close();
     this.ownership?.close();
     this.#topic.close();
     this.reader.close();
     this.store.close();
+  }
+
+  #makeRefills(): PartitionFills | undefined {
+    const { settings, clusterId, disk, metadata, fillListener } = this.#options;
+    if (settings.backup.isEnabled || settings.isReadOnly || fillListener === undefined)
+      return undefined;
+    const { context } = this;
+    const sources = { points: new PointCache(context), transferPool: context.copyPool };
+    return new PartitionFills(
+      { ...context, ...sources, clusterId, disk, metadata, usesOnlySegments: true },
+      this.#tasks.metadata,
+      fillListener,
+    );
   }
 
   #startSurvey(): RepeatedTask {

@@ -33,6 +33,8 @@ interface BucketState {
   readonly backup: BackupState | undefined;
   readonly isReadOnly: boolean;
   readonly claimGeneration?: number | undefined;
+  /** Those of a broker without backups. */
+  readonly refills?: BucketReport["restore"]["refills"] | undefined;
   readonly losses?: BucketReport["losses"];
   readonly nowMs: number;
 }
@@ -60,7 +62,7 @@ export function reportBucket(state: BucketState): BucketReport {
       isSupported: false,
       noted: [],
       running: [],
-      refills: [],
+      refills: state.refills ?? [],
       pointsBeforeLoss: [],
     },
   };

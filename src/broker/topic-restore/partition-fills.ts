@@ -11,7 +11,7 @@ import type { Partition } from "../partition/partition.ts";
 import { restorePartition } from "./partition-restore.ts";
 import { dropRefillMark, hasRefillMark } from "./refill-mark.ts";
 import { refillPartition } from "./refill.ts";
-import type { RestoreContext } from "./restore-context.ts";
+import type { FillContext } from "./restore-context.ts";
 
 export const RETRY_MS_MAX = 5000;
 /** How often a filled leader repeats to the controller that it has recovered. */
@@ -36,7 +36,7 @@ interface Fill {
  * those that were elected with an empty disk.
  */
 export class PartitionFills {
-  readonly #context: RestoreContext;
+  readonly #context: FillContext;
   readonly #tasks: TaskGroup;
   readonly #listener: FillListener;
   readonly #fills = new Map<Partition, Fill>();
@@ -44,7 +44,7 @@ export class PartitionFills {
   /** The logs that are known to have no mark of a refill. */
   readonly #unmarked = new WeakSet<Log>();
 
-  constructor(context: RestoreContext, tasks: TaskGroup, listener: FillListener) {
+  constructor(context: FillContext, tasks: TaskGroup, listener: FillListener) {
     this.#context = context;
     this.#tasks = tasks;
     this.#listener = listener;
@@ -98,6 +98,7 @@ export class PartitionFills {
     const { topic, log, state, folderState, isRecovering } = partition;
     // Recovery points do not have these topics.
     if (topic === REMOTE_LOG_METADATA_TOPIC || topic === TRANSACTION_STATE_TOPIC) return false;
+    if (this.#context.usesOnlySegments && !log.config.tiered) return false;
     if (!partition.isLeader || state.isr.length > 1) return false;
     if (partition.isFilling || (isRecovering && partition.isRestoring)) return true;
     // The controller does not notice if only the folder was removed after a clean stop.

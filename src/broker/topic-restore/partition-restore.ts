@@ -4,12 +4,12 @@ import type { TopicImage } from "../../metadata/image.ts";
 import type { RestoreOrder } from "../../metadata/restore-order.ts";
 import type { Partition } from "../partition/partition.ts";
 import { LogFill } from "./log-fill.ts";
-import { loadCatalogue, restoreStalled, type RestoreContext } from "./restore-context.ts";
+import { loadCatalogue, restoreStalled, type FillContext } from "./restore-context.ts";
 import { skippedSchemaIds } from "./skipped-schema-ids.ts";
 
 /** Fills a partition of a topic that is being restored. It never leaves out a damaged object. */
 export async function restorePartition(
-  context: RestoreContext,
+  context: FillContext,
   partition: Partition,
   order: RestoreOrder,
   signal: AbortSignal,

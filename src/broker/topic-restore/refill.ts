@@ -9,7 +9,7 @@ import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import type { Partition } from "../partition/partition.ts";
 import { LogFill } from "./log-fill.ts";
 import { removeRefillMark, writeRefillMark } from "./refill-mark.ts";
-import { loadCatalogue, type RestoreContext } from "./restore-context.ts";
+import { loadCatalogue, type FillContext } from "./restore-context.ts";
 
 /** Even a topic that allows unclean elections must not lose its records to a short outage. */
 const UNCLEAN_WAIT_MS = 60_000;
@@ -28,7 +28,7 @@ interface SavedState extends PartitionBackup {
 }
 
 export async function refillPartition(
-  context: RestoreContext,
+  context: FillContext,
   partition: Partition,
   signal: AbortSignal,
 ): Promise<void> {
@@ -59,11 +59,12 @@ export async function refillPartition(
  * the offsets of its saved records again, so its topic must allow unclean elections.
  */
 async function readNewestState(
-  { points, policy, clusterId, clock, logger }: RestoreContext,
+  { points, policy, clusterId, clock, logger, usesOnlySegments }: FillContext,
   partition: Partition,
 ): Promise<SavedState | undefined> {
   try {
     await policy.checkWritable();
+    if (usesOnlySegments) return emptyPartition(partition.topicId, partition.partition);
     const { newest, originKey } = await points.latest(clusterId);
     if (newest?.has(partition) === true) return newest.partition(partition);
     const origin = originKey === undefined ? undefined : await unlessLost(points.read(originKey));
@@ -94,7 +95,7 @@ function waitingForBackup(topic: string, cause: MoldauError): MoldauError {
 }
 
 async function adoptSegments(
-  context: RestoreContext,
+  context: FillContext,
   partition: Partition,
   atPoint: SavedState,
   signal: AbortSignal,
@@ -124,7 +125,7 @@ async function adoptSegments(
 
 /** The partition continues with the records that can be read, which is better than none. */
 async function unlessDamaged<T>(
-  { logger }: RestoreContext,
+  { logger }: FillContext,
   { log }: Partition,
   work: Promise<T>,
 ): Promise<T | undefined> {

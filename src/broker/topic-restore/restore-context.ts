@@ -30,13 +30,20 @@ export interface RestoreContext extends TransferContext {
   readonly points: PointCache;
 }
 
+/** The parts that fill a log. A broker without backups has them too. */
+export interface FillContext
+  extends TransferContext, Pick<RestoreContext, "clusterId" | "disk" | "metadata" | "points"> {
+  /** Set if backups are off, so that the points in the bucket are outdated. */
+  readonly usesOnlySegments?: true;
+}
+
 /** The task of the restore logs and reports this error, and tries again. */
 export function restoreStalled(message: string, remedy: string): MoldauError {
   return new MoldauError(message, { code: "TOPIC_RESTORE_STALLED", remedy });
 }
 
 export async function loadCatalogue(
-  { journal, clock }: RestoreContext,
+  { journal, clock }: FillContext,
   partition: Partition,
   signal: AbortSignal,
 ): Promise<SegmentCatalogue> {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readPoint } from "../../../src/backup/format/points.ts";
-import { isComplete } from "../../../src/backup/format/schemas.ts";
 import { REUSED_POINTS_MAX } from "../../../src/backup/points/data-writer.ts";
 import { INTERVAL_MS, UNTIERED, withBackup } from "./backed-up-cluster.fixture.ts";
 

@@ -59,6 +59,7 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
     }),
     ...missingRecords(missing),
     ...lostSegments(unreadable),
+    ...restoreProblems(reports.filter(({ restore }) => !restore.isSupported)),
     ...unreplicatedMetadata(facts),
   ];
   const items = [...lost, ...missing, ...unreadable].map((one) =>
