@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { verifyChecksumAt } from "../../src/records/record-batch.ts";
 import { objectKey } from "../../src/tiering/objects/object-keys.ts";
+import { Operator } from "../backup/topic-restore/operator.fixture.ts";
 import { TieredCluster } from "./tiered-cluster.fixture.ts";
 
 const configs = { "remote.log.copy.disable": true, "local.retention.bytes": -2 };
@@ -60,6 +61,17 @@ test("the only replica goes on once the damaged records are deleted", () =>
     await meetDamage(tiered);
     tiered.leader().log.advanceLogStartOffset(20);
     await assertTiered(tiered, 1, [20]);
+  }));
+
+test("health fails while a damaged segment stops the uploads, and they continue after the advised command", () =>
+  TieredCluster.run({ configs }, async (tiered) => {
+    await meetDamage(tiered);
+    const operator = new Operator(tiered);
+    const { code, stdout } = await operator.run("cluster health");
+    const [command] = /topic accept-loss orders --partition 0/.exec(stdout) ?? assert.fail(stdout);
+    assert.notEqual(code, 0);
+    await operator.ok(`${command} --yes`);
+    await assertTiered(tiered, 1, [0, 20]);
   }));
 
 test("a damaged segment is read again only after a long pause", () =>

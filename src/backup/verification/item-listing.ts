@@ -1,5 +1,5 @@
 import { listObjects, type ListedObject } from "../../platform/object-store.ts";
-import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
+import { parseObjectKey, segmentPrefix } from "../../tiering/objects/object-keys.ts";
 import { itemKeys, type BucketAccess, type Item } from "./item.ts";
 
 interface Listed {
@@ -48,6 +48,13 @@ export class ItemListing {
     this.#listed.set(item, listed);
     return true;
   }
+}
+
+/** Lists the objects of one item, in one request. */
+export async function isListed(bucket: BucketAccess, item: Item): Promise<boolean> {
+  const prefix = item.kind === "segment" ? segmentPrefix(item) : item.id;
+  const listing = await ItemListing.read({ ...bucket, prefix }, new Map([[item.id, item]]));
+  return listing.findProblem(item) === undefined;
 }
 
 function findObjectProblem(

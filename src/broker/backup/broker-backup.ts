@@ -161,7 +161,11 @@ export class BrokerBackup {
     this.#verification = this.#group.start("the verification", (signal) =>
       this.#selfCheck.run(signal),
     );
-    this.#tasks.push(this.#verification);
+    const watchRepair = async (signal: AbortSignal): Promise<number> => {
+      if (await this.#selfCheck.seesRepair(signal)) this.#verification?.wake();
+      return periodMs / 4;
+    };
+    this.#tasks.push(this.#verification, this.#group.start("the check for a repair", watchRepair));
   }
 
   figures(): BackupFigures {

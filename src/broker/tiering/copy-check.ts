@@ -1,7 +1,6 @@
-import { ItemListing } from "../../backup/verification/item-listing.ts";
+import { isListed } from "../../backup/verification/item-listing.ts";
 import { segmentItem } from "../../backup/verification/item.ts";
 import type { RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
-import { segmentPrefix } from "../../tiering/objects/object-keys.ts";
 import type { Replica, TaskContext } from "../../tiering/tasks/task-context.ts";
 
 /** How long after its listing a tiered segment counts as present. */
@@ -78,10 +77,7 @@ export class CopyCheck {
   }
 
   async #exists(segment: RemoteSegment, signal: AbortSignal): Promise<boolean> {
-    const item = segmentItem(segment);
-    const bucket = { ...this.#context, signal, prefix: segmentPrefix(segment) };
-    const listing = await ItemListing.read(bucket, new Map([[item.id, item]]));
-    if (listing.findProblem(item) === undefined) return true;
+    if (await isListed({ ...this.#context, signal }, segmentItem(segment))) return true;
     if (this.#lost?.id !== segment.id) this.#listener.onLoss();
     this.#lost = segment;
     return false;

@@ -106,7 +106,10 @@ test("a lost segment is reported and kept locally until it is back", () =>
       lines.pop()!,
       /has 1 missing or damaged object: .* BACKUP_DAMAGED Check that no lifecycle rule/,
     );
+    const { signal } = new AbortController();
+    assert.equal(await check.seesRepair(signal), false);
     await backup.store.put(key, bytes);
+    assert.equal(await check.seesRepair(signal), true);
     await run();
     assert.deepEqual(
       [retainedFrom(), lines],

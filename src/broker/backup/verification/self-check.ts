@@ -4,6 +4,7 @@ import type { PartitionId } from "../../../backup/format/schemas.ts";
 import { readHistory } from "../../../backup/history/history.ts";
 import { inSlices } from "../../../backup/slices.ts";
 import { addMarks, removeMarks } from "../../../backup/verification/damage-marks.ts";
+import { isListed } from "../../../backup/verification/item-listing.ts";
 import type { Item } from "../../../backup/verification/item.ts";
 import {
   affectedPoints,
@@ -49,6 +50,8 @@ export class SelfCheck {
   #damaged: readonly Item[] = [];
   /** The damaged items by id, including those that an unfinished round has found. */
   #suspects = new Map<string, Item>();
+  /** The damaged items that a listing reveals. */
+  #unlisted: readonly Item[] = [];
   #damagedPoints: readonly string[] = [];
   #verifiedAtMs: number | undefined;
   #repairedObjects = 0;
@@ -115,6 +118,13 @@ export class SelfCheck {
         .map(({ log }) => log.name),
       repairedObjects: this.#repairedObjects,
     };
+  }
+
+  /** Looks for one of the missing packs and segments, so that a repair does not wait for the next round. */
+  async seesRepair(signal: AbortSignal): Promise<boolean> {
+    const { store, clock, random } = this.#context;
+    if (this.#unlisted.length === 0) return false;
+    return isListed({ store, clock, signal }, this.#unlisted[random.below(this.#unlisted.length)]!);
   }
 
   /** Runs one round, and resolves with the milliseconds until the next. */
@@ -239,6 +249,8 @@ export class SelfCheck {
       );
     } else if (this.#damaged.length > 0) logger.info(`the backup in ${store.url} is intact again`);
     this.#damaged = damaged;
+    const read = new Set<Item>(result.read);
+    this.#unlisted = damaged.filter((item) => item.kind !== "description" && !read.has(item));
     this.#turns.update(damaged);
     this.#tiering.lostSegments = new LostSegments(damaged);
     this.#damagedPoints = affectedPoints(result, damaged);
