@@ -11,6 +11,7 @@ const NODE_FILES = [
   "/b/meta.properties",
   "/a/orders-10/0.log",
   "/a/bucket-claim",
+  "/a/backup-history",
   "/b/cleaner-offset-checkpoint",
 ];
 

@@ -39,7 +39,7 @@ const ELECTION = { epoch: SNAPSHOT_ID.epoch, leaderId: undefined, voted: undefin
 const DOWNLOADS_MAX = 8;
 /** The files and folders of a node or of a local cluster. Others, such as certificates, may stay. */
 const NODE_DATA =
-  /^(meta\.properties|cluster\.json|\.kafka_cleanshutdown|restore-read-only|bucket-claim|.+-checkpoint|.+-\d+)$/;
+  /^(meta\.properties|cluster\.json|\.kafka_cleanshutdown|restore-read-only|bucket-claim|backup-history|.+-checkpoint|.+-\d+)$/;
 
 export interface RestoreNode {
   readonly platform: Platform;
