@@ -1,5 +1,6 @@
 import { BucketEmptiedError } from "../../backup/claim/claim-errors.ts";
 import { PassiveGuard } from "../../backup/points/passive-guard.ts";
+import { TransferPool } from "../../backup/topic-restore/transfer-pool.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { TieringConfig } from "../../config/tiering/tiering-config.ts";
 import type { MetadataDelta } from "../../metadata/delta.ts";
@@ -310,7 +311,7 @@ export class BrokerTiering implements TieredSegments {
     if (settings.backup.isEnabled || settings.isReadOnly || fillListener === undefined)
       return undefined;
     const { context } = this;
-    const sources = { points: new PointCache(context), transferPool: context.copyPool };
+    const sources = { points: new PointCache(context), transferPool: new TransferPool() };
     return new PartitionFills(
       { ...context, ...sources, clusterId, disk, metadata, usesOnlySegments: true },
       this.#tasks.metadata,
