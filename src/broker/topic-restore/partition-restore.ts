@@ -1,5 +1,6 @@
 import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
 import type { SavedPoint } from "../../backup/topic-restore/saved-point.ts";
+import { withTieredProducers } from "../../backup/topic-restore/tiered-producers.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import type { RestoreOrder } from "../../metadata/restore-order.ts";
 import type { Partition } from "../partition/partition.ts";
@@ -27,7 +28,8 @@ export async function restorePartition(
       signal,
     );
   }
-  const fill = new LogFill(context, partition.log, saved, signal);
+  const state = await withTieredProducers(context.store, saved, topic, signal);
+  const fill = new LogFill(context, partition.log, state, signal);
   await fill.download();
   const added = await skippedSchemaIds(context, partition, saved);
   await fill.finish(partition.leaderEpoch, source.point.timeMs, added);

@@ -4,6 +4,7 @@ import type { PartitionBackup } from "../../backup/format/schemas.ts";
 import { withLaterSegments, withoutExpired } from "../../backup/topic-restore/later-segments.ts";
 import { emptyPartition } from "../../backup/topic-restore/saved-point.ts";
 import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
+import { withTieredProducers } from "../../backup/topic-restore/tiered-producers.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import type { Partition } from "../partition/partition.ts";
@@ -120,7 +121,8 @@ async function adoptSegments(
     catalogue,
     signal,
   );
-  return saved;
+  const reading = withTieredProducers(context.store, saved, partition.topic, signal);
+  return (await unlessDamaged(context, partition, reading)) ?? saved;
 }
 
 /** The partition continues with the records that can be read, which is better than none. */

@@ -7,6 +7,7 @@ test("a topic opens when all its replicas have the records, whichever broker coo
     { brokers: 3, set: ["offsets.topic.num.partitions=3"] },
     async (operator, tiered, backup) => {
       const groups = ["a", "b", "c"];
+      await operator.ok("produce orders", { input: "idempotent" });
       await tiered.writeSegments(2);
       await tiered.offloaded();
       for (const group of groups) await operator.ok(`consume orders -g ${group} -e`);
@@ -14,11 +15,11 @@ test("a topic opens when all its replicas have the records, whichever broker coo
       const records = await operator.records();
       await backup.next();
       await tiered.deleteTopic();
-      // The followers need the state at the end of the tiered records. The first two reads are copies.
+      // The followers need the state at the end of the tiered records. The leader makes the first three reads.
       const heal = tiered.bucket.plan({
         operation: "get",
         key: ".indexes",
-        skip: 2,
+        skip: 3,
         times: Infinity,
       });
       const restoring = operator.ok("topic restore orders --groups --yes");
@@ -33,7 +34,11 @@ test("a topic opens when all its replicas have the records, whichever broker coo
       await restoring;
       assert.deepEqual(
         tiered.brokerIds.map((id) => tiered.replica(id).log.logEndOffset),
-        [21, 21, 21],
+        [22, 22, 22],
+      );
+      assert.deepEqual(
+        tiered.brokerIds.map((id) => tiered.replica(id).log.producerState.size),
+        [1, 1, 1],
       );
       assert.deepEqual(await operator.records(), records);
       for (const group of groups)
