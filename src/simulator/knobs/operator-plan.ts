@@ -27,7 +27,11 @@ const operatorParts = [
   ["forgotten points", 0.2],
   ["earlier point", 0.5],
 ] as const;
-export type OperatorPart = "operator" | "thinning" | (typeof operatorParts)[number][0];
+export type OperatorPart =
+  | "operator"
+  | "thinning"
+  | "transactions of ledgers"
+  | (typeof operatorParts)[number][0];
 
 type TieredPlan = SeedPlan & { readonly tiering: { readonly parts: readonly string[] } };
 
@@ -41,6 +45,8 @@ export function withOperator<Plan extends TieredPlan>(plan: Plan): Plan {
     ...operatorParts.filter(([, share]) => random.chance(share)).map(([name]) => name),
     ...(retentionMs === LONG_RETENTION_MS ? (["thinning"] as const) : []),
   ];
+  if (new SimRandom(plan.seed, "transactions of ledgers").chance(0.4))
+    parts.push("transactions of ledgers");
   const settings = new Map([
     ["rsm.config.backup.interval.ms", 2000],
     ["rsm.config.backup.retention.ms", retentionMs],

@@ -27,7 +27,11 @@ const tieringParts = [
 /** What a seed decides about the bucket of a cluster. */
 export interface TieringPlan {
   readonly faults: readonly TieringFault[];
-  readonly parts: readonly ((typeof tieringParts)[number][0] | OperatorPart)[];
+  readonly parts: readonly (
+    | (typeof tieringParts)[number][0]
+    | "faults after the restore"
+    | OperatorPart
+  )[];
   /** While the bucket has no fault. */
   readonly conditions: Readonly<Omit<BucketConditions, "delayMsMin" | "faultRate">>;
   /** The share of the run's steps after which the bucket is as the restore finds it. */
@@ -39,9 +43,13 @@ export interface TieringPlan {
 export function planTiering(seed: number): TieringPlan {
   const random = new SimRandom(seed, "tiering");
   const density = random.pick([0.2, 0.5, 1]);
+  const hasLaterFaults = new SimRandom(seed, "faults after the restore").chance(0.4);
   return {
     faults: bucketFaults.filter(() => random.chance(density)),
-    parts: tieringParts.filter(([, share]) => random.chance(share)).map(([name]) => name),
+    parts: [
+      ...tieringParts.filter(([, share]) => random.chance(share)).map(([name]) => name),
+      ...(hasLaterFaults ? (["faults after the restore"] as const) : []),
+    ],
     conditions: {
       delayMsMax: random.pick([2, 5, 20]),
       lateMsMax: random.pick([500, 3000, 12_000]),

@@ -2,6 +2,12 @@ import type { RecordBatchView } from "../../records/record-batch.ts";
 
 const COMMIT_MARKER = 1;
 
+/** Whether a control batch commits its transaction. */
+export function isCommit(batch: RecordBatchView): boolean {
+  const [marker] = batch.records();
+  return marker?.key?.readInt16BE(2) === COMMIT_MARKER;
+}
+
 interface Reading {
   nextOffset: number;
   /** The epochs of the open transactions, by producer id. */
@@ -33,8 +39,7 @@ export class PointCommits {
     if (!batch.isControl) return void reading.open.set(producerId, producerEpoch);
     const epoch = reading.open.get(producerId);
     reading.open.delete(producerId);
-    const [marker] = batch.records();
-    if (epoch !== producerEpoch - 1 || marker?.key?.readInt16BE(2) !== COMMIT_MARKER) return;
+    if (epoch !== producerEpoch - 1 || !isCommit(batch)) return;
     const name = `producer ${producerId} epoch ${epoch}`;
     const markers = this.#markers.get(name) ?? new Map<string, number>();
     this.#markers.set(name, markers.set(partition, batch.baseOffset));

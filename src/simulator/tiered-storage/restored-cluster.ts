@@ -1,9 +1,11 @@
 import type { RestorePlan } from "../../backup/restore/restore-plan.ts";
 import type { Restored } from "../../backup/restore/restore.ts";
 import type { Logger } from "../../logging/logger.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import { CLIENT_PORT, clusterSettings, nodeAddresses } from "../cluster/node-settings.ts";
 import { NodeUnderTest } from "../cluster/node-under-test.ts";
 import { whyNotWhole } from "../cluster/whole-cluster.ts";
+import { bringBriefFault } from "../faults/brief-fault.ts";
 import { shareSettings } from "../knobs/share-settings.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { untilSettled } from "../workloads/transactional-programs.ts";
@@ -13,6 +15,8 @@ import { finishRestore, tryRestore } from "./restore-attempts.ts";
 const QUIET_MS = 1000;
 const NODE_COUNTS = [1, 1, 1, 1, 1, 3];
 const FAILING_ATTEMPTS_MAX = 3;
+const LATER_FAULTS_MAX = 2;
+const PAUSE_MS_MAX = 1000;
 
 export interface RestoredCluster {
   readonly brokers: readonly NodeUnderTest[];
@@ -31,6 +35,19 @@ interface RestoreChoices {
 export async function destroy(scene: Scene, nodes: readonly NodeUnderTest[]): Promise<void> {
   for (const node of nodes) node.destroy();
   await scene.sleep(QUIET_MS);
+}
+
+/** Brings a few faults to a restored cluster, which must recover from each. */
+export async function disturb(
+  scene: Scene,
+  { brokers: nodes }: RestoredCluster,
+  random: SimRandom,
+): Promise<void> {
+  for (let left = random.between(1, LATER_FAULTS_MAX); left > 0; left--) {
+    await scene.sleep(random.pick([0, random.below(PAUSE_MS_MAX)]));
+    await bringBriefFault(scene.world, nodes, random);
+    await untilSettled(scene, () => Promise.resolve(whyNotWhole({ nodes })), "recovery");
+  }
 }
 
 /** Starts a new cluster from a point of the bucket. */

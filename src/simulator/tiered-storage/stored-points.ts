@@ -25,8 +25,8 @@ import type {
   SimObjectStore,
 } from "../../platform/simulated/object-store.ts";
 import { bucketView } from "./bucket-view.ts";
-import { LEDGER_PREFIX, type SavedLog } from "./operator/ledger.ts";
-import { PointCommits } from "./point-commits.ts";
+import { ABORT_MARKER, COMMIT_MARKER, LEDGER_PREFIX, type SavedLog } from "./operator/ledger.ts";
+import { isCommit, PointCommits } from "./point-commits.ts";
 
 export const POINTS_URL = `${BUCKET}/${POINTS_PREFIX}`;
 
@@ -156,7 +156,8 @@ export class StoredPoints {
     const records = new Map<number, string>();
     for (const batch of await this.#readBatches(topic, saved, logStartOffset))
       for (const { offset, value } of batch.records())
-        if (offset >= logStartOffset && offset < endOffset) records.set(offset, String(value));
+        if (offset >= logStartOffset && offset < endOffset)
+          records.set(offset, batch.isControl ? markerOf(batch) : String(value));
     return { topic, topicId, partition, logStartOffset, endOffset, records };
   }
 
@@ -175,4 +176,8 @@ export class StoredPoints {
     ]);
     return pieces.flatMap((piece) => [...batchesIn(piece)]);
   }
+}
+
+function markerOf(batch: RecordBatchView): string {
+  return isCommit(batch) ? COMMIT_MARKER : ABORT_MARKER;
 }

@@ -17,7 +17,7 @@ import { ExpiringTopics } from "./expiring-topics.ts";
 import { Operator, OPERATOR_HOST } from "./operator/operator.ts";
 import { findOrphan } from "./orphans.ts";
 import { tieredReplicas } from "./replicas.ts";
-import { destroy, restoreCluster, type RestoredCluster } from "./restored-cluster.ts";
+import { destroy, disturb, restoreCluster, type RestoredCluster } from "./restored-cluster.ts";
 import { RestoredRecords } from "./restored-records.ts";
 import { SavedBucket } from "./saved-bucket.ts";
 import { electUncleanly } from "./unclean-election.ts";
@@ -125,12 +125,13 @@ export class TieredPrograms implements Workload {
     await this.#operator?.watch.beginRestore(point);
     const first = await this.#restore("restored", point);
     const isWhole = first.plan.point.areTransactionsWhole;
+    await this.#disturb(first, "faults after the start");
     await this.#check(first, isWhole);
     scene.world.trace.reached("restores");
     if (!isComplete(first.plan.point)) scene.world.trace.reached("restores of incomplete points");
     if (parts.includes("second restore")) await this.#restoreAgain(first, isWhole);
-    // An attempt that failed must not keep the cluster from its bucket.
-    else if (parts.includes("faults of the restore"))
+    // Neither an attempt that failed nor a later fault may keep the cluster from its bucket.
+    else if (parts.includes("faults of the restore") || parts.includes("faults after the restore"))
       await this.#untilNewPoint(first.plan.point.generation);
   }
 
@@ -155,11 +156,17 @@ export class TieredPrograms implements Workload {
     const scene = this.#scene;
     const random = scene.random("second restore");
     for (const { replica } of tieredReplicas(first)) replica.log.tiering.roll();
+    await this.#disturb(first, "faults after new records");
     if (random.chance(0.7)) await this.#untilNewPoint(first.plan.point.generation);
     await scene.sleep(random.fraction() * RESTORED_LIFE_MS_MAX);
     await destroy(scene, first.brokers);
     await this.#check(await this.#restore("restored-again"), isWhole);
     scene.world.trace.reached("second restores");
+  }
+
+  async #disturb(cluster: RestoredCluster, stream: string): Promise<void> {
+    if (this.#plan.parts.includes("faults after the restore"))
+      await disturb(this.#scene, cluster, this.#scene.random(stream));
   }
 
   async #restore(name: string, point?: string): Promise<RestoredCluster> {

@@ -3,7 +3,13 @@ import type { OperatorPart } from "../../knobs/operator-plan.ts";
 import type { SimRandom } from "../../../platform/simulated/random.ts";
 import { runClone } from "./clone.ts";
 import { HistoryCommands } from "./history-commands.ts";
-import { deleteRecords, deleteTopic, setWrongRetention, writeRecords } from "./ledger-commands.ts";
+import {
+  abortOpenTransaction,
+  deleteRecords,
+  deleteTopic,
+  setWrongRetention,
+  writeRecords,
+} from "./ledger-commands.ts";
 import type { Ledger } from "./ledger.ts";
 import { loseObject } from "./lost-object.ts";
 import { jumpClocks, lowerBackupRetention, useWrongBucket } from "./node-mistakes.ts";
@@ -88,6 +94,7 @@ export class Activities {
       await new TopicRestore(context, ledger, target).run();
       this.commands.neededHolds.delete(holdName);
     }
+    if (ledger.hasTransactions) await abortOpenTransaction(context, ledger);
   }
 
   async #noteMistake(): Promise<void> {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findRemains } from "./erased-records.ts";
 import { filledLedger, savedLog } from "./ledger.fixture.ts";
+import { ABORT_MARKER, COMMIT_MARKER } from "./ledger.ts";
 import { compareRestored } from "./restored-ledger.ts";
 import { RetainedRecords } from "./retained-records.ts";
 
@@ -40,6 +41,22 @@ for (const [what, restored, finding] of [
 ] as const) {
   test(`a restored topic with ${what} is ${finding === NOTHING ? "exact" : "reported"}`, () => {
     assert.match(compareRestored(filledLedger(), [savedLog([1])], restored) ?? "", finding);
+  });
+}
+
+for (const [transaction, markers, isRestored] of [
+  ["commit", [COMMIT_MARKER], true],
+  ["commit", [], false],
+  ["commit", [ABORT_MARKER, COMMIT_MARKER], false],
+  ["abort", [COMMIT_MARKER], false],
+] as const) {
+  test(`a record before a planned ${transaction} and ${markers[0] ?? "no marker"} ${isRestored ? "must" : "must not"} return`, () => {
+    const ledger = filledLedger();
+    ledger.written.get(record.value)!.transaction = transaction;
+    const records = new Map([record.value, ...markers].map((value, index) => [index + 1, value]));
+    const logs = [savedLog([1], { records })];
+    assert.equal(compareRestored(ledger, logs, [record]) === undefined, isRestored);
+    assert.equal(compareRestored(ledger, logs, []) === undefined, !isRestored);
   });
 }
 

@@ -7,6 +7,7 @@ import {
 } from "../../../protocol/backup-request.ts";
 import { BUCKET } from "../../knobs/tiering-plan.ts";
 import type { SimRandom } from "../../../platform/simulated/random.ts";
+import { untilSettled } from "../../workloads/transactional-programs.ts";
 import { findRemains, type Erased } from "./erased-records.ts";
 import type { Ledger } from "./ledger.ts";
 import { repeat, report, unlessNotFound, type OperatorContext } from "./operator-context.ts";
@@ -16,7 +17,7 @@ const HOLD_MS_MAX = 10_000;
 /** A few more than the newest points that are never thinned out. */
 const THINNING_POINTS = 28;
 
-/** The operator's `moldau backup hold`, `release`, `forget` and `now`. */
+/** The operator's `moldau backup hold`, `release` and `forget`. */
 export class HistoryCommands {
   /** What the cluster has confirmed as forgotten. */
   readonly erased: Erased[] = [];
@@ -75,11 +76,14 @@ export class HistoryCommands {
     report(scene, "forgotten points", name);
   }
 
-  /** Makes points until the one with this key is old enough to be thinned out. */
-  async makePointsAfter(key: string): Promise<void> {
+  /** Waits until the point with this key is old enough to be thinned out. Requested points would all stay. */
+  async awaitThinning(key: string): Promise<void> {
     const { scene, watch } = this.#context;
-    while ([...watch.seen.keys()].filter((seen) => seen > key).length < THINNING_POINTS)
-      await repeat(scene, "a new point", () => this.#request({ action: BackupAction.MAKE_POINT }));
+    const whyNotYet = (): string | undefined =>
+      [...watch.seen.keys()].filter((seen) => seen > key).length < THINNING_POINTS
+        ? "a healthy cluster makes too few recovery points"
+        : undefined;
+    await untilSettled(scene, () => Promise.resolve(whyNotYet()), "whole-points");
     report(scene, "thinned histories", key);
   }
 

@@ -1,5 +1,6 @@
 /** The commands with which the operator fills a ledger, and destroys its records by mistake. */
 import { only } from "../../../client/admin/outcome.ts";
+import { TransactionalProducer } from "../../../client/producer/transactional-producer.ts";
 import { replicationFactorOf } from "../../knobs/cluster-plan.ts";
 import { tieredTopicConfigs } from "../../knobs/tiering-plan.ts";
 import type { SimRandom } from "../../../platform/simulated/random.ts";
@@ -50,6 +51,8 @@ export async function writeRecords(
   const { clock } = scene.world;
   for (let left = random.between(2, 4); left > 0; left--) {
     await repeat(scene, `a write to ${ledger.name}`, async () => {
+      if (ledger.hasTransactions && random.chance(0.5))
+        return transact({ scene, kafka }, ledger, random);
       const partition = random.below(ledger.partitions);
       const record = ledger.add({ partition, timestamp: clock.nowMs() });
       const { offset } = await kafka.producer().send(ledger.name, record);
@@ -57,6 +60,32 @@ export async function writeRecords(
     });
     await scene.sleep(random.fraction() * WRITE_PAUSE_MS_MAX);
   }
+}
+
+/** Writes to all partitions. A transaction that is left open outlasts the next mistake, until a later one fences it. */
+async function transact(
+  { scene, kafka }: Client,
+  ledger: Ledger,
+  random: SimRandom,
+): Promise<void> {
+  const { clock, trace } = scene.world;
+  const end = random.pick(["commit", "commit", "abort", "leave open"] as const);
+  const transaction = await new TransactionalProducer(kafka.cluster, ledger.name, {}).begin();
+  for (let partition = 0; partition < ledger.partitions; partition++) {
+    const record = ledger.add({ partition, timestamp: clock.nowMs() });
+    record.transaction = end;
+    const { value, timestamp } = record;
+    const { offset } = await transaction.send(ledger.name, { partition, value, timestamp });
+    record.acknowledged = { offset, atMs: clock.monotonicMs() };
+  }
+  if (end !== "leave open") await transaction[end]();
+  trace.reached("transactions of ledgers");
+}
+
+export function abortOpenTransaction({ scene, kafka }: Client, { name }: Ledger): Promise<void> {
+  return repeat(scene, `the abort in ${name}`, async () =>
+    only(await kafka.admin.fenceProducers([name], CALL)),
+  );
 }
 
 export async function deleteRecords(

@@ -1,4 +1,7 @@
 export const LEDGER_PREFIX = "ledger-";
+/** A saved log has these values at the offsets of transaction markers. */
+export const COMMIT_MARKER = "commit marker";
+export const ABORT_MARKER = "abort marker";
 
 /** A partition as a recovery point has it. */
 export interface SavedLog {
@@ -15,6 +18,8 @@ interface WrittenRecord {
   readonly partition: number;
   readonly value: string;
   readonly timestamp: number;
+  /** How the operator meant to end its transaction, if it has one. */
+  transaction?: "commit" | "abort" | "leave open";
   acknowledged?: { readonly offset: number; readonly atMs: number };
 }
 
@@ -26,6 +31,7 @@ export class Ledger {
   topicId = "";
   /** A mistake may have deleted the records below this offset. */
   deletableTo = 0;
+  hasTransactions = false;
   /** The records by their values. */
   readonly written = new Map<string, WrittenRecord>();
 
@@ -61,11 +67,23 @@ export class Ledger {
       return `${name} starts at offset ${log.logStartOffset}, although nobody deleted that far`;
     for (let offset = log.logStartOffset; offset < log.endOffset; offset++) {
       const value = log.records.get(offset);
+      if (this.hasTransactions && isMarker(value)) continue;
       const record = this.written.get(value ?? "");
       if (record?.partition !== log.partition || (record.acknowledged?.offset ?? offset) !== offset)
         return `${name} has ${value ?? "no record"} at offset ${offset}`;
     }
     return undefined;
+  }
+
+  /** The offsets and values that consumers must get from a saved log. A ledger has one transaction at a time. */
+  committedIn({ records }: SavedLog): [number, string][] {
+    const entries = [...records].sort(([a], [b]) => a - b);
+    return entries.filter(([, value], index) => {
+      const transaction = this.written.get(value)?.transaction;
+      if (transaction === undefined) return !isMarker(value);
+      const [, end] = entries.slice(index).find(([, later]) => isMarker(later)) ?? [];
+      return transaction === "commit" && end === COMMIT_MARKER;
+    });
   }
 
   /** Describes a record that was acknowledged before a time, and lies beyond the end of the log. */
@@ -77,4 +95,8 @@ export class Ledger {
     }
     return undefined;
   }
+}
+
+function isMarker(value: string | undefined): boolean {
+  return value === COMMIT_MARKER || value === ABORT_MARKER;
 }

@@ -38,6 +38,8 @@ export class Operator {
       { length: LEDGERS },
       (_, index) => new Ledger(index, random.pick([1, 1, 2])),
     );
+    for (const ledger of this.#ledgers)
+      ledger.hasTransactions = parts.includes("transactions of ledgers");
     this.watch = new BackupWatch(scene, points, this.#ledgers);
   }
 
@@ -80,7 +82,7 @@ export class Operator {
     await activities.run(logger);
     await untilSettled(scene, () => Promise.resolve(whyNotWhole(scene.cluster)), "recovery");
     if (this.#parts.includes("thinning"))
-      await activities.commands.makePointsAfter(activities.lastMistakeKey);
+      await activities.commands.awaitThinning(activities.lastMistakeKey);
     await untilSettled(scene, () => this.#findRemains(activities), "erased-records");
     await kafka.close();
   }

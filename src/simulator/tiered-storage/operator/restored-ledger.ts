@@ -23,10 +23,10 @@ export function compareRestored(
   restored: readonly RestoredRecord[],
 ): string | undefined {
   const missing = new Set(
-    logs.flatMap(({ partition, records }) =>
-      [...records].map(([offset, value]) => {
+    logs.flatMap((log) =>
+      ledger.committedIn(log).map(([offset, value]) => {
         const timestamp = ledger.written.get(value)?.timestamp ?? -1;
-        return formatRecord({ partition, offset, value, timestamp });
+        return formatRecord({ partition: log.partition, offset, value, timestamp });
       }),
     ),
   );
