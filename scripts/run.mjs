@@ -30,6 +30,7 @@ const commands = {
   interop: { file: "test/interop/run.ts", startsBundle: true },
   bench: { file: "bench/run.ts" },
   sim: { file: "src/simulator/run.ts" },
+  week: { file: "test/backup/week/run.ts" },
   soak: { file: "test/real-time/client/soak.ts" },
   chaos: { file: "test/chaos/run.ts", startsBundle: true },
   "stream-store": { file: "examples/stream-store/run.ts", fromSource: true, withPage: true },

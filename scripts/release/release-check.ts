@@ -114,6 +114,13 @@ const parts: ReadonlyMap<string, Part> = new Map(
         [...simulation(seed, 1, 40), "--tiering"],
       ],
     },
+    weeks: {
+      about: "new generated weeks of an operator: the advised restores must undo each mistake",
+      commands: (seed) => [
+        ["week", "--seed", `${seed}`, "--seeds", "40"],
+        ["week", "--seed", `${seed}`, "--seeds", "15", "--nodes", "3"],
+      ],
+    },
     image: {
       about:
         "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",

@@ -1,0 +1,141 @@
+import type { Kafka } from "../../../src/client/kafka.ts";
+import { MoldauError } from "../../../src/core/errors.ts";
+import { json, topic as typedTopic } from "../../../src/index.ts";
+import type { SimRandom } from "../../../src/platform/simulated/random.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
+import { streams, type Running } from "../../../src/streams/index.ts";
+import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
+import type { Model } from "./model.ts";
+import {
+  CLICKS,
+  CONSUMER_GROUP,
+  JOBS,
+  ORDERS,
+  PROGRAM,
+  SHARE_GROUP,
+  TOPICS,
+  TOTALS,
+} from "./shop.ts";
+import type { Site } from "./site.ts";
+import { confirm, since } from "./timeline.ts";
+import type { Writer } from "./writer.ts";
+
+export const MEMBERSHIP = { sessionTimeoutMs: 3000, heartbeatIntervalMs: 1000 };
+/** After this time the sessions, locks and transactions of a killed application have expired. */
+export const EXPIRY_MS = 6000;
+const HOST = "application";
+const TRANSACTION_TIMEOUT_MS = 4000;
+const PAUSE_MS_MAX = 600;
+
+/** Producers, a consumer group, a share group and a stream program. The groups are slow, so they have a lag. */
+export class Application {
+  /** A mistake is under way, so the clients may fail. */
+  isDisturbed = false;
+  readonly #site: Site;
+  readonly #model: Model;
+  readonly #writer: Writer;
+  readonly #random: SimRandom;
+  readonly #folder = new MemoryFolder(PROGRAM);
+  #kafka: Kafka | undefined;
+  #jobs: Promise<unknown>[] = [];
+
+  constructor(site: Site, model: Model, writer: Writer) {
+    this.#site = site;
+    this.#model = model;
+    this.#writer = writer;
+    this.#random = site.world.random.fork(HOST);
+  }
+
+  get isRunning(): boolean {
+    return this.#kafka !== undefined;
+  }
+
+  async start(): Promise<void> {
+    const kafka = await this.#site.connect(HOST);
+    this.#kafka = kafka;
+    this.isDisturbed = false;
+    const producer = kafka.transactionalProducer("checkout", {
+      transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+    });
+    this.#jobs = [
+      ...TOPICS.map((topic) => this.#repeat(kafka, () => this.#writer.send(kafka, topic))),
+      this.#repeat(kafka, () => this.#writer.transact(kafka, producer)),
+      this.#bill(kafka),
+      this.#work(kafka),
+      ...(this.#random.chance(0.7) ? [this.startProgram(kafka)] : []),
+    ].map((job) =>
+      job.catch((thrown: unknown) => {
+        if (!this.isDisturbed || !(thrown instanceof MoldauError)) this.#site.fail(thrown);
+      }),
+    );
+  }
+
+  /** A disturbed application is killed, because it may wait for a topic that is gone. */
+  async stop(): Promise<void> {
+    const kafka = this.#kafka;
+    if (kafka === undefined) return;
+    this.#kafka = undefined;
+    if (!this.isDisturbed) {
+      const closing = Promise.all(this.#jobs).then(() => kafka.close());
+      await this.#site.inTime("the application", closing);
+    }
+    this.#site.world.host(HOST).kill();
+    this.#folder.crash(undefined);
+    await this.#site.sleep(this.isDisturbed ? EXPIRY_MS : PAUSE_MS_MAX);
+  }
+
+  /** The program counts the clicks of each key. */
+  startProgram(kafka: Kafka): Promise<Running> {
+    const program = streams(PROGRAM);
+    program
+      .stream(typedTopic(CLICKS, { key: "string", value: "string" }))
+      .count("total")
+      .to(typedTopic(TOTALS, { key: "string", value: json<number | null>() }));
+    return program.start(kafka, {
+      folder: this.#folder.open(),
+      commitMs: 500,
+      sessionTimeoutMs: MEMBERSHIP.sessionTimeoutMs,
+      transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+    });
+  }
+
+  #bill(kafka: Kafka): Promise<void> {
+    const group = CONSUMER_GROUP;
+    const consumer = kafka.consume([ORDERS, JOBS], { group, commit: "manual", ...MEMBERSHIP });
+    return this.#repeat(kafka, async () => {
+      const facts = (await consumer.poll(PAUSE_MS_MAX, { max: 2 })).map(({ topic, value }) =>
+        this.#model.processed({ group, topic }).add(String(value), since(this.#site.nowMs)),
+      );
+      if (facts.length > 0) await consumer.commit();
+      for (const fact of facts) confirm(fact, this.#site.nowMs);
+    });
+  }
+
+  /** Some jobs stay unfinished, so that the state of the group has gaps. */
+  async #work(kafka: Kafka): Promise<void> {
+    const group = SHARE_GROUP;
+    const consumer = kafka.share(JOBS, { group, acknowledge: "explicit" });
+    const accept = async (): Promise<void> => {
+      for await (const record of consumer) {
+        if (record.deliveryCount === 1 && this.#random.chance(0.4)) continue;
+        const fact = this.#model
+          .processed({ group, topic: JOBS })
+          .add(String(record.value), since(this.#site.nowMs));
+        // If the acknowledgement fails, the job may or may not count as finished.
+        record.accept().then(
+          () => confirm(fact, this.#site.nowMs),
+          () => undefined,
+        );
+      }
+    };
+    const stopping = this.#repeat(kafka, () => Promise.resolve());
+    await Promise.all([accept(), stopping.then(() => consumer.close())]);
+  }
+
+  async #repeat(kafka: Kafka, step: () => Promise<unknown>): Promise<void> {
+    while (this.#kafka === kafka) {
+      await step();
+      await sleep(kafka.cluster.platform.clock, this.#random.below(PAUSE_MS_MAX));
+    }
+  }
+}

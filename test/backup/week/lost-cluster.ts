@@ -1,0 +1,74 @@
+import type { NodeAddress } from "../../../src/simulator/cluster/node-settings.ts";
+import { BUCKET } from "../../../src/simulator/knobs/tiering-plan.ts";
+import { checkApplication } from "./application-checks.ts";
+import type { Expectation } from "./comparisons.ts";
+import { SCHEMAS } from "./registry.ts";
+import { allowCleanup, goUnnoticed, noteTime, roughly, work } from "./routine.ts";
+import type { Scene } from "./scene.ts";
+import { differencesIn, type Outcome, type ShellOptions } from "./shell.ts";
+import { TOPICS, TOTALS } from "./shop.ts";
+import { GATEWAY_HOST, REGISTRY_HOST } from "./site.ts";
+import { instant } from "./timeline.ts";
+import { checkRestored } from "./topic-checks.ts";
+
+/** Every restore needs more calls than these. */
+const DISK_CALLS_MAX = 100;
+
+/** All disks are lost. The operator restores the newest state, or that of an earlier time. */
+export async function loseCluster(scene: Scene): Promise<void> {
+  const { site, shell, application, registry, random } = scene;
+  const noted = random.chance(0.7) ? await noteTime(scene) : undefined;
+  if (noted !== undefined) {
+    await work(scene);
+    await goUnnoticed(scene);
+  }
+  const wish = noted ?? roughly(scene, instant(site.nowMs));
+  for (const name of [GATEWAY_HOST, REGISTRY_HOST, ...site.addresses.map(({ host }) => host)]) {
+    site.world.host(name).losePower();
+    site.world.host(name).disk.erase();
+  }
+  application.isDisturbed = true;
+  await application.stop();
+
+  const [first, ...others] = site.addresses;
+  const line = `restore ${BUCKET}${noted === undefined ? "" : ` --at ${noted.at}`}`;
+  const differences = differencesIn(await shell.ok(`${line} --dry-run`, optionsOn(scene, first!)));
+  const { stderr } = await restoreMachine(scene, line, first!);
+  const advised = /other machines with (--point \S+)\. /.exec(stderr)?.[1];
+  for (const address of others)
+    await restoreMachine(scene, `restore ${BUCKET} ${advised}`, address);
+  site.clusterId = /Restored as cluster (\S+),/.exec(stderr)![1]!;
+  await site.inTime("the start of the restored cluster", site.startAll());
+  await registry.start();
+
+  const names = [...TOPICS, TOTALS, SCHEMAS];
+  const expectationOf = (topic: string): Expectation => ({
+    ...wish,
+    named: differences.filter(({ subject }) => subject === topic || !names.includes(subject)),
+  });
+  await checkRestored(
+    scene,
+    TOPICS.map((topic) => ({ topic, target: topic, expected: expectationOf(topic) })),
+  );
+  await checkApplication(scene, new Map(names.map((topic) => [topic, expectationOf(topic)])));
+  await allowCleanup(scene, stderr);
+}
+
+/** The machine may lose its power during a first attempt, and always does after the last. */
+async function restoreMachine(scene: Scene, line: string, address: NodeAddress): Promise<Outcome> {
+  const { site, shell, random } = scene;
+  const host = site.world.host(address.host);
+  if (random.chance(0.3)) {
+    host.disk.interruptAfter(random.below(DISK_CALLS_MAX), () => host.losePower());
+    await shell.run(`${line} --yes`, optionsOn(scene, address));
+    site.note("interrupted cluster restores");
+  }
+  const outcome = await shell.ok(`${line} --yes`, optionsOn(scene, address));
+  host.losePower();
+  return outcome;
+}
+
+function optionsOn({ site }: Scene, address: NodeAddress): ShellOptions {
+  const settings = site.settingsOf(address).flatMap((setting) => ["--set", setting]);
+  return { host: address.host, more: ["--data", "/data", ...settings] };
+}
