@@ -159,6 +159,9 @@ export const BUCKET = "s3://logs/shop";
 export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   "backup now",
   "topic restore orders --as orders-old --groups -y",
+  "topic restore orders --as orders-old --replace -y",
+  "topic resume-cleanup orders-old -y",
+  (machines) => machines.ok("topic delete orders-old -y"),
   "group seek a orders:0=0 -y",
   "group restore a --point POINT -y",
   "backup hold POINT --name audit -y",

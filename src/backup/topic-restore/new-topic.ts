@@ -1,4 +1,5 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
+import { authorizerSettingsOf } from "../../config/security/authorizer-settings.ts";
 import { aclSettings } from "../../controller/decisions/restore-topic.ts";
 import { decideReaders } from "../../controller/rules/restored-readers.ts";
 import { largest } from "../../core/lists.ts";
@@ -75,7 +76,7 @@ export async function planNewTopic(
     sources: names,
     target,
     hasAuthorizer: config.get("authorizer.class.name") !== "",
-    isOpenByDefault: config.get("allow.everyone.if.no.acl.found"),
+    isOpenByDefault: authorizerSettingsOf(config)?.allowEveryoneIfNoAclFound === true,
   });
   const { replicas, differences } = planReplicas(restore);
   const replaced = replacedTopic(current, choice);

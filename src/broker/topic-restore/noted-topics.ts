@@ -1,3 +1,4 @@
+import { authorizerSettingsOf } from "../../config/security/authorizer-settings.ts";
 import { deniedAtSource } from "../../controller/rules/restored-readers.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { restoreOrderOf } from "../../metadata/restore-order.ts";
@@ -21,7 +22,7 @@ export function reportNotedTopics(context: Context): NotedTopic[] {
     const deniedReaders = deniedAtSource(
       image,
       topic,
-      config.get("allow.everyone.if.no.acl.found"),
+      authorizerSettingsOf(config)?.allowEveryoneIfNoAclFound === true,
     );
     if (sealToken < 0 && !isSuspended && deniedReaders.length === 0) return [];
     const settledPartitions = sealToken < 0 ? [] : findSettled(context, topic, sealToken);

@@ -153,9 +153,10 @@ export async function bucketReports(
 
 async function prepare(
   cluster: Cluster,
-  restore: RestoreChoice,
+  choice: RestoreChoice,
   { isDryRun }: { readonly isDryRun: boolean },
 ): Promise<TopicRestorePlan> {
+  const restore = { replace: false, ...choice };
   return (await requestBackup(cluster, { action: BackupAction.PREPARE_RESTORE, restore, isDryRun }))
     .plan;
 }

@@ -160,7 +160,7 @@ test("a broker with a wrong bucket says so, and not that the backup lacks a topi
     for (const request of [
       orders,
       { action: BackupAction.HOLD, points: ["1.1"], holdName: "audit" },
-      { action: BackupAction.PREPARE_RESTORE, restore },
+      { action: BackupAction.PREPARE_RESTORE, restore: { ...restore, replace: false } },
     ])
       assert.equal((await forget(tiered, request)).code, "BUCKET_MISMATCH");
   }));

@@ -8,7 +8,9 @@ import { memoryFiles } from "../../../src/apply/memory-files.ts";
 import { observe } from "../../../src/apply/observe.ts";
 import { planChanges } from "../../../src/apply/plan.ts";
 import { readDeclaration } from "../../../src/apply/read-declaration.ts";
+import { describeAcls } from "../../../src/client/admin/acls.ts";
 import { describeRestored } from "../../../src/client/admin/restored-topics.ts";
+import { planRestore, startRestore } from "../../../src/client/admin/topic-restore.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import { topic } from "../../../src/client/topics/topic.ts";
 import { record, TestRegistry } from "../../../src/registry/registry.fixture.ts";
@@ -120,6 +122,27 @@ test("ACLs and erasures follow the records through several restores", () =>
       [],
     );
   }));
+
+test("a name without ACLs is closed before it gets records, and a grant after the plan needs a new plan", () =>
+  withOperator(
+    { configs: UNTIERED, set: [...SECURED, "allow.everyone.if.no.acl.found=true"] },
+    async (operator, _tiered, backup) => {
+      await operator.ok("acl create ada write topic:orders");
+      await backup.next();
+      await using kafka = await operator.connect();
+      const choice = { topic: "orders", target: "copy", point: "", timeMs: -1, withGroups: false };
+      const plan = await planRestore(kafka.cluster, choice);
+      await operator.ok("acl create bob read topic:orders");
+      await assert.rejects(startRestore(kafka.cluster, choice, plan), /ACLs have changed/);
+      assert.match(
+        await operator.ok("topic restore orders --as copy --yes"),
+        /User:bob will be able to read copy/,
+      );
+      assert.partialDeepStrictEqual(await describeAcls(kafka.cluster), [
+        { resourceName: "copy", principal: "User:ada", operation: "write" },
+      ]);
+    },
+  ));
 
 test("the plan names missing schemas, and its command brings them back without reusing an id", () =>
   withOperator({ configs: UNTIERED }, async (operator) => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { requestBackup } from "../../../src/client/admin/backup.ts";
-import { waitForRestore } from "../../../src/client/admin/restore-wait.ts";
+import { waitForRestore } from "../../../src/client/admin/restore/restore-wait.ts";
 import { describeTiering } from "../../../src/client/admin/tiered-offsets.ts";
 import { planRestore, startRestore } from "../../../src/client/admin/topic-restore.ts";
 import { connect } from "../../../src/client/connect.ts";

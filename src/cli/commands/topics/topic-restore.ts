@@ -1,4 +1,4 @@
-import { waitForRestore } from "../../../client/admin/restore-wait.ts";
+import { waitForRestore } from "../../../client/admin/restore/restore-wait.ts";
 import {
   planRestore,
   retentionCommand,

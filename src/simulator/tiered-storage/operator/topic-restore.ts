@@ -1,5 +1,5 @@
 import { isComplete } from "../../../backup/format/schemas.ts";
-import { waitForRestore } from "../../../client/admin/restore-wait.ts";
+import { waitForRestore } from "../../../client/admin/restore/restore-wait.ts";
 import { planRestore, startRestore } from "../../../client/admin/topic-restore.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../../protocol/topic-restore.ts";
 import type { SimRandom } from "../../../platform/simulated/random.ts";

@@ -1,9 +1,9 @@
-import { MoldauError } from "../../core/errors.ts";
-import { sleep } from "../../platform/waiting.ts";
-import type { RunningRestore, TopicRestorePlan } from "../../protocol/topic-restore.ts";
-import type { Cluster } from "../cluster/cluster.ts";
-import { logBounds } from "./log-positions.ts";
-import { bucketReports, runningRestores } from "./topic-restore.ts";
+import { MoldauError } from "../../../core/errors.ts";
+import { sleep } from "../../../platform/waiting.ts";
+import type { RunningRestore, TopicRestorePlan } from "../../../protocol/topic-restore.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { logBounds } from "../log-positions.ts";
+import { bucketReports, runningRestores } from "../topic-restore.ts";
 
 const CHECK_MS = 250;
 /** The wait ends if the brokers report a failure and no progress for this long. */
