@@ -13,6 +13,11 @@ export type PreviousPoint = Pick<
   "areTransactionsWhole" | "stale" | "earlier" | "retentionMs"
 > & { readonly key: string; readonly requestedFor?: string };
 
+export interface Origin extends PreviousPoint {
+  /** The second point of a restore to a time. */
+  readonly laterKey?: string | undefined;
+}
+
 export interface NextPointFacts extends Pick<
   RecoveryPoint,
   "timeMs" | "historyMs" | "retentionMs"
@@ -21,7 +26,7 @@ export interface NextPointFacts extends Pick<
   /** The events since the previous point. */
   readonly events: readonly HistoryEvent[];
   /** The point from which the cluster was restored, if this is its first point. */
-  readonly origin: PreviousPoint | undefined;
+  readonly origin: Origin | undefined;
   /** Set if compaction has removed records since the previous point: how long that point stays. */
   readonly compactedRetentionMs?: number | undefined;
   readonly heldKeys: ReadonlySet<string>;
@@ -118,7 +123,7 @@ function withEvents(previous: PreviousPoint, next: NextPointFacts): EarlierPoint
     const entry = isLast && compactedRetentionMs > 0 ? { ...known, compactedRetentionMs } : known;
     const events = [
       ...(isLast ? next.events : []),
-      ...(entry.key === origin?.key ? [newEvent(Reason.RESTORE)] : []),
+      ...([origin?.key, origin?.laterKey].includes(entry.key) ? [newEvent(Reason.RESTORE)] : []),
     ];
     if (events.length === 0) return entry;
     const hasLoss = events.some(({ reason }) => reason === Reason.RECORDS_LOST);

@@ -3,7 +3,7 @@ import type { CallOptions, ObjectStore } from "../../platform/object-store.ts";
 import { readClaim } from "../format/claims.ts";
 import { unlessLost } from "../format/framing.ts";
 import type { ClaimName } from "../format/keys.ts";
-import { readMetadata, readPoint, topicNames } from "../format/points.ts";
+import { listPointKeys, readMetadata, readPoint, topicNames } from "../format/points.ts";
 import type { RecoveryPoint } from "../format/schemas.ts";
 import {
   eventsBetween,
@@ -13,7 +13,8 @@ import {
   type TopicChange,
 } from "../history/events.ts";
 import { isInForce, type Hold } from "../history/holds.ts";
-import { earlierPoints, nextHistoryMs, type PreviousPoint } from "../history/retention.ts";
+import { earlierPoints, nextHistoryMs, type Origin } from "../history/retention.ts";
+import { findLaterKey } from "../timeline/cut-choice.ts";
 import type { KeyedPoint, StoredPoint } from "./kept-points.ts";
 
 /** The coordinator's inputs for the history of a point. */
@@ -110,9 +111,11 @@ async function readOrigin(
   store: ObjectStore,
   claim: ClaimName,
   call: CallOptions,
-): Promise<PreviousPoint | undefined> {
-  const key = (await unlessLost(readClaim(store, claim, call)))?.restoredFrom ?? undefined;
-  if (key === undefined) return undefined;
+): Promise<Origin | undefined> {
+  const { restoredFrom: key = null, restoredCut = "" } =
+    (await unlessLost(readClaim(store, claim, call))) ?? {};
+  if (key === null) return undefined;
   const point = await unlessLost(readPoint(store, key, call));
-  return point && { ...point, key };
+  const laterKey = findLaterKey(await listPointKeys(store, call), restoredCut);
+  return point && { ...point, key, laterKey };
 }

@@ -32,6 +32,12 @@ export function isCutName(name: string): boolean {
   return CUT_NAME.test(name);
 }
 
+/** Finds the later point of a cut among the keys of points. */
+export function findLaterKey(keys: readonly string[], cutName: string): string | undefined {
+  const [, , to] = CUT_NAME.exec(cutName) ?? [];
+  return keys.find((key) => sourceName(key) === to);
+}
+
 /**
  * Resolves with `undefined` if no readable point continues the last complete one before the time.
  * @param wanted a time, or the name of a cut
@@ -101,8 +107,7 @@ export function sourceName(sourceKey: string): string {
 export async function pointKeysOf(store: ObjectStore, sourceKey: string): Promise<string[]> {
   const [, stem] = CUT_KEY.exec(sourceKey) ?? [];
   if (stem === undefined) return [sourceKey];
-  const [, , to] = CUT_NAME.exec(sourceName(sourceKey)) ?? [];
-  const later = (await listPointKeys(store)).find((key) => sourceName(key) === to);
+  const later = findLaterKey(await listPointKeys(store), sourceName(sourceKey));
   return [`${stem}.point`, ...(later === undefined ? [] : [later])];
 }
 

@@ -5,10 +5,7 @@ import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
 import { verifyTimeline } from "../../../src/backup/timeline/timeline-objects.ts";
 import { readSavedOffsets } from "../../../src/backup/topic-restore/saved-offsets.ts";
 import { WAITED_PERIODS_MAX } from "../../../src/broker/backup/replica-history.ts";
-import {
-  offsetCommitRequest,
-  offsetCommitResponse,
-} from "../../../src/protocol/messages/offset-commit.ts";
+import { alterGroupOffsets } from "../../../src/client/admin/group-offsets.ts";
 import { buildBatch } from "../../../src/records/build.ts";
 import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
 import { INTERVAL_MS, UNTIERED } from "../points/backed-up-cluster.fixture.ts";
@@ -65,6 +62,9 @@ test("a time between thinned points returns its records, whatever their timestam
     assert.deepEqual(await operator.values("young"), ["first"]);
     assert.equal(tiered.leader("young").log.config.maxMessageBytes, 4321);
     assert.equal(plan.image.topic("later"), undefined);
+    await backup.next(5);
+    // A machine that joins late needs both points.
+    assert.equal((await planRestore(backup.store, plan.point.name)).point.timeMs, atMs);
   }));
 
 test("deleted records return from the earlier point, and those in no point are named", () =>
@@ -175,17 +175,9 @@ test("a large tiered segment is cut in pieces, and groups return to the same tim
       await operator.ok("group reset billing -t orders --to 0 --yes");
       await operator.ok("backup now");
       for (let count = 0; count < 11; count++) await backup.write("x".repeat(900_000));
-      const commit = (committedOffset: number): Promise<unknown> =>
-        tiered.send(offsetCommitRequest, offsetCommitResponse, {
-          groupId: "billing",
-          topics: [
-            {
-              name: "orders",
-              topicId: tiered.leader().topicId,
-              partitions: [{ partitionIndex: 0, committedOffset }],
-            },
-          ],
-        });
+      await using kafka = await operator.connect();
+      const commit = (offset: number): Promise<unknown> =>
+        alterGroupOffsets(kafka.cluster, "billing", [{ topic: "orders", partition: 0, offset }]);
       await commit(5);
       const atMs = await moment(tiered);
       await commit(9);
