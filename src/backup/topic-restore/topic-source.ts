@@ -7,6 +7,7 @@ import type { RestoreChoice } from "../../protocol/topic-restore.ts";
 import { listHistory, type HistoryPoint } from "../history/history.ts";
 import { chooseCut, isCutName, sourceName, type ChosenCut } from "../timeline/cut-choice.ts";
 import { formatTime, pointIsOlder } from "../timeline/cut-differences.ts";
+import { isClusterTopic } from "./deleted-topics.ts";
 import { choosePoint, earlierEvents, type TopicLookup } from "./point-choice.ts";
 import { readImage, SavedPoint, savedSize, type BucketReader } from "./saved-point.ts";
 
@@ -40,7 +41,10 @@ export async function findSource(
     ) {
       const earlier = history.filter(({ key }) => isTimed && key <= cut.point.key);
       const warnings = await earlierEvents(earlier.slice(1), { topic, topicId }, lookup);
-      return { ...cut, warnings };
+      const differences = cut.differences.filter(
+        ({ subject }) => choice.withGroups || !isClusterTopic(subject),
+      );
+      return { ...cut, warnings, differences };
     }
   }
   const { point, warnings } = await choosePoint(history, choice, lookup);

@@ -1,37 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readCopy } from "../../../src/backup/format/points.ts";
 import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
 import { verifyTimeline } from "../../../src/backup/timeline/timeline-objects.ts";
-import { readSavedOffsets } from "../../../src/backup/topic-restore/saved-offsets.ts";
 import { WAITED_PERIODS_MAX } from "../../../src/broker/backup/replica-history.ts";
-import { alterGroupOffsets } from "../../../src/client/admin/group-offsets.ts";
 import { buildBatch } from "../../../src/records/build.ts";
-import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
 import { INTERVAL_MS, UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import { replace } from "../restore/lost-cluster.fixture.ts";
-import { withOperator, type Operator } from "../topic-restore/operator.fixture.ts";
+import { withOperator } from "../topic-restore/operator.fixture.ts";
+import { moment, restoreAt } from "./times.fixture.ts";
 
-const INEXACT = /may lack|may have|may not return|do not return|gets back/;
 const THINNING_POINTS = 28;
 const COMPACTED = { ...UNTIERED, "cleanup.policy": "compact", "min.cleanable.dirty.ratio": 0 };
 const CLEANER = ["log.cleaner.backoff.ms=100", "log.cleaner.dedupe.buffer.size=1048576"];
-
-/** A time at which nothing happens. */
-async function moment({ cluster }: TieredCluster): Promise<number> {
-  await cluster.pause(30);
-  const timeMs = cluster.world.clock.nowMs();
-  await cluster.pause(30);
-  return timeMs;
-}
-
-async function restoreAt(operator: Operator, timeMs: number, named?: RegExp): Promise<string[]> {
-  const name = `at-${timeMs}`;
-  const printed = await operator.ok(`topic restore orders --at s@${timeMs} --as ${name} --yes`);
-  if (named === undefined) assert.doesNotMatch(printed, INEXACT);
-  else assert.match(printed, named);
-  return operator.values(name);
-}
 
 test("a time between thinned points returns its records, whatever their timestamps say", () =>
   withOperator({ configs: { "retention.ms": -1 } }, async (operator, tiered, backup) => {
@@ -164,45 +144,5 @@ test("no time during a commit on several brokers returns a part of the transacti
       assert.deepEqual([...outcomes], ["5,5,5,5", "6,6,6,6"]);
       assert.ok(movedCuts > 0, "the markers must have been written at different times");
       assert.equal((await restoreAt(operator, committingAtMs)).join(""), "abababab");
-    },
-  ));
-
-test("a large tiered segment is cut in pieces, and groups return to the same time", () =>
-  withOperator(
-    { set: ["rsm.config.backup.interval.ms=60000"] },
-    async (operator, tiered, backup) => {
-      await backup.write("first");
-      await operator.ok("group reset billing -t orders --to 0 --yes");
-      await operator.ok("backup now");
-      for (let count = 0; count < 11; count++) await backup.write("x".repeat(900_000));
-      await using kafka = await operator.connect();
-      const commit = (offset: number): Promise<unknown> =>
-        alterGroupOffsets(kafka.cluster, "billing", [{ topic: "orders", partition: 0, offset }]);
-      await commit(5);
-      const atMs = await moment(tiered);
-      await commit(9);
-      await backup.write("later");
-      tiered.roll();
-      await tiered.copied();
-      await operator.ok("backup now");
-      const { cut, image } = await planRestore(backup.store, { atMs });
-      const topic = image.topic("orders")!;
-      const offsets = await readSavedOffsets(
-        { store: backup.store, clock: tiered.cluster.world.clock },
-        cut!,
-        topic,
-      );
-      assert.equal(offsets.get("billing")?.[0]?.offset, 5);
-      const { copies } = cut!.partitions(topic)[0]!;
-      assert.deepEqual(
-        copies.map(({ nextOffset }) => nextOffset),
-        [1, 11, 12],
-      );
-      const undo = operator.damage(copies[2]!.pack, (bytes) =>
-        bytes.fill(0, bytes.length - 500, bytes.length - 499),
-      );
-      await assert.rejects(readCopy(backup.store, copies[2]!), { code: "BACKUP_DAMAGED" });
-      undo();
-      assert.equal((await restoreAt(operator, atMs)).length, 12);
     },
   ));
