@@ -90,12 +90,12 @@ export class ShopInstance {
     this.#around.stored.note(this.#author, this.#folder.open());
   }
 
-  /** The input has no record that a step may leave out. */
+  /** The input has no record that a step may leave out, but it is out of order within the grace period. */
   checkCounters(): void {
     for (const { id, figures } of this.#running?.status().steps ?? []) {
-      const { late = 0, failed = 0 } = figures;
-      if (late + failed === 0) continue;
-      const counts = `${late} late and ${failed} failed records`;
+      const { late = 0, reordered = 0, failed = 0 } = figures;
+      if (late === reordered && failed === 0) continue;
+      const counts = `${late - reordered} late and ${failed} failed records`;
       this.#around.scene.history.violate(
         "stream-time",
         `${this.#author} counts ${counts} at ${id}`,

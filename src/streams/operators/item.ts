@@ -14,8 +14,8 @@ export interface Origin {
   readonly partition: number;
   readonly offset: number;
   readonly headers: Headers;
-  /** A stored item has `timestamp` and `valueBytes` only if they were kept for its dead letter. */
-  readonly timestamp?: number;
+  /** A stored item has `valueBytes` only for a dead letter, and may lack a `timestamp` that is not after its time. */
+  readonly timestamp?: number | undefined;
   readonly valueBytes?: Buffer | null;
 }
 
@@ -126,10 +126,11 @@ type StoredOrigin = [
   headers: StoredHeader[],
   content?: StoredContent,
 ];
+type StoredHead = [path: string, origin?: StoredOrigin, timestamp?: number];
 
 /** Encodes an item that waits in a store: a line of JSON with its path and origin, followed by its value. */
 export function encodeItem(
-  { origin, path, value }: Item,
+  { origin, path, value, time }: Item,
   codec: RowCodec,
   keepsBytes = false,
 ): ByteString {
@@ -143,6 +144,7 @@ export function encodeItem(
     const bytes = keepsBytes ? origin.valueBytes : undefined;
     if (bytes !== undefined) stored.push([origin.timestamp, bytes && bytes.toString("base64")]);
     head.push(stored);
+    if ((origin.timestamp ?? time) > time) head.push(origin.timestamp);
   }
   return `${encodePlainData(head)}\n${encodeOptional(codec, value)}`;
 }
@@ -154,25 +156,28 @@ export function isUnstorable(thrown: unknown): thrown is MoldauError {
 
 export function decodeItem(row: Row, key: unknown, codec: RowCodec): Item {
   const end = row.value.indexOf("\n");
-  const [path, origin] = decodePlainData(row.value.slice(0, end)) as [string, StoredOrigin?];
+  const [path, origin, timestamp] = decodePlainData(row.value.slice(0, end)) as StoredHead;
   const value = decodeOptional(codec, row.value.slice(end + 1));
-  const item = new Item(row.key, key, value, row.time, origin && decodeOrigin(origin));
+  const item = new Item(row.key, key, value, row.time, origin && decodeOrigin(origin, timestamp));
   item.path = path;
   return item;
 }
 
 /** The id in the first line of an encoded item. */
 export function decodeId(line: ByteString): string {
-  const [path, origin] = decodePlainData(line) as [string, StoredOrigin?];
+  const [path, origin] = decodePlainData(line) as StoredHead;
   return formatId(origin && decodeOrigin(origin), path);
 }
 
-function decodeOrigin([topic, partition, offset, stored, content]: StoredOrigin): Origin {
+function decodeOrigin(
+  [topic, partition, offset, stored, content]: StoredOrigin,
+  writtenMs?: number,
+): Origin {
   const headers = stored.map(([key, value]) => ({
     key,
     value: value === null ? null : bytesOf(value),
   }));
-  const origin = { topic, partition, offset, headers: new Headers(headers) };
+  const origin = { topic, partition, offset, headers: new Headers(headers), timestamp: writtenMs };
   if (content === undefined) return origin;
   const [timestamp, base64] = content;
   return {

@@ -22,8 +22,6 @@ export interface TaskContext {
   readonly platform: ClientPlatform | undefined;
   readonly futureMsMax: number;
   readonly idleMs: number;
-  /** The longest grace period in the program, and so the disorder that it expects. */
-  readonly graceMsMax: number;
   /** The task has read all records that its sources had at this time of the wall clock. */
   readUpToWallMs: number;
   /** Whether a failed step writes a dead letter, which has the bytes of the input record. */
@@ -195,6 +193,17 @@ export class Operator {
     const { goesByTime, followsMerge } = this.place.order;
     if (changeTime <= item.time || !(goesByTime || followsMerge)) return;
     this.task.drop("late", this, item, `it is ${changeTime - item.time} ms older than ${effect}`);
+  }
+
+  /** Counts a late record that changes the result only if the callback depends on order. */
+  protected countReordered(item: Item): void {
+    this.counters.reordered = (this.counters.reordered ?? 0) + 1;
+    this.task.drop(
+      "late",
+      this,
+      item,
+      "it is applied after newer records, which is harmless if the order does not matter, as in a sum",
+    );
   }
 
   /** Counts the item as skipped if it has no key. */

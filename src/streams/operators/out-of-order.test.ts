@@ -98,7 +98,7 @@ const rows: [name: string, build: (app: App) => void, values: string[], warnings
         .map(({ value }) => value)
         .to(out),
     ["ywx"],
-    1,
+    2,
   ],
   [
     "process sorts unmatched records for a fold",

@@ -13,8 +13,9 @@ import {
 import { StoredList, StoredMap } from "./cell/collections.ts";
 import { EmittedValues } from "./cell/emitted-values.ts";
 import { encodeItem, isUnstorable, Item, type KeyedItem } from "./item.ts";
-import type { Place } from "./operator.ts";
+import type { Job, Place } from "./operator.ts";
 import { plainCodec, type RowCodec } from "./row-codec.ts";
+import { writtenTimeOf } from "./sort-time.ts";
 import { TimedOperator } from "./timed-operator.ts";
 
 export const WALL_TIMER_STORE = { suffix: "-wall-timers", slotBytes: 1 };
@@ -79,7 +80,7 @@ export class Process extends TimedOperator {
     const { rawKey: key, clock: time } = item;
     this.time.observe(time);
     if (item.time < this.time.closedUpTo) this.checkDelayed(item);
-    if (this.hasOnTimer) this.#advanceWallTimer(item);
+    if (this.hasOnTimer) this.#advanceWallTimer(key, item);
     if (this.hasOnTimer && time < item.time) this.#checkUnconfirmed(item);
     if (time <= this.time.closedUpTo && this.#firstDueUpTo(time) === undefined) {
       return this.call(item, key, undefined);
@@ -116,30 +117,34 @@ export class Process extends TimedOperator {
   }
 
   /** Makes the key's wall-clock timer due if a record with an earlier time was written after it. */
-  #advanceWallTimer({ rawKey, time, clock, origin }: KeyedItem): void {
-    const writtenMs = origin?.timestamp ?? time;
+  #advanceWallTimer(key: ByteString, item: Item): boolean {
+    const writtenMs = writtenTimeOf(item);
     const { wallTimers } = this.#shared;
-    const timer = writtenMs > time ? wallTimers?.get(rawKey, WALL_TIMER) : undefined;
-    if (
-      timer?.value !== "" ||
-      timer.due <= clock ||
-      timer.due > Math.min(writtenMs, this.task.clock.nowMs())
-    )
-      return;
-    wallTimers?.put(rawKey, WALL_TIMER, `${timer.due}`, timer.time, clock);
+    const timer = writtenMs > item.time ? wallTimers?.get(key, WALL_TIMER) : undefined;
+    if (timer?.value !== "" || timer.due <= item.clock) return false;
+    if (timer.due > Math.min(writtenMs, this.task.clock.nowMs())) return false;
+    wallTimers?.put(key, WALL_TIMER, `${timer.due}`, timer.time, item.clock);
+    return true;
+  }
+
+  /** An earlier record may have set a wall-clock timer while this one was waiting. */
+  override take(row: Row): Job | undefined {
+    const hasTimer =
+      row.slot.startsWith(WAITING) && this.#shared.wallTimers?.get(row.key, WALL_TIMER);
+    if (hasTimer && this.#advanceWallTimer(row.key, this.itemOf(row)!)) return undefined;
+    return super.take(row);
   }
 
   protected checkDelayed(item: KeyedItem): void {
-    const { followsOthers, limit, closedUpTo } = this.time;
-    const reason = "it is processed after newer records or timers";
+    const { followsOthers, limit } = this.time;
     if (!followsOthers || (!this.hasOnTimer && limit === Infinity)) {
       if (!this.place.order.followsMerge) return;
       const changed = this.store.get(item.rawKey, STATE)?.time ?? this.passedTime;
       this.checkOrder(item, changed, "a record that was processed before it");
-    } else if (this.hasOnTimer || closedUpTo - item.time > this.task.graceMsMax) {
-      this.task.drop("late", this, item, reason);
+    } else if (this.hasOnTimer) {
+      this.task.drop("late", this, item, "it is processed after newer records or timers");
     } else {
-      this.task.warn?.("a step got a record out of order", { step: this.place.id, reason });
+      this.countReordered(item);
     }
   }
 
@@ -348,7 +353,7 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
     // Input that was written since the last check may still cancel a timer that is set in the past.
     if (isWall && this.#firedTimer === undefined && due <= place.task.readUpToWallMs)
       place.task.readUpToWallMs = -1;
-    const value = isWall && due <= (this.origin?.timestamp ?? -1) ? IMPORTED : "";
+    const value = isWall && this.#isImported(due) ? IMPORTED : "";
     (isWall ? wallTimers : store)?.put(this.#key, slot, value, this.time, due);
   }
 
@@ -361,6 +366,13 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
   end(): EmittedValues {
     this.#shared = undefined;
     return this.#results;
+  }
+
+  /** In doubt a timer counts as imported, because the rest of an import would otherwise fire it too early. */
+  #isImported(due: number): boolean {
+    if (this.#firedTimer !== undefined)
+      return this.#firedTimer.value === IMPORTED && due <= this.wallTime;
+    return due <= (writtenTimeOf(this) || this.wallTime);
   }
 
   #collections(): KeyScope {

@@ -8,7 +8,14 @@ import { Operator, type Place } from "./operator.ts";
 import { encodeUtf8 } from "./plain-data.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { inheritedHeaders } from "./sink.ts";
-import { SENDER_TIME_HEADER, SORT_TIME_HEADER, sortTimeOf, timeInHeader } from "./sort-time.ts";
+import {
+  SENDER_TIME_HEADER,
+  SORT_TIME_HEADER,
+  sortTimeOf,
+  timeInHeader,
+  WRITTEN_TIME_HEADER,
+  writtenTimeOf,
+} from "./sort-time.ts";
 import type { Callback } from "./stateless.ts";
 import { StreamTime } from "./stream-time.ts";
 
@@ -87,6 +94,8 @@ export abstract class Sender extends Operator {
     // A task that mixes the changes of several senders passes on the order that they have set.
     if (feedsSorter && getsChanges) sortTime = isUnordered ? sortTimeOf(item) : this.#newest;
     if (sortTime !== item.time) headers = withTime(headers, SORT_TIME_HEADER, sortTime);
+    const writtenMs = this.place.order.feedsTimers ? writtenTimeOf(item) : item.time;
+    if (writtenMs !== item.time) headers = withTime(headers, WRITTEN_TIME_HEADER, writtenMs);
     if (lateAfterMs === Infinity) return headers;
     const senderTime = followsRepartition
       ? (timeInHeader(item, SENDER_TIME_HEADER) ?? -1)

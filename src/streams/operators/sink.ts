@@ -13,21 +13,19 @@ import { sync } from "./callback.ts";
 import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec } from "./row-codec.ts";
-import { SENDER_TIME_HEADER, SORT_TIME_HEADER } from "./sort-time.ts";
+import { SENDER_TIME_HEADER, SORT_TIME_HEADER, WRITTEN_TIME_HEADER } from "./sort-time.ts";
 import type { Callback } from "./stateless.ts";
 
 const NO_HEADERS: readonly NewHeader[] = [];
 /** Headers that name the schemas of the source's bytes. A consumer would misread the new bytes with them. */
 const SCHEMA_HEADERS = new Set(["__key_schema_id", "__value_schema_id"]);
+const OWN_HEADERS = new Set([SORT_TIME_HEADER, SENDER_TIME_HEADER, WRITTEN_TIME_HEADER]);
 
 /** The headers that a result inherits from its record. */
 export function inheritedHeaders(headers: Headers): readonly NewHeader[] {
   return headers.size === 0
     ? NO_HEADERS
-    : [...headers].filter(
-        ({ key }) =>
-          !SCHEMA_HEADERS.has(key) && key !== SORT_TIME_HEADER && key !== SENDER_TIME_HEADER,
-      );
+    : [...headers].filter(({ key }) => !SCHEMA_HEADERS.has(key) && !OWN_HEADERS.has(key));
 }
 
 export interface SinkSettings {

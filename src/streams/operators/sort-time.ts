@@ -8,6 +8,8 @@ import type { Item } from "./item.ts";
 export const SORT_TIME_HEADER = "moldau.streams.sort-time";
 /** The stream time in the record's source partition, if the record is more than a grace period behind it. */
 export const SENDER_TIME_HEADER = "moldau.streams.sender-time";
+/** The result of `writtenTimeOf`, if it differs from the record's time and a later step has timers. */
+export const WRITTEN_TIME_HEADER = "moldau.streams.written-time";
 
 export function timeInHeader({ headers }: Pick<Item, "headers">, name: string): number | undefined {
   if (headers.size === 0) return undefined;
@@ -17,4 +19,10 @@ export function timeInHeader({ headers }: Pick<Item, "headers">, name: string): 
 
 export function sortTimeOf(item: Item): number {
   return Math.max(item.clock, timeInHeader(item, SORT_TIME_HEADER) ?? 0);
+}
+
+/** The timestamp of the item's source record, or 0 for the result of a window or a timer. */
+export function writtenTimeOf(item: Item): number {
+  if (item.origin === undefined) return 0;
+  return timeInHeader(item, WRITTEN_TIME_HEADER) ?? item.origin.timestamp ?? item.time;
 }

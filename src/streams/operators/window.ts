@@ -57,7 +57,8 @@ export class FinalResults extends Operator {
 export abstract class WindowOperator<W extends Windows> extends TimedOperator {
   protected readonly windows: W;
   protected readonly fold: Folding;
-  #warnsOfOrder = this.place.order.goesByTime;
+  /** Whether a window of the current record already had a newer one. */
+  #isOvertaken = false;
   readonly #keepMs: number;
   readonly #finalEdges: Edge[] = [];
   readonly #lateEdges: Edge[] = [];
@@ -78,14 +79,17 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
   override receive(item: Item): void {
     if (!this.requireKey(item) || !this.requireValue(item)) return;
     const { time, windows } = this;
+    const { order } = this.place;
     time.observe(item.clock);
-    if (this.add(item, this.#closedFor(item))) {
-      if (item.time < time.closedUpTo && time.followsOthers && OVERLAPPING.has(windows.kind))
-        this.task.drop("late", this, item, "it counts only in the windows that are still open");
-      return;
+    this.#isOvertaken = false;
+    if (!this.add(item, this.#closedFor(item))) {
+      this.task.drop("late", this, item, "its window has closed");
+      this.forward(item, this.#lateEdges);
+    } else if (item.time < time.closedUpTo && time.followsOthers && OVERLAPPING.has(windows.kind)) {
+      this.task.drop("late", this, item, "it counts only in the windows that are still open");
+    } else if (this.#isOvertaken && (order.goesByTime || order.followsMerge)) {
+      this.countReordered(item);
     }
-    this.task.drop("late", this, item, "its window has closed");
-    this.forward(item, this.#lateEdges);
   }
 
   /** A record that is late in its source partition is late here too, however far other tasks have come. */
@@ -112,15 +116,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
     value: unknown,
     time: number,
   ): void {
-    if (this.#warnsOfOrder && time > item.time) {
-      this.#warnsOfOrder = false;
-      this.task.warn?.("a step got a record out of order", {
-        step: this.place.id,
-        reason: `the record ${item.id} is ${time - item.time} ms older than the last record of its window`,
-        remedy:
-          "This is harmless if the fold does not depend on order, as a sum. Otherwise let `add` compare the `time` in its third argument.",
-      });
-    }
+    this.#isOvertaken ||= time > item.time;
     this.store.put(item.rawKey, slot, this.fold.codec.encode(value), time, this.closingTime(end));
     this.emitUpdate(item, slot, value, time);
   }

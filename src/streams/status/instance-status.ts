@@ -12,7 +12,7 @@ import { StepError } from "../task/failure.ts";
 import { rebuildEndOf } from "../rebuild/skipped-input.ts";
 
 const MESSAGE_LENGTH_MAX = 2_000;
-const UNCOUNTED = { records: 0, late: 0, skipped: 0, failed: 0 } as const;
+const UNCOUNTED = { records: 0, late: 0, reordered: 0, skipped: 0, failed: 0 } as const;
 const UNITS = [
   ["d", 86_400_000],
   ["h", 3_600_000],
@@ -41,7 +41,7 @@ export function buildInstanceStatus(
     const topic = step.topic && view.topicOf(step.topic);
     const reads = topic !== undefined && (kind === "receive" || inputs.length === 0);
     const hasState = stores.length > 0;
-    const { records, late, skipped, failed } = counters.get(id) ?? UNCOUNTED;
+    const { records, late, reordered = 0, skipped, failed } = counters.get(id) ?? UNCOUNTED;
     const rate = rates && (rates.get(id) ?? 0);
     const lag = reads ? topicLag(own, topic) : undefined;
     const stateBytes = hasState
@@ -50,7 +50,16 @@ export function buildInstanceStatus(
         )
       : undefined;
     const isGlobal = plan.globals.some((stage) => stage.name === step.stage);
-    const figures = { records, rate, lag, late, skipped, failed, stateBytes };
+    const figures = {
+      records,
+      rate,
+      lag,
+      late,
+      skipped,
+      failed,
+      stateBytes,
+      ...(reordered > 0 && { reordered }),
+    };
     return {
       id,
       kind,

@@ -71,8 +71,10 @@ export interface TableTimes {
 export interface StepCounters {
   /** The records that reached the step. */
   records: number;
-  /** The records that arrived after their window had closed. */
+  /** The records that arrived too late for the result that time order would give. */
   late: number;
+  /** The late records that a window or a `process` without timers has applied in full, but after newer ones. */
+  reordered?: number;
   /** The records that lacked a key or a value that the step needs. */
   skipped: number;
   /** The records at which the step or its codec threw. */

@@ -1,7 +1,6 @@
 import { codecAt } from "../../client/topics/codec.ts";
 import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
-import { largest } from "../../core/lists.ts";
 import { TaskKeys } from "../keys/task-keys.ts";
 import type { Item } from "../operators/item.ts";
 import { MapAsync } from "../operators/map-async.ts";
@@ -74,7 +73,6 @@ export class JobRunner implements TaskContext {
   readonly platform;
   readonly futureMsMax: number;
   readonly idleMs: number;
-  readonly graceMsMax: number;
   readonly outputs: Outputs;
   readonly codecWaits: CodecWaits;
   readonly keys: TaskKeys;
@@ -107,10 +105,6 @@ export class JobRunner implements TaskContext {
     this.clock = host.clock;
     this.platform = host.platform;
     this.futureMsMax = plan.options.futureMsMax ?? FUTURE_MS_MAX;
-    this.graceMsMax = largest(
-      plan.description.steps.map(({ settings }) => Number(settings["graceMs"] ?? 0)),
-      0,
-    );
     this.idleMs = Math.ceil(plan.options.idleMs ?? Infinity);
     this.outputs = new Outputs(host);
     this.codecWaits = new CodecWaits(host);

@@ -40,8 +40,9 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
       ? waitsForResults(step)
       : inOrder && step.traits.emits === "mixed" && step.feedsTime,
   );
-  const withTimers = steps.filter(({ variant }) => inOrder && variant?.hasOnTimer);
-  const feedingStrict = reachable([...waiting, ...withTimers].flatMap(allInputsOf), allInputsOf);
+  const withTimers = steps.filter(({ variant }) => variant?.hasOnTimer);
+  const feedingTimers = reachable(withTimers.flatMap(allInputsOf), allInputsOf);
+  const feedingStrict = reachable(waiting.flatMap(allInputsOf), allInputsOf);
   // The lookups that `idleMs` makes wait must not rename the stores of the others.
   const isOptional = (step: Step): boolean => !waitsOnRequest(step) && !lacksOrder(step, unordered);
   const planSorter = (step: Step): SorterPlan => {
@@ -56,7 +57,8 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
       {
         sorter: sorted.includes(step) ? planSorter(step) : undefined,
         feedsSorter: feeding.has(step),
-        feedsStrictSorter: feedingStrict.has(step),
+        feedsStrictSorter: feedingStrict.has(step) || (inOrder && feedingTimers.has(step)),
+        feedsTimers: feedingTimers.has(step),
         followsRepartition: followsRepartition([step]),
         followsMerge: followsMerge(step),
         lateAfterMs: lateAfterMs(step, steps),

@@ -13,6 +13,8 @@ export interface StreamFigures {
   readonly lag?: number | undefined;
   /** Records that came after their window had closed. */
   readonly late?: number | undefined;
+  /** The late records that were applied in full, but out of order. Only a step in `running.status()` has it, once it is above 0. */
+  readonly reordered?: number | undefined;
   /** Records without the key or value that a step needs. */
   readonly skipped?: number | undefined;
   /** Records for which a codec or a callback threw. */

@@ -115,10 +115,11 @@ export class Processors {
 
 function addCounters(sums: Map<string, StepCounters>, counters: Processor["counters"]): void {
   for (const [step, more] of counters) {
-    const { records = 0, late = 0, skipped = 0, failed = 0 } = sums.get(step) ?? {};
+    const { records = 0, late = 0, reordered = 0, skipped = 0, failed = 0 } = sums.get(step) ?? {};
     sums.set(step, {
       records: records + more.records,
       late: late + more.late,
+      reordered: reordered + (more.reordered ?? 0),
       skipped: skipped + more.skipped,
       failed: failed + more.failed,
     });

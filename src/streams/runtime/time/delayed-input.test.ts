@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimRandom } from "../../../platform/simulated/random.ts";
-import { streams, testStreams, type App, type Stream } from "../../index.ts";
+import { streams, testStreams, tumbling, type App, type Stream } from "../../index.ts";
 import { a, append, b, out, written } from "../../task/task.fixture.ts";
 
 const START_MS = 1_800_000_000_000;
@@ -11,6 +11,19 @@ const first = (app: App) => app.stream(a, { time });
 const merged = (app: App) => first(app).merge(app.stream(b, { time }));
 
 type Program = (app: App) => Stream<string | null, unknown>;
+
+const moved = (app: App) => first(app).repartition("r");
+const deadline = (stream: ReturnType<Program>) =>
+  stream.process<never, string>("p", {
+    onRecord: (_value, cell) => cell.wakeAt(cell.time + 10_000, "wall"),
+    onTimer: (cell) => cell.emit("fired"),
+  });
+const windowed = (stream: ReturnType<typeof first>) =>
+  stream
+    .window(tumbling({ sizeMs: 60_000, graceMs: 30_000 }))
+    .aggregate("w", append)
+    .updates()
+    .map(({ value }) => value);
 
 /** `a:3@5` has the time 3, and is written to the topic `a` at second 5. */
 const programs: [name: string, program: Program, ...inputs: string[]][] = [
@@ -29,14 +42,17 @@ const programs: [name: string, program: Program, ...inputs: string[]][] = [
   ["a table after a merge", (app) => merged(app).toTable("t").updates(), "a:2@2 b:1@3"],
   ["a fold after a merge", (app) => merged(app).aggregate("t", append).updates(), "a:2@2 b:1@3"],
   ["distinct after a merge", (app) => merged(app).distinct("d"), "a:2@2 b:1@3"],
+  ["a wall-clock timer", (app) => deadline(first(app)), "a:0@0 a:3@11"],
+  ["a wall-clock timer after a repartition", (app) => deadline(moved(app)), "a:0@0 a:3@11"],
+  ["a windowed fold after a merge", (app) => windowed(merged(app)), "a:2@2 b:1@3"],
+  ["a windowed fold after a repartition", (app) => windowed(moved(app)), "a:2@2 a:1@3"],
   [
-    "a wall-clock timer",
-    (app) =>
-      first(app).process<never, string>("p", {
-        onRecord: (_value, cell) => cell.wakeAt(cell.time + 10_000, "wall"),
-        onTimer: (cell) => cell.emit("fired"),
-      }),
-    "a:0@0 a:3@11",
+    "a process without timers in a program with a grace period",
+    (app) => {
+      windowed(first(app));
+      return moved(app).process("p", { onRecord: (value, cell) => cell.emit(value) });
+    },
+    "a:2@2 a:1@3",
   ],
 ];
 
@@ -59,7 +75,7 @@ async function outcomeOf(
 ) {
   const app = streams("app", { idleMs });
   program(app).map(String).to(out);
-  const run = testStreams(app, { startMs: START_MS + (isLive ? 0 : 86_400_000) });
+  const run = testStreams(app, { partitions: 2, startMs: START_MS + (isLive ? 0 : 86_400_000) });
   const write = async (): Promise<void> => {
     let second = 0;
     for (const [topic, value = "", at = ""] of input.split(" ").map((word) => word.split(/[:@]/))) {
@@ -92,6 +108,14 @@ for (const [name, program, ...inputs] of programs) {
           assert.deepEqual(live.values, backlog.values, `${input}, idleMs ${idleMs}`);
       }
     }
+  });
+}
+
+for (const source of [first, moved]) {
+  test(`imported records cancel a timer that a waiting record has set (${source.name})`, async () => {
+    const input = "a:0@900 a:20@900 a:23@900";
+    const { values } = await outcomeOf((app) => deadline(source(app)), input, undefined, false);
+    assert.deepEqual(values, ["fired", "fired"]);
   });
 }
 
