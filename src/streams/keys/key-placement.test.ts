@@ -81,7 +81,7 @@ const CASES: [string, PlacedKey[][], "passes" | "warns" | "stops", Partial<Place
     "one key in another style next to a repartition",
     [table, written("b", java, { ...others, ...spaced, count: 1 })],
     "stops",
-    { usesMurmur2: true },
+    { hasOneHash: true },
   ],
   [
     "a stream that is split on purpose",
@@ -107,7 +107,7 @@ for (const [name, keys, expected, rules] of CASES) {
   test(`with ${name}, a program ${expected}`, () => {
     const placement = new KeyPlacement({
       partitions,
-      usesMurmur2: false,
+      hasOneHash: false,
       isSingleStream: false,
       ...rules,
     });

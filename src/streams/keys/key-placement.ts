@@ -1,5 +1,4 @@
-import { crc32 } from "node:zlib";
-import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
+import { PARTITIONERS } from "../placement/partitioners.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { KeyStyle } from "./byte-keys.ts";
 
@@ -15,12 +14,6 @@ const CONVINCING_KEYS = 24;
 const CONVINCING_SPLITS = 3;
 
 type Partitioner = (key: Buffer, partitions: number) => number;
-
-/** The default partitioners of Java and of librdkafka. */
-const PARTITIONERS: readonly Partitioner[] = [
-  partitionOfKey,
-  (key, partitions) => crc32(key) % partitions,
-];
 
 /** The key placements that the tasks of an instance have observed, by the first topic of each key group. */
 export type KeyPlacements = Map<string, KeyPlacement>;
@@ -44,8 +37,8 @@ export interface Misplacement {
 
 export interface PlacementRules {
   readonly partitions: number;
-  /** Whether each key is known to be placed by murmur2 of its bytes. */
-  readonly usesMurmur2: boolean;
+  /** Whether each key is known to be placed by the same hash of its bytes. */
+  readonly hasOneHash: boolean;
   /** Whether the only input is one stream, whose keys may be split on purpose for a two-stage aggregation. */
   readonly isSingleStream: boolean;
 }
@@ -101,7 +94,13 @@ export class KeyPlacement {
   #findWriter({ topic, shape, style }: PlacedKey): Writer {
     for (const known of this.#writers)
       if (known.topic === topic && known.shape === shape && known.style === style) return known;
-    const writer = { topic, shape, style, partitioners: PARTITIONERS, keys: new Set<ByteString>() };
+    const writer = {
+      topic,
+      shape,
+      style,
+      partitioners: Object.values(PARTITIONERS),
+      keys: new Set<ByteString>(),
+    };
     if (this.#writers.length < WRITERS_MAX) this.#writers.push(writer);
     return writer;
   }
@@ -137,14 +136,14 @@ export class KeyPlacement {
   #disagreement(writer: Writer): Misplacement | undefined {
     const other = this.#writers.find((known) => disagree(known, writer));
     if (other === undefined) return undefined;
-    const { usesMurmur2, isSingleStream } = this.#rules;
+    const { hasOneHash, isSingleStream } = this.#rules;
     const topics = [...new Set([other.topic, writer.topic])]
       .map((topic) => `"${topic}"`)
       .join(" and ");
     const cause = other.style === writer.style ? "partitioners" : "schema ids or formatting";
     return {
       message: `the keys of ${topics} were written with different ${cause}, so equal keys can lie in different partitions`,
-      isCertain: usesMurmur2 || (!isSingleStream && isConvincing(other) && isConvincing(writer)),
+      isCertain: hasOneHash || (!isSingleStream && isConvincing(other) && isConvincing(writer)),
     };
   }
 }

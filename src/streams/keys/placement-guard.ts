@@ -1,11 +1,11 @@
-import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { resetRemedy } from "../manifest/refusal.ts";
+import { PARTITIONERS } from "../placement/partitioners.ts";
 import { PlanOutdated } from "../placement/plan-outdated.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { ProcessorHost } from "../task/contract.ts";
-import type { KeyGroup, Plan, StagePlan } from "../topology/plan.ts";
+import type { KeyGroup, Plan, StagePlan, WatchedSource } from "../topology/plan.ts";
 import type { KeyForm } from "./key-form.ts";
 import { KeyPlacement, type KeyPlacements } from "./key-placement.ts";
 
@@ -36,17 +36,17 @@ export class PlacementGuard {
   readonly #task: KeyedTask;
   readonly #placement: KeyPlacement;
   /**
-   * Whether the input is a source that is co-partitioned with a repartition topic, and so must use murmur2
-   * too.
+   * Whether the input is a source that is co-partitioned with a repartition topic, and so must use the
+   * same hash.
    */
-  readonly #needsMurmur2: boolean;
-  /** Whether a misplaced key leads to a repartition of the input. */
-  readonly #isWatched: boolean;
+  readonly #meetsRepartition: boolean;
+  /** Present if a misplaced key leads to a repartition of the input. */
+  readonly #watched: WatchedSource | undefined;
   #records = 0;
 
   constructor(input: GuardedInput, task: KeyedTask, placements: KeyPlacements) {
     const { topic, group, partitions } = input;
-    const usesMurmur2 = task.plan.repartitions.some((planned) =>
+    const hasOneHash = task.plan.repartitions.some((planned) =>
       group.topics.includes(planned.topic),
     );
     const isTable = task.stage.inputs.some((planned) => planned.topic === topic && planned.isTable);
@@ -54,21 +54,21 @@ export class PlacementGuard {
     const name = group.topics[0]!;
     this.#input = input;
     this.#task = task;
-    this.#needsMurmur2 = usesMurmur2 && group.sources.some((source) => source.name === topic);
-    this.#isWatched = task.plan.watched?.some((source) => source.topic === topic) === true;
+    this.#meetsRepartition = hasOneHash && group.sources.some((source) => source.name === topic);
+    this.#watched = task.plan.watched?.find((source) => source.topic === topic);
     this.#placement =
-      placements.get(name) ?? new KeyPlacement({ partitions, usesMurmur2, isSingleStream });
+      placements.get(name) ?? new KeyPlacement({ partitions, hasOneHash, isSingleStream });
     placements.set(name, this.#placement);
   }
 
   /** Checks a record after it was decoded, which has loaded the schema of its key. */
   check(record: ConsumerRecord, key: ByteString): void {
     const { form } = this.#input;
-    if (this.#needsMurmur2) this.#checkMurmur2(record);
+    if (this.#meetsRepartition) this.#checkHash(record);
     const isSampled = ++this.#records <= FIRST_RECORDS || this.#records % SAMPLE_EVERY === 0;
     if (!isSampled && !form.hasSeveralEncodings) return;
     // `SourceWatch` covers the other records.
-    if (isSampled && this.#isWatched && !this.#needsMurmur2) this.#checkMurmur2(record);
+    if (isSampled && this.#watched && !this.#meetsRepartition) this.#checkHash(record);
     const identity = form.identity(key);
     if (identity instanceof Promise) identity.catch(() => undefined);
     else this.observe(key, identity, record);
@@ -80,7 +80,7 @@ export class PlacementGuard {
     const { shape, style } = form.styleOf(key, identity);
     const found = this.#placement.observe({ topic, partition, key, identity, shape, style });
     if (found === undefined) return;
-    if (record !== undefined && this.#isWatched) this.#checkMurmur2(record);
+    if (record !== undefined && this.#watched) this.#checkHash(record);
     if (found.isCertain) throw this.#error(found.message);
     host.warn?.(SPLIT_KEYS_WARNING, {
       topic,
@@ -89,10 +89,13 @@ export class PlacementGuard {
     });
   }
 
-  #checkMurmur2({ topic, partition, offset, keyBytes }: ConsumerRecord): void {
-    const expected = partitionOfKey(keyBytes!, this.#input.partitions);
+  #checkHash({ topic, partition, offset, keyBytes }: ConsumerRecord): void {
+    const expected = PARTITIONERS[this.#watched?.hash ?? "murmur2"](
+      keyBytes!,
+      this.#input.partitions,
+    );
     if (expected === partition) return;
-    if (this.#isWatched) throw new PlanOutdated(topic);
+    if (this.#watched) throw new PlanOutdated(this.#watched);
     throw this.#error(
       `the key of the record ${topic}-${partition}@${offset} belongs in partition ${expected}, so a join would miss it`,
     );

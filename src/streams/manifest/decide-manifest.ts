@@ -108,6 +108,10 @@ export function sourceTopics(plan: Plan): string[] {
     .sort();
 }
 
+export function hasState(plan: Plan): boolean {
+  return plan.stages.some(({ stores }) => stores.length > 0);
+}
+
 function wantedTopics(plan: Plan): WantedTopic[] {
   const wanted = plan.repartitions.map(({ name, step, topic, format }): WantedTopic => ({
     role: "repartition",

@@ -77,7 +77,12 @@ function findDanger(
       if (!keepsKeyBytes(changelog) && !isMoved(name, next))
         return `a repartition may encode the keys of "${name}" differently than their producers`;
       const reports = offsets.filter(({ topic }) => topic === name).map(({ metadata }) => metadata);
-      if (reports.some((metadata) => metadata?.misplaced === true))
+      const usesCrc32 = next.topics.some(
+        ({ format }) => format["moves"] === name && format["hash"] === "crc32",
+      );
+      if (
+        reports.some((metadata) => metadata && (usesCrc32 ? !metadata.crc32 : metadata.misplaced))
+      )
         return `its rows were placed by the producers of "${name}", which use another partitioner than a repartition`;
       // After a reset, some tasks may not have committed yet.
       if (isMoved(name, next) && reports.some((metadata) => metadata !== undefined)) continue;

@@ -1,6 +1,6 @@
 import type { Deadline } from "../../client/cluster/deadline.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import type { Plan } from "../topology/plan.ts";
+import type { Plan, WatchedSource } from "../topology/plan.ts";
 
 /** The context that the steps of one start or one check share. */
 export interface Preparation {
@@ -12,6 +12,6 @@ export interface Preparation {
   readonly isCheck?: boolean;
   readonly acceptOffsets?: boolean | undefined;
   /** A source in which a task has found a key that murmur2 puts into another partition. */
-  readonly misplacedSource?: string | undefined;
+  readonly misplacedSource?: WatchedSource | undefined;
   readonly maxMessageBytes?: number | undefined;
 }

@@ -4,11 +4,11 @@ import { assert } from "../../core/assert.ts";
 import { largest } from "../../core/lists.ts";
 import { decideMoves } from "../placement/decide-moves.ts";
 import { confirmMoves, isSameProgram, placeSources } from "../placement/place-sources.ts";
-import { PlanOutdated } from "../placement/plan-outdated.ts";
+import { checkGrowth, PlanOutdated } from "../placement/plan-outdated.ts";
 import type { Changelog } from "../state/state.ts";
 import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
-import { decideManifest, sourceTopics } from "./decide-manifest.ts";
+import { decideManifest, hasState, sourceTopics } from "./decide-manifest.ts";
 import { overtaken, readManifest, writeManifest } from "./manifest-topic.ts";
 import {
   isSameManifest,
@@ -234,6 +234,8 @@ export class PreparedProgram {
         );
       }
       const topics = await findNamedTopics(preparation);
+      for (const topic of hasState(this.#plan) ? sourceTopics(this.#plan) : [])
+        checkGrowth(topic, { from: this.partitionsOf(topic), to: topics.get(topic)!.partitions });
       // Without its topic, a dead letter would fail the commit each time that its record is processed.
       await createDeadLetterTopics(preparation);
       return { manifest: await agree(preparation, stored, topics), topics };

@@ -7,6 +7,8 @@ import { decodeOptional, encodeOptional, type RowCodec } from "./row-codec.ts";
 
 /** A record that advances time by more than this may come from a wrong clock. */
 export const STEP_MS_MAX = 60_000;
+/** The topic, partition and offset of a record before a repartition that the program has not declared. */
+export const SOURCE_HEADER = "moldau.streams.source";
 
 /** The topic record from which an item derives. */
 export interface Origin {
@@ -58,15 +60,15 @@ export class Item {
   }
 
   get topic(): string | undefined {
-    return this.origin?.topic;
+    return sourceOf(this.origin)?.topic;
   }
 
   get partition(): number | undefined {
-    return this.origin?.partition;
+    return sourceOf(this.origin)?.partition;
   }
 
   get offset(): number | undefined {
-    return this.origin?.offset;
+    return sourceOf(this.origin)?.offset;
   }
 
   with(value: unknown, time = this.time): Item {
@@ -99,6 +101,13 @@ export class Item {
     item.path = `${this.path}/${label}`;
     return item;
   }
+}
+
+function sourceOf(origin: Origin | undefined): Omit<Origin, "headers"> | undefined {
+  const text = origin?.topic.endsWith("-repartition") && origin.headers.text(SOURCE_HEADER);
+  if (typeof text !== "string") return origin;
+  const [topic = "", partition, offset] = text.split(" ");
+  return { topic, partition: Number(partition), offset: Number(offset) };
 }
 
 function formatId(origin: Origin | undefined, path: string): string {

@@ -1,8 +1,10 @@
 /** The two ends of a repartition that a program has not declared. */
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { andThen } from "../keys/byte-keys.ts";
+import { RegistryKeys } from "../keys/registry-keys.ts";
 import { byteString } from "../state/byte-string.ts";
-import { isMissing, type Item } from "./item.ts";
+import type { Output } from "../task/contract.ts";
+import { isMissing, SOURCE_HEADER, type Item } from "./item.ts";
 import type { Place } from "./operator.ts";
 import { Sender, type Route } from "./repartition.ts";
 import { plainCodec, rawCodec, type AnyCodec, type RowCodec } from "./row-codec.ts";
@@ -24,8 +26,14 @@ export class MovedSender extends Sender {
 
   constructor(place: Place, route: Route, isCanonical: boolean) {
     super(place, route);
-    this.#isCanonical = isCanonical;
+    // A key with a schema may depend on a header, which a repartition drops.
+    this.#isCanonical = isCanonical || this.task.keys.form(place.keyCodec) instanceof RegistryKeys;
     this.#keepsValueBytes = route.codec === rawCodec;
+  }
+
+  protected override headersOf(item: Item): Output["headers"] {
+    const value = Buffer.from(`${item.topic} ${item.partition} ${item.offset}`);
+    return [...super.headersOf(item), { key: SOURCE_HEADER, value }];
   }
 
   override receive(item: Item): void {

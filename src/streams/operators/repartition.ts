@@ -76,7 +76,7 @@ export abstract class Sender extends Operator {
       key: key === null ? null : bytesOf(key),
       value: value === null ? null : bytesOf(this.#codec.encode(value)),
       timestamp: item.time,
-      headers: this.#headersOf(item),
+      headers: this.headersOf(item),
     });
   }
 
@@ -86,7 +86,7 @@ export abstract class Sender extends Operator {
     this.#newest = Math.max(this.#newest, sortTimeOf(item));
   }
 
-  #headersOf(item: Item): Output["headers"] {
+  protected headersOf(item: Item): Output["headers"] {
     let headers = inheritedHeaders(item.headers);
     const { feedsSorter, getsChanges, isUnordered, followsRepartition, lateAfterMs } =
       this.place.order;

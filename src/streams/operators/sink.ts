@@ -10,7 +10,7 @@ import type { Output } from "../task/contract.ts";
 import { toMilliseconds } from "../topology/event-time.ts";
 import { TIME_MS_MAX } from "../topology/windows.ts";
 import { sync } from "./callback.ts";
-import { isMissing, type Item } from "./item.ts";
+import { isMissing, SOURCE_HEADER, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import { SENDER_TIME_HEADER, SORT_TIME_HEADER, WRITTEN_TIME_HEADER } from "./sort-time.ts";
@@ -19,7 +19,12 @@ import type { Callback } from "./stateless.ts";
 const NO_HEADERS: readonly NewHeader[] = [];
 /** Headers that name the schemas of the source's bytes. A consumer would misread the new bytes with them. */
 const SCHEMA_HEADERS = new Set(["__key_schema_id", "__value_schema_id"]);
-const OWN_HEADERS = new Set([SORT_TIME_HEADER, SENDER_TIME_HEADER, WRITTEN_TIME_HEADER]);
+const OWN_HEADERS = new Set([
+  SOURCE_HEADER,
+  SORT_TIME_HEADER,
+  SENDER_TIME_HEADER,
+  WRITTEN_TIME_HEADER,
+]);
 
 /** The headers that a result inherits from its record. */
 export function inheritedHeaders(headers: Headers): readonly NewHeader[] {

@@ -22,6 +22,7 @@ function after(earlier: Plan, misplaced: string[] = []): Partial<SourceFacts> {
   return {
     previous: decideManifest(earlier, { previous: undefined, topics, nowMs: 0 }),
     misplaced,
+    notCrc32: ["a", "b"],
   };
 }
 
@@ -33,6 +34,15 @@ const rekeyed = plan((app) => app.stream(a).keyBy("k", String).lookup(app.table(
 const json = plan((app) => app.table(withJsonKeys("a")).join("j", app.table(withJsonKeys("b"))));
 const moved = withMoves(lookup, [{ topic: "b", partitions: 3, isCanonical: false }]);
 const sixIn = (wide: string) => ({ partitionsOf: (name: string) => (name === wide ? 6 : 3) });
+const sampled = (length: number, other: string) => ({
+  sampledKeys: new Map(
+    Object.entries({ a: '{"id": 2}', b: other }).map(([name, key]) => [
+      name,
+      Array.from({ length }, () => key),
+    ]),
+  ),
+});
+const RECODED = "a.moved-canonical 3, b.moved-canonical 3";
 
 const cases: [
   string,
@@ -42,7 +52,7 @@ const cases: [
   Partial<SourceFacts>,
   decision: string,
 ][] = [
-  ["no join", table, "unknown", "crc32", {}, ""],
+  ["no join", table, "unknown", "crc32", {}, "watch b by crc32"],
   ["a table of one producer", table, "unknown", "murmur2", {}, "watch b"],
   ["a table of two producers", table, "unknown", "mixed", after(table), "b.moved 3"],
   ["a table that two producers have placed", table, "unknown", "mixed", after(table, ["b"]), ""],
@@ -63,7 +73,50 @@ const cases: [
     { ...after(table), ...sixIn("a") },
     "a.moved 3, watch b",
   ],
-  ["a table that has grown", lookup, "murmur2", "custom", { ...after(lookup), ...sixIn("b") }, ""],
+  [
+    "a table that has grown",
+    lookup,
+    "murmur2",
+    "custom",
+    { ...after(lookup), ...sixIn("b") },
+    "b.moved 3, watch a",
+  ],
+  [
+    "a grown table that a custom partitioner has placed",
+    lookup,
+    "custom",
+    "custom",
+    { ...after(lookup, ["b"]), ...sixIn("b") },
+    "",
+  ],
+  ["an empty table", table, "unknown", "unknown", {}, "watch b"],
+  ["an empty stream", count, "unknown", "unknown", {}, ""],
+  [
+    "rows that CRC-32 has placed",
+    lookup,
+    "crc32",
+    "mixed",
+    { ...after(lookup, ["b"]), notCrc32: [] },
+    "b.moved 3 by crc32, watch a by crc32",
+  ],
+  [
+    "JSON keys of one style",
+    json,
+    "murmur2",
+    "murmur2",
+    sampled(100, '{"id": 1}'),
+    "watch a, watch b",
+  ],
+  ["JSON keys of two styles", json, "murmur2", "murmur2", sampled(100, '{"id":1}'), RECODED],
+  ["few JSON keys", json, "murmur2", "murmur2", sampled(99, '{"id": 1}'), RECODED],
+  [
+    "few JSON keys with state",
+    json,
+    "murmur2",
+    "murmur2",
+    { ...after(json), ...sampled(0, "") },
+    "watch a, watch b",
+  ],
   ["rows that producers have placed", lookup, "unknown", "crc32", after(lookup, ["b"]), ""],
   ["an earlier move", lookup, "murmur2", "murmur2", after(moved), "b.moved 3, watch a"],
   ["an earlier move without its join", table, "unknown", "unknown", after(moved), "b.moved 3"],
@@ -80,18 +133,31 @@ for (const [name, declared, first, second, facts, decision] of cases) {
       ...facts,
     });
     const parts = [
-      ...moves.map((move) => `${moveName(move)} ${move.partitions}`),
-      ...watched.map((source) => `watch ${source}`),
+      ...moves.map(
+        (move) => `${moveName(move)} ${move.partitions}${move.hash === "crc32" ? " by crc32" : ""}`,
+      ),
+      ...watched.map(
+        (source) => `watch ${source.topic}${source.hash === "crc32" ? " by crc32" : ""}`,
+      ),
     ];
     assert.equal(parts.sort().join(", "), decision);
   });
 }
 
+test("a new keyBy may not meet the rows that CRC-32 has placed", () => {
+  const earlier = withMoves(table, [
+    { topic: "b", partitions: 3, isCanonical: false, hash: "crc32" },
+  ]);
+  assert.throws(() => decideMoves(rekeyed, { partitionsOf: () => 3, ...after(earlier) }), {
+    code: "TOPOLOGY_CHANGED",
+  });
+});
+
 test("a reset still knows that a moved source is a table", () => {
   assert.partialDeepStrictEqual(after(moved).previous, { tableSources: ["b"] });
 });
 
-test("a moved stream keeps the instances of its codec, and its other branches read the source", async () => {
+test("a moved stream keeps its topic and the instances of its codec, and its other branches read the source", async () => {
   const value = {
     name: "url",
     encode: (text: string) => Buffer.from(text),
@@ -105,9 +171,9 @@ test("a moved stream keeps the instances of its codec, and its other branches re
     .stream(links)
     .map(({ pathname }) => pathname)
     .lookup(app.table(b))
-    .forEach((pair) => seen.push(pair));
+    .forEach((pair, meta) => seen.push(pair, meta.topic));
   const driver = testStreams(app, { partitions: { links: 2, b: 3 } });
   await driver.send(b, { key: "k", value: "row" });
   await driver.send(links, { key: "k", value: "file:///path" });
-  assert.deepEqual(seen, ["links", ["/path", "row"]]);
+  assert.deepEqual(seen, ["links", ["/path", "row"], "links"]);
 });

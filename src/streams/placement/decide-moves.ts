@@ -2,9 +2,13 @@ import { largest } from "../../core/lists.ts";
 import { createKeyForm } from "../keys/key-form.ts";
 import { RegistryKeys } from "../keys/registry-keys.ts";
 import type { Manifest } from "../manifest/manifest.ts";
+import { refusal, resetRemedy } from "../manifest/refusal.ts";
+import type { ByteString } from "../state/byte-string.ts";
 import { moveName } from "../topology/moved-sources.ts";
-import type { KeyGroup, Plan, SourceMove } from "../topology/plan.ts";
+import type { KeyGroup, Plan, SourceMove, WatchedSource } from "../topology/plan.ts";
+import { mayDifferInEncoding } from "./key-encodings.ts";
 import { deviates, type Partitioner } from "./partitioner-sample.ts";
+import type { KeyHash } from "./partitioners.ts";
 
 export interface SourceFacts {
   readonly partitionsOf: (source: string) => number;
@@ -12,19 +16,21 @@ export interface SourceFacts {
   readonly partitioners?: ReadonlyMap<string, Partitioner>;
   /** The sources of which the program has committed keys that murmur2 puts into other partitions. */
   readonly misplaced?: readonly string[];
+  /** The sources with a commit that does not say that CRC-32 has placed all its keys. */
+  readonly notCrc32?: readonly string[];
+  readonly sampledKeys?: ReadonlyMap<string, readonly ByteString[]>;
 }
 
 export interface Placement {
   readonly moves: readonly SourceMove[];
-  /** The sources that are read directly, on the condition that murmur2 places all their keys. */
-  readonly watched: readonly string[];
+  readonly watched: readonly WatchedSource[];
 }
 
 /** Decides which sources of a declared plan pass a repartition, so that equal keys reach the same task. */
 export function decideMoves(plan: Plan, facts: SourceFacts): Placement {
   const stored = storedMoves(plan, facts.previous);
   const groups = plan.keyGroups
-    .filter((group) => mayMove(group, facts))
+    .filter(({ sources }) => sources.length > 0)
     .map((group) => decideGroup(plan, group, facts, stored));
   return {
     moves: [...stored, ...groups.flatMap(({ moves }) => moves)],
@@ -32,25 +38,20 @@ export function decideMoves(plan: Plan, facts: SourceFacts): Placement {
   };
 }
 
-/**
- * A source without a join works with any one partitioner, so it moves only if it has keys of both defaults. A
- * custom partitioner may spread a key on purpose, for an aggregation in two stages.
- */
-function mayMove({ topics, sources }: KeyGroup, { partitioners }: SourceFacts): boolean {
-  if (sources.length === 0) return false;
-  const partitioner = partitioners?.get(topics[0]!);
-  return topics.length > 1 || partitioner === "murmur2" || partitioner === "mixed";
-}
-
 /** A move stays for as long as its source has state, because it has placed that state. */
 export function storedMoves(plan: Plan, manifest: SourceFacts["previous"]): SourceMove[] {
   return plan.keyGroups
     .flatMap(({ sources }) => sources)
-    .flatMap(({ name: topic }) => {
+    .flatMap(({ name: topic }): SourceMove | [] => {
       const found = manifest?.topics.find(({ format }) => format["moves"] === topic);
       if (found === undefined) return [];
       const isCanonical = found.name.startsWith(moveName({ topic, isCanonical: true }));
-      return { topic, isCanonical, partitions: found.partitions };
+      return {
+        topic,
+        isCanonical,
+        partitions: found.partitions,
+        hash: found.format["hash"] === "crc32" ? "crc32" : "murmur2",
+      };
     });
 }
 
@@ -62,7 +63,84 @@ function decideGroup(
   facts: SourceFacts,
   stored: readonly SourceMove[],
 ): Placement {
-  const { previous, partitionsOf, partitioners, misplaced = [] } = facts;
+  const { partitionsOf, partitioners, sampledKeys, misplaced = [] } = facts;
+  const members = findMembers(plan, group, facts, stored);
+  const { kept, direct, repartitions, existing, known, stateful } = members;
+  const hash = chooseHash(plan, members, facts);
+  const isPlacedByProducers =
+    hash === "murmur2" && direct.some((topic) => misplaced.includes(topic));
+  const hasGrown = stateful.some(({ topic, partitions }) => partitionsOf(topic) > partitions);
+  // No repartition would find these rows, so the manifest refuses the source.
+  if (hasGrown && isPlacedByProducers) return UNCHANGED;
+  const fitting = direct.filter((topic) => !deviates(partitioners?.get(topic), hash));
+  const partitions =
+    [...repartitions, ...kept, ...existing, ...stateful].find((fixed) => fixed.partitions)
+      ?.partitions ?? largest((fitting.length > 0 ? fitting : direct).map(partitionsOf));
+  const form = createKeyForm(group.sources[0]!.key);
+  // Canonical keys meet however their producers have encoded them, but existing rows are placed by their bytes.
+  const mayRecode =
+    kept.length + existing.length + stateful.length === 0 && form.hasSeveralEncodings;
+  const samples = direct
+    .map((topic) => sampledKeys?.get(topic))
+    .filter((keys) => keys !== undefined);
+  const mustRecode = mayRecode && mayDifferInEncoding(form, samples, repartitions.length > 0);
+  if (!mustRecode && direct.every((topic) => partitionsOf(topic) === partitions)) {
+    const isNew = kept.length + existing.length + known.length < group.topics.length;
+    const allUse = (shared: Partitioner | undefined): boolean =>
+      group.topics.every((topic) => direct.includes(topic) && partitioners?.get(topic) === shared);
+    const doProducersAgree =
+      allUse("custom") || (isPlacedByProducers && (!isNew || allUse("crc32")));
+    // A producer may spread the keys of a single stream on purpose, for an aggregation in two stages.
+    const mayBeSpread =
+      group.topics.length === 1 &&
+      (allUse(undefined) || (allUse("unknown") && !isTable(plan, direct[0]!)));
+    if (partitions === 1 || doProducersAgree || mayBeSpread) return UNCHANGED;
+  }
+  const staying = fitting.filter((topic) => partitionsOf(topic) === partitions);
+  if (
+    mustRecode ||
+    (mayRecode && staying.length < direct.length) ||
+    kept.some((move) => move.isCanonical)
+  )
+    return {
+      moves: direct.map((topic) => ({ topic, partitions, isCanonical: true })),
+      watched: [],
+    };
+  // The bytes of a key with a schema may depend on a header, which a repartition drops.
+  if (form instanceof RegistryKeys && partitions > 1) return UNCHANGED;
+  return {
+    moves: direct.flatMap((topic) =>
+      staying.includes(topic) ? [] : { topic, partitions, isCanonical: false, hash },
+    ),
+    watched: partitions === 1 ? [] : staying.map((topic) => ({ topic, hash })),
+  };
+}
+
+function isTable({ stages }: Plan, source: string): boolean {
+  return stages.some(({ inputs }) =>
+    inputs.some((input) => input.topic === source && input.isTable),
+  );
+}
+
+/** The topics of a key group. */
+interface Members {
+  /** The moves that the manifest has, and the other sources. */
+  readonly kept: readonly SourceMove[];
+  readonly direct: readonly string[];
+  /** The declared repartitions, and those of them that the manifest has. */
+  readonly repartitions: Plan["repartitions"];
+  readonly existing: Manifest["topics"];
+  /** The direct sources that the manifest has, and those of them that have placed rows. */
+  readonly known: Manifest["inputs"];
+  readonly stateful: Manifest["inputs"];
+}
+
+function findMembers(
+  plan: Plan,
+  group: KeyGroup,
+  { previous }: SourceFacts,
+  stored: readonly SourceMove[],
+): Members {
   const kept = stored.filter(({ topic }) => group.topics.includes(topic));
   const direct = group.sources
     .map(({ name }) => name)
@@ -78,33 +156,26 @@ function decideGroup(
       ({ role, inputs }) => role === "changelog" && (inputs?.includes(topic) ?? true),
     ),
   );
-  // The manifest refuses a source that has outgrown its state.
-  if (stateful.some(({ topic, partitions }) => partitionsOf(topic) > partitions)) return UNCHANGED;
-  const fitting = direct.filter((topic) => !deviates(partitioners?.get(topic)));
-  const partitions =
-    [...repartitions, ...kept, ...existing, ...stateful].find((fixed) => fixed.partitions)
-      ?.partitions ?? largest((fitting.length > 0 ? fitting : direct).map(partitionsOf));
-  if (direct.every((topic) => partitionsOf(topic) === partitions)) {
-    const isNew = kept.length + existing.length + known.length < group.topics.length;
-    const isPlacedByProducers = !isNew && direct.some((topic) => misplaced.includes(topic));
-    const doProducersAgree = ["crc32", "custom"].some((shared) =>
-      group.topics.every((topic) => direct.includes(topic) && partitioners?.get(topic) === shared),
-    );
-    if (partitions === 1 || isPlacedByProducers || doProducersAgree) return UNCHANGED;
+  return { kept, direct, repartitions, existing, known, stateful };
+}
+
+/** Rows never move, so a group keeps CRC-32 once that has placed a key. Declared repartitions use murmur2. */
+function chooseHash(
+  plan: Plan,
+  { kept, direct, repartitions }: Members,
+  { partitionsOf, partitioners, misplaced = [], notCrc32 = [] }: SourceFacts,
+): KeyHash {
+  const needsMurmur2 = repartitions.length > 0 || kept.some(({ hash }) => hash !== "crc32");
+  const fitsCrc32 = !needsMurmur2 && !direct.some((topic) => notCrc32.includes(topic));
+  const moved = kept.find(({ hash }) => hash === "crc32");
+  if (moved !== undefined && !fitsCrc32) {
+    const message = `the rows of "${moved.topic}" were placed by CRC-32, and would not meet the keys of a new input`;
+    throw refusal("TOPOLOGY_CHANGED", message, resetRemedy(plan.name));
   }
-  const staying = fitting.filter((topic) => partitionsOf(topic) === partitions);
-  const form = createKeyForm(group.sources[0]!.key);
-  // Canonical keys meet however their producers have encoded them, but existing rows are placed by their bytes.
-  const isEmpty = kept.length + existing.length + stateful.length === 0;
-  const mayRecode = isEmpty && form.hasSeveralEncodings && staying.length < direct.length;
-  const isCanonical = mayRecode || kept.some((move) => move.isCanonical);
-  // The bytes of a key with a schema may depend on a header, which a repartition drops.
-  if (!isCanonical && form instanceof RegistryKeys) return UNCHANGED;
-  const watched = isCanonical ? [] : staying;
-  return {
-    moves: direct.flatMap((topic) =>
-      watched.includes(topic) ? [] : { topic, partitions, isCanonical },
-    ),
-    watched: partitions === 1 ? [] : watched,
-  };
+  const hasRows = moved !== undefined || direct.some((topic) => misplaced.includes(topic));
+  const isShared = direct.every(
+    (topic) =>
+      partitioners?.get(topic) === "crc32" && partitionsOf(topic) === partitionsOf(direct[0]!),
+  );
+  return fitsCrc32 && (hasRows || isShared) ? "crc32" : "murmur2";
 }

@@ -1,23 +1,28 @@
-import { crc32 } from "node:zlib";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Deadline } from "../../client/cluster/deadline.ts";
 import { Consumer } from "../../client/consumer/consumer.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
-import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
+import { byteString, type ByteString } from "../state/byte-string.ts";
+import { PARTITIONERS, type KeyHash } from "./partitioners.ts";
 
 const NEWEST_PER_PARTITION = 32;
 const RECORDS_MAX = 1_000;
 const BYTES_MAX = 8 * MIB;
 
 /**
- * The partitioner that explains a sample of keys. `murmur2` is the default of Java and Moldau, and `crc32` that of
- * librdkafka. A `mixed` topic has keys of both. The result is `unknown` if each key fits both.
+ * The partitioner that explains a sample of keys. A `mixed` topic has keys of both hashes, or keys from a time when it
+ * had fewer partitions. The result is `unknown` if each key fits both hashes.
  */
-export type Partitioner = "unknown" | "murmur2" | "crc32" | "mixed" | "custom";
+export type Partitioner = KeyHash | "unknown" | "mixed" | "custom";
 
-export function deviates(partitioner: Partitioner = "unknown"): boolean {
-  return partitioner !== "unknown" && partitioner !== "murmur2";
+export function deviates(partitioner: Partitioner | undefined, from: KeyHash): boolean {
+  return partitioner !== undefined && partitioner !== "unknown" && partitioner !== from;
+}
+
+export interface KeySample {
+  readonly partitioner: Partitioner;
+  readonly keys: readonly ByteString[];
 }
 
 export interface SampledTopic {
@@ -31,12 +36,16 @@ export async function samplePartitioner(
   { topic, partitions }: SampledTopic,
   ends: "newest" | "both",
   deadline: Deadline,
-): Promise<Partitioner> {
+): Promise<KeySample> {
   const seen = new Set<Partitioner>();
-  const read = async (from: "earliest" | { last: number }): Promise<void> => {
+  const keys = new Map<string, ByteString>();
+  const read = async (start: {
+    from: "earliest" | { last: number };
+    partitions?: number[];
+  }): Promise<void> => {
     const consumer = new Consumer(cluster, topic, {
       ...READ_LARGE_BATCHES,
-      from,
+      ...start,
       until: "end",
       // An open transaction must not hide the records after it.
       isolation: "read_uncommitted",
@@ -45,8 +54,11 @@ export async function samplePartitioner(
     });
     const classify = async (): Promise<void> => {
       let [records, bytes] = [0, 0];
-      for await (const { key, value, partition } of consumer) {
-        if (key !== null) seen.add(partitionerOf(key, { partition, partitions }));
+      for await (const { key, value, partition, offset } of consumer) {
+        if (key !== null) {
+          if (!seen.has("custom")) seen.add(partitionerOf(key, { partition, partitions }));
+          keys.set(`${partition}@${offset}`, byteString(key));
+        }
         bytes += value?.length ?? 0;
         if (++records === RECORDS_MAX || bytes >= BYTES_MAX) return;
       }
@@ -57,18 +69,26 @@ export async function samplePartitioner(
       await consumer.close();
     }
   };
-  await read({ last: NEWEST_PER_PARTITION });
-  if (ends === "both") await read("earliest");
+  await read({ from: { last: NEWEST_PER_PARTITION } });
+  if (ends === "both") {
+    await read({ from: "earliest" });
+    // Only the first partition is certain to have records from before the topic grew.
+    await read({ from: "earliest", partitions: [0] });
+  }
   seen.delete("unknown");
-  if (seen.has("custom")) return "custom";
-  return seen.size > 1 ? "mixed" : ([...seen][0] ?? "unknown");
+  const hashed = seen.size > 1 ? "mixed" : ([...seen][0] ?? "unknown");
+  return { partitioner: seen.has("custom") ? "custom" : hashed, keys: [...keys.values()] };
 }
 
 function partitionerOf(
   key: Buffer,
   { partition, partitions }: Record<"partition" | "partitions", number>,
 ): Partitioner {
-  const fitsCrc32 = crc32(key) % partitions === partition;
-  if (partitionOfKey(key, partitions) === partition) return fitsCrc32 ? "unknown" : "murmur2";
-  return fitsCrc32 ? "crc32" : "custom";
+  const fits = (hash: KeyHash, count = partitions): boolean =>
+    PARTITIONERS[hash](key, count) === partition;
+  if (fits("murmur2")) return fits("crc32") ? "unknown" : "murmur2";
+  if (fits("crc32")) return "crc32";
+  for (let former = partition + 1; former < partitions; former++)
+    if (fits("murmur2", former) || fits("crc32", former)) return "mixed";
+  return "custom";
 }

@@ -6,7 +6,7 @@ import { readGroup } from "../manifest/program-group.ts";
 import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
 import { decideMoves, storedMoves } from "./decide-moves.ts";
-import { deviates, samplePartitioner, type Partitioner } from "./partitioner-sample.ts";
+import { deviates, samplePartitioner, type KeySample } from "./partitioner-sample.ts";
 import { withRebuilds } from "../rebuild/rebuilt-plan.ts";
 
 /** An unavailable partition must not fail the start. `SourceWatch` takes the sample later. */
@@ -39,18 +39,22 @@ export async function placeSources(
       );
       return [source.topic, await sample(preparation, source, isRead ? "newest" : "both")] as const;
     });
-  const partitioners = new Map(await Promise.all(samples));
+  const found = await Promise.all(samples);
+  const partitioners = new Map(found.map(([topic, { partitioner }]) => [topic, partitioner]));
   const { moves, watched } = decideMoves(declared, {
     previous,
     partitioners,
     partitionsOf: (topic) => topics.get(topic)!.partitions,
+    sampledKeys: new Map(found.map(([topic, { keys }]) => [topic, keys])),
+    notCrc32: offsets.flatMap(({ topic, metadata }) => (metadata && !metadata.crc32 ? topic : [])),
     misplaced: offsets.flatMap(({ topic, metadata }) => (metadata?.misplaced ? topic : [])),
   });
   return {
     ...withRebuilds(withMoves(declared, moves), previous),
-    watched: watched.map((topic) => ({
+    watched: watched.map(({ topic, hash }) => ({
       topic,
-      isConfirmed: partitioners.get(topic) === "murmur2",
+      hash,
+      isConfirmed: partitioners.get(topic) === hash,
     })),
   };
 }
@@ -59,15 +63,17 @@ async function sample(
   { kafka: { cluster }, deadline: { signal }, misplacedSource }: Preparation,
   source: KnownTopic,
   ends: "newest" | "both",
-): Promise<Partitioner> {
+): Promise<KeySample> {
   const deadline = cluster.deadline({ timeoutMs: SAMPLE_MS_MAX, signal });
   const found = await samplePartitioner(cluster, source, ends, deadline).catch(
     (thrown: unknown) => {
-      if (thrown instanceof TimeoutError) return "unknown" as const;
+      if (thrown instanceof TimeoutError) return { partitioner: "unknown", keys: [] } as const;
       throw thrown;
     },
   );
-  return source.topic === misplacedSource && !deviates(found) ? "mixed" : found;
+  const isContradicted =
+    source.topic === misplacedSource?.topic && !deviates(found.partitioner, misplacedSource.hash);
+  return isContradicted ? { ...found, partitioner: "mixed" } : found;
 }
 
 /**

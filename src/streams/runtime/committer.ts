@@ -12,6 +12,7 @@ import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
 import { DUE_HEADER } from "../state/changelog-record.ts";
 import type { ChangelogRecord } from "../state/state.ts";
+import { PARTITIONERS } from "../placement/partitioners.ts";
 import type { Output } from "../task/contract.ts";
 import { waitBestEffort } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
@@ -27,6 +28,8 @@ const BATCH_BYTES = 256 * KIB;
 const SLICE_RECORDS = 4_096;
 
 export interface CommitterOwner {
+  /** The partition counts of the repartition topics whose keys CRC-32 places. */
+  readonly crc32Topics?: ReadonlyMap<string, number>;
   /** The group member as of its last applied assignment, or `undefined` if it was fenced. */
   member(): Promise<GroupMetadata | undefined>;
   /** Rejects if the instance must stop without this commit. */
@@ -148,10 +151,13 @@ export class Committer {
   }
 
   async #write(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
+    const { crc32Topics } = this.#owner;
+    const recordOf = (output: Output): RawRecord =>
+      recordOfOutput(output, crc32Topics?.size ? crc32Topics.get(output.topic) : undefined);
     const lastRecords: (() => Promise<void>)[] = [];
     for (const { task, outputs, changes, ends } of commits) {
       const { partition, stores } = task.spec;
-      await this.#post(transaction, outputs, ({ topic }) => topic, recordOfOutput);
+      await this.#post(transaction, outputs, ({ topic }) => topic, recordOf);
       for (const { name: store, changelog } of stores) {
         const records = changes.get(store) ?? [];
         const last = records.at(-1);
@@ -259,7 +265,10 @@ export class Committer {
   }
 }
 
-function recordOfOutput({ key, value, timestamp, headers }: Output): RawRecord {
+function recordOfOutput(
+  { key, value, timestamp, headers }: Output,
+  crc32Partitions: number | undefined,
+): RawRecord {
   const pairs =
     headers.length === 0
       ? undefined
@@ -270,7 +279,11 @@ function recordOfOutput({ key, value, timestamp, headers }: Output): RawRecord {
               header.value,
             ] as const,
         );
-  return { key, value, timestamp, headers: pairs, partition: undefined };
+  const partition =
+    crc32Partitions === undefined || key === null
+      ? undefined
+      : PARTITIONERS.crc32(key, crc32Partitions);
+  return { key, value, timestamp, headers: pairs, partition };
 }
 
 function recordOfChange(

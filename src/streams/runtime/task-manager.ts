@@ -95,6 +95,11 @@ export class TaskManager {
     this.tasks = new TaskSet(this.#services, state);
     const sources = new SourceWatch(context, (topic) => program.partitionsOf(topic));
     this.#committer = new Committer(context, `${context.plan.name}-${state.instanceId}`, {
+      crc32Topics: new Map(
+        layout.repartitions
+          .filter(({ format }) => format["hash"] === "crc32")
+          .map(({ topic }) => [topic, program.partitionsOf(topic)]),
+      ),
       member: () => this.group.committingMember(),
       beforeCommit: (commits) => sources.beforeCommit(commits.flatMap(({ task }) => task.inputs)),
       onCommitted: (commits) => this.#onCommitted(commits),

@@ -75,7 +75,11 @@ function addMove(
     remote: sender,
     key,
     topic: route.topic,
-    format: { value: route.codec.name, moves: move.topic },
+    format: {
+      value: route.codec.name,
+      moves: move.topic,
+      ...(move.hash === "crc32" && { hash: move.hash }),
+    },
     create: (place) => new MovedReceiver(place, value),
   });
   if (!hasTombstones || readers.every(takesTombstones)) return () => all;

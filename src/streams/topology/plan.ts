@@ -1,3 +1,4 @@
+import type { KeyHash } from "../placement/partitioners.ts";
 import type { Codec } from "../../client/topics/codec.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import type { ByteString } from "../state/byte-string.ts";
@@ -86,6 +87,14 @@ export interface SourceMove {
   readonly partitions: number;
   /** Whether keys get their canonical encoding instead of keeping their bytes. */
   readonly isCanonical: boolean;
+  /** The hash that has placed the existing rows. Default: murmur2. */
+  readonly hash?: KeyHash;
+}
+
+/** A source that is read directly, on the condition that one hash places all its keys. */
+export interface WatchedSource {
+  readonly topic: string;
+  readonly hash: KeyHash;
 }
 
 /** A compiled topology. */
@@ -96,8 +105,8 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** Present if sources were moved. `declared` is the plan without the moves. */
   readonly moved?: { readonly declared: Plan; readonly moves: readonly SourceMove[] } | undefined;
-  /** The sources that must move if murmur2 does not place a key, and whether a sample has shown murmur2. */
-  readonly watched?: readonly { readonly topic: string; readonly isConfirmed: boolean }[];
+  /** `isConfirmed` says whether a sample has shown the hash. */
+  readonly watched?: readonly (WatchedSource & { readonly isConfirmed: boolean })[];
   /** Present after a reset of single steps. `outline` has the steps without their copies. */
   readonly rebuilt?: {
     readonly outline: readonly OutlineStep[];

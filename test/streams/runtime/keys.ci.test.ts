@@ -75,11 +75,11 @@ async function stopAndReset(scene: Scene, app: App, partitions: number): Promise
   await resetProgram(scene.kafka.cluster, program, offsets);
 }
 
-function joining(repartition: boolean) {
+function joining() {
   const app = streams("app");
   const source = captured("customers", "of the reader");
-  const customers = app.table(source, { repartition });
-  const profiles = app.table(captured("profiles", undefined), { repartition });
+  const customers = app.table(source);
+  const profiles = app.table(captured("profiles", undefined));
   const global = app.globalTable(source);
   const joins = [
     profiles.join("by-key", customers),
@@ -94,8 +94,7 @@ for (const partitions of [1, 2]) {
     await write(scene, "profiles", "1", IDS);
     await write(scene, "customers", "1", IDS);
     await write(scene, "customers", "2", IDS.slice(0, 5), null);
-    if (partitions > 1) await stopAndReset(scene, joining(false).app, partitions);
-    const { app, global, tables } = joining(partitions > 1);
+    const { app, global, tables } = joining();
     await using running = await scene.start("right", app);
     for (const table of tables) await untilKeys(scene, running, table, [5, 6, 7]);
 
@@ -114,28 +113,50 @@ for (const partitions of [1, 2]) {
   });
 }
 
-test("new keys follow the schema id of a partitioned table, as soon as it has one", async () => {
-  await using scene = await openShop(3);
-  await write(scene, "profiles", "1", IDS);
-  const app = streams("app");
-  const source = captured("customers", "of the reader");
-  const joined = app
-    .stream(captured("profiles", undefined))
-    .keyBy("by-customer", (id) => ({ id }), { key: source.key })
-    .toTable("moved")
-    .join("joined", app.table(source));
-  await using running = await scene.start("first", app);
-  await scene.until("the program waits", () =>
-    scene.warnings.includes("a task waits for the schema registry"),
+test("a new schema id in a table that was read directly stops the program until a reset", async () => {
+  await using scene = await openShop(2);
+  await write(
+    scene,
+    "customers",
+    "1",
+    numbers(104).map((id) => id % IDS.length),
   );
-  await write(scene, "customers", "1", IDS);
-  await untilKeys(scene, running, joined, IDS);
+  const app = streams("app");
+  const table = app.table(captured("customers", undefined));
+  const first = await scene.start("first", app);
+  await untilKeys(scene, first, table, IDS);
+  await first.close();
+  await write(scene, "customers", "2", IDS.slice(0, 5), null);
+  await stopAndReset(scene, app, 2);
+  await untilKeys(scene, await scene.start("again", app), table, [5, 6, 7]);
 });
+
+for (const isEstablished of [true, false]) {
+  test(`new keys meet the Avro keys of ${isEstablished ? "an established" : "an empty"} table`, async () => {
+    await using scene = await openShop(3);
+    await write(scene, "profiles", "1", IDS);
+    if (isEstablished) await write(scene, "customers", "1", numbers(100));
+    const app = streams("app");
+    const source = captured("customers", "of the reader");
+    const joined = app
+      .stream(captured("profiles", undefined))
+      .keyBy("by-customer", (id) => ({ id }), { key: source.key })
+      .toTable("moved")
+      .join("joined", app.table(source));
+    await using running = await scene.start("first", app);
+    await write(scene, "customers", "1", IDS);
+    await untilKeys(scene, running, joined, IDS);
+  });
+}
 
 test("a query finds keys whose schema id is an old one, or is in a header", async () => {
   await using scene = await openShop(3);
-  await write(scene, "customers", "1", IDS);
-  await write(scene, "customers", "2", [100], null);
+  await write(
+    scene,
+    "customers",
+    "1",
+    numbers(104).map((id) => id % IDS.length),
+  );
   const headers = { __key_schema_id: Buffer.of(0, 0, 0, 0, 1) };
   await scene.kafka.producer().sendAll(
     "profiles",
@@ -147,6 +168,7 @@ test("a query finds keys whose schema id is an old one, or is in a header", asyn
     app.table(captured("profiles", undefined), { repartition: true }),
   ];
   await using running = await scene.start("first", app);
+  await write(scene, "customers", "2", [100], null);
   for (const table of tables) await untilKeys(scene, running, table, IDS);
 });
 
@@ -285,7 +307,7 @@ test("a query of a repartitioned table may leave out the default fields of its k
   await untilKeys(scene, running, table, [0, 1, 2]);
 });
 
-test("rows that librdkafka has placed meet the keys of another client after a reset alone", async () => {
+test("rows that librdkafka has placed meet the keys of another client without a reset", async () => {
   await using scene = await Scene.open(3);
   const rows = rowsIn("rows");
   await scene.kafka.admin.createTopic({ name: rows.name, partitions: 3 });
@@ -300,7 +322,6 @@ test("rows that librdkafka has placed meet the keys of another client after a re
   await scene.untilRead();
   await first.close();
   await send(2, () => ({}));
-  await stopAndReset(scene, app, 3);
   await using running = await scene.start("again", app);
   await scene.until("each key has one row", async () => {
     for (const table of tables)

@@ -25,6 +25,8 @@ export interface JoinCase {
   readonly left: Side;
   readonly right: Side;
   readonly startsEmpty?: boolean;
+  /** Whether both topics get twice as many partitions after the first round. */
+  readonly grows?: boolean;
   readonly instances?: number;
   readonly hasJsonKeys?: boolean;
 }
@@ -90,7 +92,9 @@ export async function checkJoin(given: JoinCase): Promise<string[]> {
     await admin.createTopic({ name, partitions: given[name][0] });
   const write = async (round: number): Promise<void> => {
     for (const name of ["right", "left"] as const) {
-      const [count, first, later = first] = given[name];
+      const [initial, first, later = first] = given[name];
+      const count = given.grows && round > 0 ? 2 * initial : initial;
+      if (given.grows && round === 1) await admin.createPartitions(name, count);
       const place = PARTITIONERS[round === 0 ? first : later];
       const records = (name === "left" ? leftRecords : rightRecords)(round).map(([id, value]) => ({
         key: `k${id}`,
@@ -98,7 +102,12 @@ export async function checkJoin(given: JoinCase): Promise<string[]> {
         timestamp: 1_000 * round + Number(name === "left"),
         partition: place(Buffer.from(given.hasJsonKeys ? `"k${id}"` : `k${id}`), count),
       }));
-      await scene.kafka.producer().sendAll(topics[name], records);
+      // Repeated rows make a table with JSON keys large enough to be read directly.
+      const copies = numbers(given.hasJsonKeys && given.join === "tables" ? 9 : 1);
+      await (await scene.kit.connect()).producer().sendAll(
+        topics[name],
+        copies.flatMap(() => records),
+      );
     }
   };
   const secret = "0123456789abcdef";

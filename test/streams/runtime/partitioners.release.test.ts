@@ -6,6 +6,7 @@ const count = fc.constantFrom(3, 1, 2, 3, 4);
 const side = fc.oneof(
   { weight: 3, arbitrary: fc.tuple(count, fc.constantFrom("python", "java", "custom")) },
   fc.tuple(count, fc.constant("java"), fc.constant("python")),
+  fc.tuple(count, fc.constant("python"), fc.constant("java")),
 );
 
 for (const join of JOINS) {
@@ -23,4 +24,10 @@ for (const join of JOINS) {
       ),
       { numRuns: 16, endOnFailure: true },
     ));
+}
+
+for (const join of JOINS) {
+  test(`the results of "${join}" stay right when topics from librdkafka grow under two instances`, async () => {
+    await checkJoin({ join, left: [2, "python"], right: [2, "python"], grows: true, instances: 2 });
+  });
 }

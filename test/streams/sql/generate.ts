@@ -12,6 +12,7 @@ import type { KeyFormat } from "./keys.ts";
 import { expectedResults, Oracle } from "./oracle.ts";
 import {
   DISORDER_MS,
+  GLOBAL_CHANGE,
   KEY_COUNT,
   LATE_KEY,
   NOISE,
@@ -95,13 +96,14 @@ export function generateScenario(seed: number): Scenario {
   return expectedResults(troubled) === undefined ? scenario : troubled;
 }
 
-/** Adds records with a wrong clock, late records and partitions. */
+/** Adds records with a wrong clock, late records, partitions, and a change of the global table. */
 function withTrouble(random: SimRandom, scenario: Scenario): Scenario {
   const events = [...scenario.events];
   // These operations would mix the keys of the added records with the others.
   const mixesKeys = scenario.steps.some(({ operation }) =>
     /regroup|foreign/.test(operation?.label ?? ""),
   );
+  const areHashed = scenario.topics.every(({ partitioner }) => partitioner !== "modulo");
   const topics = scenario.topics.map((input) => {
     const isStream = input.role === "stream";
     const insert = (key: number, value: number, shiftsMs: readonly number[]): void => {
@@ -120,9 +122,17 @@ function withTrouble(random: SimRandom, scenario: Scenario): Scenario {
     else if (!mixesKeys && random.chance(0.2)) insert(WRONG_CLOCK_KEY, 1, [AHEAD_MS]);
     if (isStream && !mixesKeys && random.chance(0.15))
       insert(LATE_KEY, 1, [-LATE_MS, TICK_MS - LATE_MS]);
+    if (input.role === "global table") {
+      const { key, time } = GLOBAL_CHANGE;
+      for (const [value, writtenMs] of [START_MS, time].entries()) {
+        const index = events.findLastIndex((event) => event.writtenMs < writtenMs) + 1;
+        events.splice(index, 0, { topic: input.name, key, value, time: writtenMs, writtenMs });
+      }
+      return { ...input, grows: random.chance(0.5) };
+    }
     return {
       ...input,
-      grows: random.chance(isStream ? 0.1 : input.role === "global table" ? 0.5 : 0),
+      grows: random.chance(0.15) && (areHashed || (isStream && input.partitioner === "modulo")),
     };
   });
   return { ...scenario, topics, events };

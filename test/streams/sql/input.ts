@@ -4,6 +4,7 @@ import type { Kafka } from "../../../src/client/index.ts";
 import type { KitScene } from "../../client/kit-scene.fixture.ts";
 import { keyEncoder } from "./keys.ts";
 import {
+  GLOBAL_CHANGE,
   NOISE,
   START_MS,
   TICK_MS,
@@ -19,11 +20,14 @@ const BURST_MS = 25 * TICK_MS;
 const BACKLOG_AGE_MS = 30 * 86_400_000;
 const GLOBAL_ROWS_AGE_MS = 10_000;
 
-/** A global table has no history, so it is complete before the start. */
+/** A global table has no history, so all but one of its rows are complete before the start. */
 function liveEvents({ topics, events, deployment }: Scenario): InputEvent[] {
   const global = topics.find(({ role }) => role === "global table");
   const first = events.length - deployment.liveEvents;
-  return events.filter(({ topic }, index) => index >= first && topic !== global?.name);
+  return events.filter(
+    ({ topic, key }, index) =>
+      index >= first && (topic !== global?.name || key === GLOBAL_CHANGE.key),
+  );
 }
 
 /** The time of the wall clock at which the program starts. */
@@ -45,22 +49,33 @@ export async function writeBacklog(
 ): Promise<LiveInput> {
   const writers = new Map<string, Writer>();
   const live = liveEvents(scenario);
-  for (const input of scenario.topics) {
-    const { name, partitions } = input;
-    const backlog = scenario.events.filter(
-      (event) => event.topic === name && !live.includes(event),
-    );
-    const grows = input.grows && partitions > 1;
-    await kafka.admin.createTopic({ name, partitions: grows ? 1 : partitions });
-    if (grows) {
-      const early = await createWriter(kit, kafka, { ...input, partitions: 1 });
-      await Promise.all(backlog.splice(0, backlog.length >> 1).map(early));
-      await kafka.admin.createPartitions(name, partitions);
+  /** The topics that grow, by the first event that is written afterwards. */
+  const growths = new Map<InputEvent | undefined, InputTopic>();
+  const write: Writer = async (event) => {
+    const input = growths.get(event);
+    if (input !== undefined) {
+      await kafka.admin.createPartitions(input.name, input.partitions);
+      writers.set(input.name, await createWriter(kit, await kit.connect(), input));
     }
-    writers.set(name, await createWriter(kit, grows ? await kit.connect() : kafka, input));
-    await Promise.all(backlog.map(writers.get(name)!));
+    return writers.get(event.topic)!(event);
+  };
+  for (const input of scenario.topics) {
+    const { name } = input;
+    const own = scenario.events.filter(({ topic }) => topic === name);
+    const partitions = input.grows ? Math.ceil(input.partitions / 2) : input.partitions;
+    if (partitions < input.partitions) growths.set(own[own.length >> 1], input);
+    await kafka.admin.createTopic({ name, partitions });
+    writers.set(name, await createWriter(kit, kafka, { ...input, partitions }));
+    const backlog = own.filter((event) => !live.includes(event));
+    const early = backlog.splice(
+      0,
+      Math.max(
+        0,
+        backlog.findIndex((event) => growths.has(event)),
+      ),
+    );
+    for (const part of [early, backlog.splice(0, 1), backlog]) await Promise.all(part.map(write));
   }
-  const write: Writer = (event) => writers.get(event.topic)!(event);
   const writeNoise = (): Promise<unknown> => {
     const time = Math.floor(kit.broker.clock.nowMs());
     const streams = scenario.topics.filter(({ role }) => role === "stream");

@@ -1,7 +1,7 @@
 /** The joins and lookups. */
 import { areOrdered, mixPair, mixSql, valueAt } from "./expressions.ts";
-import { makeKey } from "./keys.ts";
-import { DISORDER_MS, KEY_COUNT, TICK_MS, type Operation } from "./scenario.ts";
+import { keyId, makeKey } from "./keys.ts";
+import { DISORDER_MS, GLOBAL_CHANGE, KEY_COUNT, TICK_MS, type Operation } from "./scenario.ts";
 
 const SQL_JOINS = { join: "JOIN", leftJoin: "LEFT JOIN", outerJoin: "FULL JOIN" } as const;
 const ROW_EXISTS = {
@@ -99,11 +99,16 @@ export const otherLookups: readonly Operation[] = [
     keys: "foreign",
     sql: ({ left, right }) => `
       SELECT a.k, a.t, ${mixSql("a.v", "b.v")} FROM ${left} a
-      LEFT JOIN (SELECT k, max(t), v FROM ${right} GROUP BY k) b ON b.k = a.v % ${KEY_COUNT}`,
+      LEFT JOIN (SELECT k, max(t), v FROM ${right} GROUP BY k) b
+      ON b.k = iif(a.t > ${GLOBAL_CHANGE.time} AND a.k < 3, ${GLOBAL_CHANGE.key}, a.v % ${KEY_COUNT})`,
     build: ({ stream, globalTable, step }) =>
       stream(0)
         .lookup(globalTable(1), {
-          by: (value) => makeKey(step.inputs[1]!.keyFormat, value % KEY_COUNT),
+          by: (value, { key, time }) =>
+            makeKey(
+              step.inputs[1]!.keyFormat,
+              time > GLOBAL_CHANGE.time && keyId(key) < 3 ? GLOBAL_CHANGE.key : value % KEY_COUNT,
+            ),
         })
         .map(mixPair),
   },

@@ -2,7 +2,6 @@ import { DatabaseSync } from "node:sqlite";
 import {
   NOISE,
   START_MS,
-  WRONG_CLOCK_KEY,
   stepParameters,
   type InputEvent,
   type Scenario,
@@ -23,7 +22,7 @@ export class Oracle implements Disposable {
     this.#database.exec("CREATE TABLE events (topic TEXT, k INTEGER, t INTEGER, v INTEGER)");
     const insert = this.#database.prepare("INSERT INTO events VALUES (?, ?, ?, ?)");
     for (const { topic, key, time, value } of events)
-      if (key !== WRONG_CLOCK_KEY && value !== NOISE) insert.run(topic, key, time, value);
+      if (value !== NOISE) insert.run(topic, key, time, value);
   }
 
   /** Computes a step. Returns false if it has several right results, or too many rows. */

@@ -4,7 +4,6 @@ import { sleep } from "../../../src/platform/waiting.ts";
 import { streams, type App, type GlobalTable } from "../../../src/streams/index.ts";
 import type { BlockingClock } from "./blocking-clock.ts";
 import { keyCodec } from "./keys.ts";
-import type { Remedies } from "./remedies.ts";
 import {
   DISORDER_MS,
   NOISE,
@@ -33,17 +32,11 @@ type Handle = Numbers | Rows | GlobalTable<unknown, number>;
 
 export function declareProgram(
   { topics, steps, outputs, deployment }: Scenario,
-  remedies: Remedies,
   clock: BlockingClock,
 ): App {
   const waitsForTime = steps.some(({ operation }) => operation?.waitsForTime);
   const app = streams(PROGRAM, waitsForTime ? { idleMs: IDLE_MS } : {});
-  const handles = new Map(
-    topics.map((input) => [
-      input.name,
-      declareSource(app, input, remedies.repartitionedTopics.has(input.name)),
-    ]),
-  );
+  const handles = new Map(topics.map((input) => [input.name, declareSource(app, input)]));
   const slowly: BuildContext["slowly"] = (value) => {
     clock.block(deployment.callbackMs);
     return value;
@@ -69,21 +62,19 @@ export function declareProgram(
   return app;
 }
 
-function declareSource(app: App, input: InputTopic, repartition: boolean): Handle {
+function declareSource(app: App, input: InputTopic): Handle {
   const { name, role } = input;
   const key = keyCodec(input.keyFormat);
   const source = topic(name, { key, value: json<number>(), tombstones: true });
   if (role === "global table") return app.globalTable(source);
   if (role !== "stream") {
-    return app.table(source, {
-      ...(role === "versioned table" && { historyMs: HISTORY_MS }),
-      ...(repartition && { repartition }),
-    }) as Rows;
+    return app.table(source, role === "versioned table" ? { historyMs: HISTORY_MS } : {}) as Rows;
   }
   const timed = topic(name, { key, value: json<{ time: number; value: number }>() });
   const stream = input.hasTimeInValue
     ? app.stream(timed, { time: ({ time }) => time }).map(({ value }) => value)
     : app.stream(source);
   const kept = stream.filter((value) => value !== NOISE);
-  return repartition || input.grows ? kept.repartition(`${name}-by-key`) : kept;
+  // Nothing shows where a custom partitioner has put a key before its topic grew.
+  return input.grows && input.partitioner === "modulo" ? kept.repartition(`${name}-by-key`) : kept;
 }

@@ -2,7 +2,7 @@ import type { Kafka } from "../../../src/client/index.ts";
 import { keyId } from "./keys.ts";
 import type { Results } from "./oracle.ts";
 import { resultTopic } from "./program.ts";
-import { LATE_KEY, START_MS, WRONG_CLOCK_KEY, type Step } from "./scenario.ts";
+import { START_MS, type Step } from "./scenario.ts";
 
 const SHOWN_ROWS_MAX = 8;
 
@@ -31,7 +31,6 @@ export class CommittedResults {
       const { isStream, rows } = this.#outputs.get(headers.text("step")!)!;
       const id = keyId(key);
       this.#nextOffset = offset + 1;
-      if (id === WRONG_CLOCK_KEY) continue;
       if (isStream) rows.set(offset, `${id}=${value}@${timestamp - START_MS}`);
       else if (value === null) rows.delete(id);
       else rows.set(id, `${id}=${value}`);
@@ -39,13 +38,9 @@ export class CommittedResults {
     return this.#nextOffset > first;
   }
 
-  forget(): void {
-    for (const { rows } of this.#outputs.values()) rows.clear();
-  }
-
-  /** One line for each output that differs from SQL. Only reported late records may differ. */
-  differences(expected: Results, hasReportedLate: boolean): string[] {
-    const counts = (row: string): boolean => !hasReportedLate || !row.startsWith(`${LATE_KEY}=`);
+  /** One line for each output that differs from SQL. */
+  differences(expected: Results, ignoredKeys: readonly number[]): string[] {
+    const counts = (row: string): boolean => !ignoredKeys.includes(Number.parseInt(row));
     return [...this.#outputs].flatMap(([name, { rows }]) => {
       const missing = expected.get(name)!.filter(counts);
       const surplus: string[] = [];

@@ -25,11 +25,9 @@ const first = wholeNumberOf("--seed", values.seed, USAGE);
 const count = wholeNumberOf("--seeds", values.seeds, USAGE);
 
 let failed = 0;
-const remedies = new Map<string, number>();
 for (let seed = first; seed < first + count; seed++) {
   let scenario = generateScenario(seed);
   let verdict = await runScenario(scenario);
-  for (const code of new Set(verdict.remedies)) remedies.set(code, (remedies.get(code) ?? 0) + 1);
   if (verdict.problems.length === 0) continue;
   failed++;
   if (values.reduce) {
@@ -38,7 +36,6 @@ for (let seed = first; seed < first + count; seed++) {
   }
   const lines = [
     ...verdict.problems,
-    ...verdict.remedies.map((code) => `followed the remedy of ${code}`),
     ...verdict.warnings.map((warning) => `warning: ${warning}`),
     ...(values.reduce ? describeScenario(scenario).split("\n") : []),
   ];
@@ -46,6 +43,5 @@ for (let seed = first; seed < first + count; seed++) {
 }
 const { user, system } = process.cpuUsage();
 const seconds = ((user + system) / 1e6 / count).toFixed(2);
-for (const [code, seeds] of remedies) console.log(`${seeds} followed the remedy of ${code}`);
 console.log(`${seconds} s of CPU time for each seed`);
 printResult(count - failed, failed);

@@ -12,6 +12,9 @@ export const KEY_COUNT = 6;
 /** Troublesome records have keys of their own, so that the results of all other keys must stay exact. */
 export const LATE_KEY = KEY_COUNT;
 export const WRONG_CLOCK_KEY = KEY_COUNT + 1;
+export const TROUBLE_KEYS = [LATE_KEY, WRONG_CLOCK_KEY];
+/** A global table has no history, so only later records look up the row that changes at this time. */
+export const GLOBAL_CHANGE = { key: KEY_COUNT + 2, time: START_MS + 40 * TICK_MS };
 /** A filter directly after the source drops the records with this value. */
 export const NOISE = -2;
 
@@ -25,7 +28,7 @@ export interface InputTopic {
   /** Which of the two encodings of a key its producers write. */
   readonly encoding: "first" | "second" | "both";
   readonly hasTimeInValue: boolean;
-  /** Whether it has only one partition during the first half of its backlog. */
+  /** Whether it has half as many partitions for the first half of its events, which may be live. */
   readonly grows: boolean;
   readonly isOrdered: boolean;
 }

@@ -1,23 +1,18 @@
 /** Runs a scenario on a broker with virtual time, and compares the committed results with SQL. */
-import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
-import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
 import type { Kafka } from "../../../src/client/index.ts";
-import { MoldauError } from "../../../src/core/errors.ts";
+import { messageOf } from "../../../src/core/errors.ts";
 import type { Running } from "../../../src/streams/index.ts";
 import { KitScene, numbers } from "../../client/kit-scene.fixture.ts";
 import { BlockingClock } from "./blocking-clock.ts";
 import { startTime, writeBacklog, type LiveInput } from "./input.ts";
 import { expectedResults, type Results } from "./oracle.ts";
-import { declareProgram, PROGRAM, resultTopic } from "./program.ts";
-import { Remedies } from "./remedies.ts";
+import { declareProgram, resultTopic } from "./program.ts";
 import { CommittedResults } from "./results.ts";
-import { KEY_COUNT, type Scenario } from "./scenario.ts";
+import { TROUBLE_KEYS, WRONG_CLOCK_KEY, type Scenario } from "./scenario.ts";
 
 export interface Verdict {
   /** Empty if the results equal those of SQL. */
   readonly problems: readonly string[];
-  /** The errors whose remedies were followed. */
-  readonly remedies: readonly string[];
   readonly warnings: readonly string[];
 }
 
@@ -29,7 +24,7 @@ const RUN_MS_MAX = 900_000;
 
 export async function runScenario(scenario: Scenario): Promise<Verdict> {
   const expected = expectedResults(scenario);
-  if (expected === undefined) return { problems: [], remedies: [], warnings: [] };
+  if (expected === undefined) return { problems: [], warnings: [] };
   await using kit = await KitScene.open({
     seed: scenario.seed,
     startMs: startTime(scenario),
@@ -47,7 +42,6 @@ class Trial {
   readonly #kafka: Kafka;
   readonly #scenario: Scenario;
   readonly #results: CommittedResults;
-  readonly #remedies: Remedies;
   readonly #input: LiveInput;
   readonly #warnings = new Set<string>();
   readonly #clocks: BlockingClock[] = [];
@@ -57,31 +51,27 @@ class Trial {
     this.#kit = kit;
     this.#kafka = kafka;
     this.#scenario = scenario;
-    this.#remedies = new Remedies(scenario);
     this.#results = new CommittedResults(kafka, scenario.outputs);
   }
 
   async run(expected: Results, written: Promise<void>): Promise<Verdict> {
-    const remedies: string[] = [];
-    for (;;) {
-      const [error] = await this.#deploy(expected, written);
-      await this.#results.read();
-      const problems =
-        error === undefined ? this.#problems(expected) : [`the program stopped: ${String(error)}`];
-      if (!(error instanceof MoldauError) || !this.#remedies.follow(error))
-        return { problems, remedies, warnings: [...this.#warnings] };
-      if (/reset/i.test(error.remedy!)) await this.#reset();
-      remedies.push(error.code);
-      this.#warnings.clear();
-    }
+    const [error] = await this.#deploy(expected, written);
+    await this.#results.read();
+    const problems =
+      error === undefined ? this.#problems(expected) : [`the program stopped: ${messageOf(error)}`];
+    return { problems, warnings: [...this.#warnings] };
   }
 
   #problems(expected: Results): string[] {
     const hasReportedLate = [...this.#warnings].some((line) => line.includes("counted as late"));
-    const problems = this.#results.differences(expected, hasReportedLate);
     const { events, steps } = this.#scenario;
+    const waits = steps.some(({ operation }) => operation?.waitsForTime || operation?.skipsChanges);
+    // A live run ends before the windows and timers of a wrong clock are due.
+    const pending = waits && this.#scenario.deployment.liveEvents > 0 ? [WRONG_CLOCK_KEY] : [];
+    const problems = this.#results.differences(expected, hasReportedLate ? TROUBLE_KEYS : pending);
     const isInTime =
-      events.every(({ key }) => key < KEY_COUNT) && steps.every(({ isOrdered }) => isOrdered);
+      events.every(({ key }) => !TROUBLE_KEYS.includes(key)) &&
+      steps.every(({ isOrdered }) => isOrdered);
     return hasReportedLate && isInTime ? [...problems, "a punctual record was late"] : problems;
   }
 
@@ -137,20 +127,6 @@ class Trial {
       void this.#warnings.add([message, fields?.step, fields?.reason].join(" "));
     const logger = { debug: ignore, info: ignore, warn, error: ignore };
     const kafka = await this.#kit.connect({ clientId, logger, platform: { ...platform, clock } });
-    return declareProgram(this.#scenario, this.#remedies, clock).start(kafka, { commitMs });
-  }
-
-  /** As `moldau streams reset --to earliest`. The program then writes all of its results again. */
-  async #reset(): Promise<void> {
-    const { cluster } = this.#kafka;
-    const program = await findProgram(cluster, PROGRAM);
-    if (program === undefined) return;
-    const offsets = this.#scenario.topics
-      .filter(({ name }) => program.sources.includes(name))
-      .flatMap(({ name, partitions }) =>
-        numbers(partitions).map((partition) => ({ topic: name, partition, offset: 0 })),
-      );
-    await resetProgram(cluster, program, offsets);
-    this.#results.forget();
+    return declareProgram(this.#scenario, clock).start(kafka, { commitMs });
   }
 }

@@ -31,6 +31,10 @@ export class MisplacedKeys {
     layout: Layout,
     active: readonly ActiveTask[],
   ): Promise<string | undefined> {
+    const moved = this.#context.plan.repartitions.find(
+      ({ topic, format }) => format["hash"] === "crc32" && feeding.includes(topic),
+    );
+    if (moved !== undefined) return moved.topic;
     const specs = layout.tasks.filter((spec) => spec.stage.name === stage);
     const sources =
       specs[0]?.inputs.filter(({ kind, topic }) => kind === "source" && feeding.includes(topic)) ??

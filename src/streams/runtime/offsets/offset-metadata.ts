@@ -38,6 +38,8 @@ export interface OffsetMetadata {
   readonly changed?: readonly number[] | undefined;
   /** Whether this input has had a key that murmur2 puts into another partition. */
   readonly misplaced?: true | undefined;
+  /** Whether CRC-32 has placed all keys that this source has given to a task with state. */
+  readonly crc32?: true | undefined;
   /** The wall-clock time up to which all tombstones of a compacted source were read, or 0. */
   readonly complete?: number | undefined;
   /** The sent times, by the name of each repartition topic that records of this input reach. */

@@ -3,6 +3,8 @@ import { fetchOffsets } from "../../../client/group/group-offsets.ts";
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { leaderEpochOf } from "../../../client/reading/leaders.ts";
 import { MoldauError } from "../../../core/errors.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
+import { hasState } from "../../manifest/decide-manifest.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { InputSpec, TaskSpec } from "../layout.ts";
 import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
@@ -29,6 +31,8 @@ export interface InputStart extends InputSpec, InputOffset, StartDecision {
   /** Whether the program has never committed an offset of this partition. */
   readonly isNew: boolean;
   readonly hasLag: boolean;
+  /** The times of the lookups that the task made before this input replaced a source. They show the rows that it missed. */
+  readonly changedBeforeMove?: OffsetMetadata["changed"];
 }
 
 /**
@@ -107,7 +111,11 @@ async function lookUp(
   );
   const areOwn = found.every(({ metadata, topicId }) => metadata?.topic === shortKey(topicId));
   const copyOf = areOwn ? undefined : await copies.read();
-  const hasState = plan.stages.some(({ stores }) => stores.length > 0);
+  const changesOf = await changesBeforeMoves(
+    context,
+    found.filter(({ metadata }) => !metadata),
+    signal,
+  );
   const histories = await withRestores(
     { context, spec, signal },
     found.map((input) => ({ ...input, copy: copyOf?.(input) })),
@@ -121,7 +129,7 @@ async function lookUp(
       logEnd: endOf(input),
       committed,
       copy,
-      hasState,
+      hasState: hasState(plan),
       restore,
     });
     const leaderEpoch =
@@ -135,8 +143,27 @@ async function lookUp(
       // The times of a restored commit do not apply to another offset.
       metadata:
         restore === undefined || committed?.offset === decision.offset ? metadata : undefined,
+      changedBeforeMove: changesOf(input),
       hasLag: decision.offset < endOf(input),
       isNew: metadata === undefined && copy === undefined,
     };
   });
+}
+
+/** Reads `changed` from the last commits of the sources that these inputs have replaced. */
+async function changesBeforeMoves(
+  { cluster, plan }: RuntimeContext,
+  inputs: readonly TopicPartition[],
+  signal: AbortSignal,
+): Promise<(input: TopicPartition) => OffsetMetadata["changed"]> {
+  const sourceOf = ({ topic, partition }: TopicPartition): TopicPartition | undefined => {
+    const moved = plan.repartitions.find((planned) => planned.topic === topic)?.format["moves"];
+    return typeof moved === "string" ? { topic: moved, partition } : undefined;
+  };
+  const query = { group: plan.name, partitions: inputs.flatMap((input) => sourceOf(input) ?? []) };
+  const committedOf = byPartition(await fetchOffsets(cluster, query, cluster.deadline({ signal })));
+  return (input) => {
+    const source = sourceOf(input);
+    return source && decodeMetadata(committedOf(source)?.metadata)?.changed;
+  };
 }

@@ -277,6 +277,7 @@ export class ActiveTask {
         topic: shortKey(input.start.topicId),
         ...timeMetadataOf(times, (topic) => leaderEpochSum(this.#context.cluster, topic)),
         misplaced: input.hasMisplacedKeys || undefined,
+        crc32: (input.time.isSource && input.fits("crc32")) || undefined,
         complete: input.tombstones?.completeMs,
         ends,
         inexact,

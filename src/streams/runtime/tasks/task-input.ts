@@ -2,6 +2,7 @@ import { partitionOfHash } from "../../../client/producer/batches/partitioner.ts
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import { murmur2At } from "../../../core/murmur2.ts";
 import type { Timer } from "../../../platform/clock.ts";
+import { PARTITIONERS, type KeyHash } from "../../placement/partitioners.ts";
 import type { Processor } from "../../task/contract.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { InputStart } from "../offsets/start-offsets.ts";
@@ -28,14 +29,16 @@ export class TaskInput extends FetchedInput {
   readonly #context: RuntimeContext;
   #witnessWait: { readonly offset: number; timer: Timer | undefined } | undefined;
   #epochBeforeHead = -1;
+  #fitsCrc32: boolean;
 
   constructor(context: RuntimeContext, reader: Reader, start: InputStart) {
     super(reader, reader.open(start, start.offset, start.leaderEpoch), start.metadata);
     this.topic = start.topic;
     this.partition = start.partition;
     this.start = start;
-    this.time = new InputTime(start.kind, start.metadata);
+    this.time = new InputTime(start.kind, start.metadata, start.changedBeforeMove);
     this.hasMisplacedKeys = start.metadata?.misplaced ?? false;
+    this.#fitsCrc32 = start.metadata === undefined || start.metadata.crc32 === true;
     this.committedOffset = start.offset;
     this.#context = context;
   }
@@ -51,6 +54,11 @@ export class TaskInput extends FetchedInput {
   override read(): ConsumerRecord | undefined {
     if (this.clock.head === undefined) this.#epochBeforeHead = this.fetched.positionEpoch;
     return this.time.isInformed ? super.read() : undefined;
+  }
+
+  /** Whether this hash has placed all keys so far. */
+  fits(hash: KeyHash): boolean {
+    return hash === "crc32" ? this.#fitsCrc32 : !this.hasMisplacedKeys;
   }
 
   mayGrow(offset: number): boolean {
@@ -70,7 +78,11 @@ export class TaskInput extends FetchedInput {
     this.clock.feed(processor);
     this.#epochBeforeHead = this.clock.head?.leaderEpoch ?? -1;
     const { checkedPartitions = 1 } = this.start;
-    if (checkedPartitions > 1 && !this.hasMisplacedKeys) {
+    if (checkedPartitions === 1) return;
+    const key = this.#fitsCrc32 ? head.keyBytes : null;
+    if (key !== null)
+      this.#fitsCrc32 = PARTITIONERS.crc32(key, checkedPartitions) === this.partition;
+    if (!this.hasMisplacedKeys) {
       const hash = head.keyThrough(murmur2At);
       this.hasMisplacedKeys =
         typeof hash === "number" && partitionOfHash(hash, checkedPartitions) !== this.partition;

@@ -17,7 +17,8 @@ export class InputTime {
   readonly isSource: boolean;
   /** The last commit of the task's former owner. */
   readonly committed: TimeMetadata | undefined;
-
+  /** The last committed `Processor.changeTimes`. */
+  readonly changed: TimeMetadata["changed"];
   /** Whether the time follows the wall clock. */
   isIdle: boolean;
   /** Whether it is known if the input has a limit. The records of a repartition topic wait until then. */
@@ -27,10 +28,14 @@ export class InputTime {
   #bounds: InputBounds;
   #pending: { readonly offset: number; readonly bounds: InputBounds }[] = [];
 
-  constructor(kind: InputPlan["kind"], committed: TimeMetadata | undefined) {
+  constructor(
+    kind: InputPlan["kind"],
+    committed: TimeMetadata | undefined,
+    changed = committed?.changed,
+  ) {
     this.isSource = this.isInformed = kind === "source";
     this.committed = committed;
-
+    this.changed = changed;
     this.isIdle = committed?.idle ?? false;
     this.#bounds = this.isSource ? withoutLimit() : UNKNOWN_BOUNDS;
   }

@@ -49,7 +49,7 @@ export class TaskTime {
       });
     }
     for (const { topic, time, clock } of inputs) {
-      processor.resumeChangeTimes(time.committed?.changed ?? []);
+      processor.resumeChangeTimes(time.changed ?? []);
       processor.settleClock(topic, clock.settled);
     }
     this.apply();
@@ -87,7 +87,8 @@ export class TaskTime {
       const sent = this.#written
         .filter(({ upstream }) => upstream.includes(input))
         .map(({ topic }) => ({ topic, ...processor.sentTime(topic) }));
-      const { awaitedTime: awaited, changeTimes: changed } = processor;
+      // A source that has been moved keeps these times for its receiver.
+      const { awaitedTime: awaited, changeTimes: changed = time.changed } = processor;
       // The senders know whether a time in a repartition topic is confirmed.
       const confirmed = time.isSource
         ? clock.time
