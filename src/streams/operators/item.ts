@@ -16,7 +16,7 @@ export interface Origin {
   readonly partition: number;
   readonly offset: number;
   readonly headers: Headers;
-  /** A stored item has `valueBytes` only for a dead letter, and may lack a `timestamp` that is not after its time. */
+  /** A stored item has `valueBytes` only for a dead letter, and may lack a `timestamp` that equals its time. */
   readonly timestamp?: number | undefined;
   readonly valueBytes?: Buffer | null;
 }
@@ -153,7 +153,7 @@ export function encodeItem(
     const bytes = keepsBytes ? origin.valueBytes : undefined;
     if (bytes !== undefined) stored.push([origin.timestamp, bytes && bytes.toString("base64")]);
     head.push(stored);
-    if ((origin.timestamp ?? time) > time) head.push(origin.timestamp);
+    if ((origin.timestamp ?? time) !== time) head.push(origin.timestamp);
   }
   return `${encodePlainData(head)}\n${encodeOptional(codec, value)}`;
 }

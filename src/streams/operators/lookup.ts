@@ -5,6 +5,7 @@ import { Delay } from "./hold.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
+import { writtenTimeOf } from "./sort-time.ts";
 import { SortedStream, type Sorter } from "./sorter.ts";
 import type { Callback } from "./stateless.ts";
 import { tableAt, valueIn, type HistoryReader, type TableReader } from "./table.ts";
@@ -81,7 +82,7 @@ export class Lookup extends Operator implements HistoryReader {
     this.#lookupTimes.fill(this.newestLookup);
   }
 
-  checkChange(item: KeyedItem, time: number): void {
+  checkChange(item: KeyedItem, time: number, appliesAtOnce = false): void {
     if (!this.place.order.goesByTime) return;
     if (time < this.#lookupTimes[this.#slotOf(item.rawKey)]!)
       this.task.drop(
@@ -90,6 +91,7 @@ export class Lookup extends Operator implements HistoryReader {
         item,
         "it changes the table, but newer records may already have looked up its key",
       );
+    else if (appliesAtOnce) this.checkConfirmed(item);
   }
 
   #slotOf(key: ByteString): number {
@@ -101,13 +103,9 @@ export class Lookup extends Operator implements HistoryReader {
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
     const slot = this.#slotOf(item.rawKey ?? "");
-    // A past time that is not confirmed may still be right, and the record then misses the rows up to that time.
-    const time =
-      item.clock < item.time && item.time <= this.task.clock.nowMs() ? item.time : item.clock;
-    if (time > this.#lookupTimes[slot]!) this.#lookupTimes[slot] = time;
+    if (item.clock > this.#lookupTimes[slot]!) this.#lookupTimes[slot] = item.clock;
     if (item.clock > this.newestLookup) this.newestLookup = item.clock;
-    if (item.clock < item.time && this.#sorter !== undefined)
-      this.task.drop("late", this, item, "its time is not confirmed, so it may get an earlier row");
+    if (this.place.order.goesByTime) this.checkConfirmed(item);
     const mayBeLate = item.time < this.changeTime;
     if (item.rawKey !== null && this.#table.lookUp !== undefined && !mayBeLate)
       return this.forward(item.with([item.value, this.#table.lookUp(item.rawKey)]));
@@ -154,8 +152,9 @@ export class GlobalLookup extends Operator {
     const rows = this.task.globalStore(store);
     const rawKey = this.task.encodeKey(key, wanted);
     const times = (this.#times ??= this.task.globalTimes(store));
-    if (times !== undefined && item.time < times.newestChange)
-      this.checkOrder(item, rows.get(rawKey, "")?.time ?? times.changeTime, CHANGED);
+    // A live program has looked the record up when it was written, even if its own time is later.
+    const time = Math.min(item.time, writtenTimeOf(item) || Infinity);
+    this.checkOrder(item, rows.get(rawKey, "")?.time ?? times?.changeTime ?? 0, CHANGED, time);
     this.forward(item.with([item.value, valueIn(rows, rawKey, value)]));
   }
 }

@@ -189,10 +189,21 @@ export class Operator {
   }
 
   /** Counts the item as late if no sorter could put it before a change with this time. */
-  protected checkOrder(item: Item, changeTime: number, effect: string): void {
+  protected checkOrder(item: Item, changeTime: number, effect: string, time = item.time): void {
     const { goesByTime, followsMerge } = this.place.order;
-    if (changeTime <= item.time || !(goesByTime || followsMerge)) return;
-    this.task.drop("late", this, item, `it is ${changeTime - item.time} ms older than ${effect}`);
+    if (changeTime <= time || !(goesByTime || followsMerge)) return;
+    this.task.drop("late", this, item, `it is ${changeTime - time} ms older than ${effect}`);
+  }
+
+  /** Counts an unconfirmed record as late, because another run may confirm it and process it later. */
+  protected checkConfirmed(item: Item): void {
+    if (item.clock < item.time)
+      this.task.drop(
+        "late",
+        this,
+        item,
+        "its time is not confirmed, so it is processed before that time",
+      );
   }
 
   /** Counts a late record that changes the result only if the callback depends on order. */

@@ -53,6 +53,8 @@ export class Process extends TimedOperator {
   readonly #shared: Shared;
   /** The stream time that later steps have seen. */
   protected passedTime: number;
+  /** The time of the last wall-clock timer that has fired. */
+  #firedWallMs = 0;
 
   constructor(place: Place, settings: ProcessSettings) {
     super(place, { graceMs: 0, slotBytes: 1 });
@@ -81,7 +83,8 @@ export class Process extends TimedOperator {
     this.time.observe(time);
     if (item.time < this.time.closedUpTo) this.checkDelayed(item);
     if (this.hasOnTimer) this.#advanceWallTimer(key, item);
-    if (this.hasOnTimer && time < item.time) this.#checkUnconfirmed(item);
+    const { followsMerge, followsRepartition } = this.place.order;
+    if (this.hasOnTimer || followsMerge || followsRepartition) this.checkConfirmed(item);
     if (time <= this.time.closedUpTo && this.#firstDueUpTo(time) === undefined) {
       return this.call(item, key, undefined);
     }
@@ -99,21 +102,6 @@ export class Process extends TimedOperator {
       this.#fireUpTo(time);
       this.call(item, key, undefined);
     }
-  }
-
-  /** A time that is not confirmed may still be right, and the record then overtakes the timer of its key. */
-  #checkUnconfirmed(item: KeyedItem): void {
-    const { rawKey, clock, time } = item;
-    const timerTime =
-      this.#shared.wallTimers?.get(rawKey, WALL_TIMER)?.due ??
-      (this.store.get(rawKey, STREAM_TIMER)?.due ?? Infinity) / 2;
-    if (timerTime > clock && timerTime <= Math.min(time, this.task.clock.nowMs()))
-      this.task.drop(
-        "late",
-        this,
-        item,
-        "its time is not confirmed, so it is processed before the timer of its key",
-      );
   }
 
   /** Makes the key's wall-clock timer due if a record with an earlier time was written after it. */
@@ -215,6 +203,17 @@ export class Process extends TimedOperator {
 
   protected call(item: Item, key: ByteString, timer: Row | undefined): void {
     this.passedTime = Math.max(this.passedTime, item.clock);
+    if (timer?.slot === WALL_TIMER) this.#firedWallMs = timer.due;
+    else if (
+      this.#firedWallMs > 0 &&
+      (writtenTimeOf(item) || Infinity) < Math.min(item.time, this.#firedWallMs)
+    )
+      this.task.drop(
+        "late",
+        this,
+        item,
+        "its clock is ahead, so it follows a timer that was not due when it was written",
+      );
     const { steps } = this.#shared;
     const cell = new KeyCell(this.#shared, item, key, timer);
     let emitted: EmittedValues;

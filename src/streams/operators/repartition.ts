@@ -94,7 +94,7 @@ export abstract class Sender extends Operator {
     // A task that mixes the changes of several senders passes on the order that they have set.
     if (feedsSorter && getsChanges) sortTime = isUnordered ? sortTimeOf(item) : this.#newest;
     if (sortTime !== item.time) headers = withTime(headers, SORT_TIME_HEADER, sortTime);
-    const writtenMs = this.place.order.feedsTimers ? writtenTimeOf(item) : item.time;
+    const writtenMs = this.place.order.needsWrittenTime ? writtenTimeOf(item) : item.time;
     if (writtenMs !== item.time) headers = withTime(headers, WRITTEN_TIME_HEADER, writtenMs);
     if (lateAfterMs === Infinity) return headers;
     const senderTime = followsRepartition

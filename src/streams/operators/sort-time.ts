@@ -8,7 +8,7 @@ import type { Item } from "./item.ts";
 export const SORT_TIME_HEADER = "moldau.streams.sort-time";
 /** The stream time in the record's source partition, if the record is more than a grace period behind it. */
 export const SENDER_TIME_HEADER = "moldau.streams.sender-time";
-/** The result of `writtenTimeOf`, if it differs from the record's time and a later step has timers. */
+/** The result of `writtenTimeOf`, if it differs from the record's time and a later step needs it. */
 export const WRITTEN_TIME_HEADER = "moldau.streams.written-time";
 
 export function timeInHeader({ headers }: Pick<Item, "headers">, name: string): number | undefined {

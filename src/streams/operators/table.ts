@@ -20,8 +20,8 @@ export interface HistoryReader {
   readonly keepsRows: boolean;
   /** Whether a record of the key waits for its grace period, with a time in this range. */
   isWaiting(key: ByteString, range: { from: number; before: number }): boolean;
-  /** Counts a change as late if a newer record has already looked up its key. */
-  checkChange(item: KeyedItem, time: number): void;
+  /** Counts a change as late if a newer record has already looked up its key, or if it applies before its time. */
+  checkChange(item: KeyedItem, time: number, appliesAtOnce?: boolean): void;
 }
 
 /** An operator whose output is the changes of a table. */
@@ -127,7 +127,7 @@ export class StoredTable extends Operator implements TableReader {
   protected write(item: KeyedItem, value: unknown, time: number): void {
     if (item.clock > this.newestChange) this.newestChange = item.clock;
     if (isMissing(value)) this.changeTime = Math.max(this.changeTime, item.clock);
-    for (const stream of this.#streams) stream.checkChange(item, time);
+    for (const stream of this.#streams) stream.checkChange(item, time, true);
     const isFollowed = this.edges.length > 0;
     const old = isFollowed ? this.store.get(item.rawKey, "") : undefined;
     if (isMissing(value)) this.store.delete(item.rawKey, "");

@@ -12,7 +12,7 @@ export class PlanOutdated extends MoldauError {
     super(isMessage ? cause : `the keys of "${cause.topic}" are not partitioned by ${cause.hash}`, {
       code: "WRONG_PARTITION",
     });
-    this.source = isMessage ? undefined : cause;
+    this.source = isMessage ? undefined : { topic: cause.topic, hash: cause.hash };
   }
 }
 

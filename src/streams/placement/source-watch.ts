@@ -47,7 +47,7 @@ export class SourceWatch {
    *
    * @throws PlanOutdated
    */
-  async beforeCommit(inputs: readonly TaskInput[]): Promise<void> {
+  async beforeCommit(inputs: readonly Pick<TaskInput, "topic" | "fits">[]): Promise<void> {
     const context = this.#context;
     await this.#checkCounts();
     for (const source of context.plan.watched ?? []) {

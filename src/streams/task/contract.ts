@@ -61,9 +61,8 @@ export interface RecordClock {
   readonly settled: number;
 }
 
-/** The largest times of a change and of a deletion in a table. */
+/** The largest time of a deletion in a table. */
 export interface TableTimes {
-  newestChange: number;
   readonly changeTime: number;
 }
 

@@ -13,7 +13,7 @@ const UNPLANNED: StepOrder = {
   sorter: undefined,
   feedsSorter: false,
   feedsStrictSorter: false,
-  feedsTimers: false,
+  needsWrittenTime: false,
   followsRepartition: false,
   followsMerge: false,
   lateAfterMs: Infinity,

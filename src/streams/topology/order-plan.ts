@@ -42,6 +42,8 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
   );
   const withTimers = steps.filter(({ variant }) => variant?.hasOnTimer);
   const feedingTimers = reachable(withTimers.flatMap(allInputsOf), allInputsOf);
+  const globalLookups = steps.filter(({ remote }) => remote?.kind === "globalTable");
+  const feedingGlobals = reachable(globalLookups, recordInputsOf);
   const feedingStrict = reachable(waiting.flatMap(allInputsOf), allInputsOf);
   // The lookups that `idleMs` makes wait must not rename the stores of the others.
   const isOptional = (step: Step): boolean => !waitsOnRequest(step) && !lacksOrder(step, unordered);
@@ -58,7 +60,7 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
         sorter: sorted.includes(step) ? planSorter(step) : undefined,
         feedsSorter: feeding.has(step),
         feedsStrictSorter: feedingStrict.has(step) || (inOrder && feedingTimers.has(step)),
-        feedsTimers: feedingTimers.has(step),
+        needsWrittenTime: feedingTimers.has(step) || feedingGlobals.has(step),
         followsRepartition: followsRepartition([step]),
         followsMerge: followsMerge(step),
         lateAfterMs: lateAfterMs(step, steps),

@@ -28,8 +28,8 @@ export interface StepOrder {
   readonly feedsSorter: boolean;
   /** Whether downstream steps wait for its timers. */
   readonly feedsStrictSorter: boolean;
-  /** Whether its records reach a `process` with `onTimer`. */
-  readonly feedsTimers: boolean;
+  /** Whether its records reach a `process` with `onTimer`, or a lookup in a global table. */
+  readonly needsWrittenTime: boolean;
   readonly followsRepartition: boolean;
   /** Whether it gets several streams, so that a delayed record of one can follow newer ones of another. */
   readonly followsMerge: boolean;

@@ -9,6 +9,7 @@ import { streams } from "../../../src/streams/index.ts";
 import { clicks } from "./deployment.fixture.ts";
 
 const EXPECTED = {
+  ahead: ["stalled", /has jumped ahead/],
   blocked: ["stalled", /^Records wait in blocked\.in-0, .* for 1 min/],
   busy: ["running", /^All tasks are active\.$/],
   changed: ["failed", /TOPOLOGY_CHANGED/],
@@ -56,8 +57,11 @@ test("each kind of trouble has one state and reason in the client, the commands,
     [0, 1].map((partition) => ({ key: "k", value: 1, partition })),
   );
   const frozenMs = cluster.clock.nowMs();
+  const ahead = await start("ahead");
+  for (let count = 0; count < 9; count++) await ahead.send(1, frozenMs + 3_000_000);
   for (let round = 0; round < 8; round++) {
     await busy.send(1);
+    await ahead.send(1);
     await frozen.send(1, frozenMs);
     await cluster.broker.clock.advance(10_000);
     if (round === 0) killed.kill();

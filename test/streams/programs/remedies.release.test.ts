@@ -85,11 +85,6 @@ const accidents: Record<string, Accident> = {
     afterReset: 2,
     ways: [[/new name/, counting("sums", { dropped: ["by-user", "counts"] }), 1]],
   },
-  "a source with more partitions": {
-    code: "PARTITIONS_CHANGED",
-    commands: ["topic alter clicks -p 3"],
-    ways: [[/keyBy.*partitions: 2/, rekeyed({ partitions: 2 }), 2]],
-  },
   "another partition count of a keyBy": {
     code: "PARTITIONS_CHANGED",
     before: rekeyed(),
@@ -175,14 +170,12 @@ for (const [what, accident] of Object.entries(accidents)) {
   }
 }
 
-test("a grown source is repartitioned before a reset, because its old and new records of a key lie apart", async () => {
+test("a grown source keeps its state", async () => {
   await using site = await Deployment.open();
   await site.expect(counting(), 1);
   await site.moldau("topic alter clicks -p 3");
   await site.send();
-  await site.refused(counting(), "PARTITIONS_CHANGED", /needs a repartition after a reset too/);
-  await site.resetAfter(counting(), "PARTITIONS_CHANGED");
-  await site.expect(rekeyed(), 2);
+  await site.expect(counting(), 2);
 });
 
 test("a reset fills a new join of tables, and applies a new filter before it", async () => {

@@ -272,12 +272,9 @@ test("no commit passes while another task has a misplaced key of a source that w
   );
   const program = await prepareProgram(parts.kafka, declared);
   const watch = new SourceWatch(parts.context(program.plan), () => 2);
-  const outdated = { name: "PlanOutdated", source: "gate.in" };
+  const outdated = { name: "PlanOutdated", source: { topic: "gate.in", hash: "murmur2" } };
   await watch.beforeCommit([]);
-  await assert.rejects(
-    watch.beforeCommit([{ topic: "gate.in", hasMisplacedKeys: true }]),
-    outdated,
-  );
+  await assert.rejects(watch.beforeCommit([{ topic: "gate.in", fits: () => false }]), outdated);
   await parts.write(["a", "b", "c", "d", "e"]);
   await assert.rejects(watch.beforeCommit([]), outdated);
   await prepareProgram(parts.kafka, declared);

@@ -4,8 +4,8 @@ import { generateScenario } from "./generate.ts";
 import { describeScenario } from "./scenario.ts";
 import { runScenario } from "./trial.ts";
 
-/** Among them are wall-clock timers, wrong clocks and lookups of deferred results. */
-const SEEDS = [4, 18, 35, 36];
+/** Among them are wall-clock timers, wrong clocks, a global table that grows, and lookups of deferred results. */
+const SEEDS = [4, 18, 35, 36, 120];
 
 for (const seed of SEEDS) {
   test(`the generated program of seed ${seed} gives the results of SQL`, async () => {

@@ -39,7 +39,6 @@ export async function runScenario(scenario: Scenario): Promise<Verdict> {
 
 class Trial {
   readonly #kit: KitScene;
-  readonly #kafka: Kafka;
   readonly #scenario: Scenario;
   readonly #results: CommittedResults;
   readonly #input: LiveInput;
@@ -49,7 +48,6 @@ class Trial {
   constructor(kit: KitScene, kafka: Kafka, scenario: Scenario, input: LiveInput) {
     this.#input = input;
     this.#kit = kit;
-    this.#kafka = kafka;
     this.#scenario = scenario;
     this.#results = new CommittedResults(kafka, scenario.outputs);
   }

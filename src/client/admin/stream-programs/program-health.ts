@@ -38,6 +38,7 @@ export function decideHealth(
     findStall(tasks, "restore") ??
     findStall(tasks, "input") ??
     findTransition(program, tasks) ??
+    findTimeAhead(name, tasks, last) ??
     findStall(tasks, "time") ??
     describeSplitKeys(splitTopics) ??
     findStall(tasks, "quiet") ??
@@ -97,6 +98,23 @@ function findTransition(
   };
 }
 
+/** A stream time that stalls in the future comes from a wrong clock, and `idleMs` does not help. */
+function findTimeAhead(
+  name: string,
+  tasks: readonly StreamTask[],
+  last: LastStatus | undefined,
+): StreamHealth | undefined {
+  const ahead = tasks.find(
+    ({ stall, streamTime = 0 }) => stall?.cause === "time" && streamTime > (last?.atMs ?? Infinity),
+  );
+  if (ahead?.streamTime === undefined) return undefined;
+  return {
+    state: "stalled",
+    reason: `The stream time of task ${ahead.stage}:${ahead.partition} has jumped ahead to ${formatStreamTime(ahead.streamTime)}, so windows drop punctual records as late.`,
+    remedy: `Correct the clock of the producer. To count the dropped records, filter out its wrong records and run moldau streams reset ${name} --to earliest.`,
+  };
+}
+
 function findStall(tasks: readonly StreamTask[], cause: string): StreamHealth | undefined {
   const [longest] = tasks
     .flatMap((task) => (task.stall?.cause === cause ? { task, stall: task.stall } : []))
@@ -121,7 +139,7 @@ function describeStall(
       state: "stalled",
       reason: `Records wait in ${subject}-${partition}, but their task has committed none for ${duration}.`,
       remedy:
-        "Read the log of its instance. Usual causes are an open transaction in an input, a call of mapAsync that hangs, and an unavailable partition or schema registry.",
+        "Read the log of its instance. Usual causes are an open transaction in an input or a global table, a call of mapAsync that hangs, and an unavailable partition or schema registry.",
     };
   }
   const at = streamTime === undefined ? "" : ` from ${formatStreamTime(streamTime)}`;

@@ -14,8 +14,6 @@ import type { TaskView } from "../view.ts";
 import { CAUGHT_UP_EVERY_MS, TombstoneWatch } from "./tombstone-watch.ts";
 
 const SLICE_RECORDS = 256;
-/** While tasks look up rows, new partitions are noticed within this time. */
-const METADATA_EVERY_MS = 1_000;
 
 interface Processors {
   open(
@@ -53,7 +51,6 @@ export class GlobalTable {
   #stop = new AbortController();
   /** The end offsets by partition, until they are reached. */
   #ends: readonly number[] | undefined;
-  #metadataAtMs = -Infinity;
 
   constructor(
     context: RuntimeContext,
@@ -74,8 +71,6 @@ export class GlobalTable {
     this.#reader.onTopic = (_topic, count) => this.#read(count);
     this.#tombstones = new TombstoneWatch(context, [source]);
     this.times = this.#processor.tableTimes!;
-    // The rows in the folder may have any time until now.
-    this.times.newestChange = this.#processor.wallMs;
     this.#load(partitions);
   }
 
@@ -86,13 +81,9 @@ export class GlobalTable {
   /** Lists the ends. The result tells whether the table has all rows that were written before this call. */
   async catchUp(signal: AbortSignal): Promise<() => boolean> {
     const { cluster } = this.#context;
-    const nowMs = cluster.platform.clock.monotonicMs();
-    if (nowMs - this.#metadataAtMs >= METADATA_EVERY_MS) {
-      const [topic] = await cluster.metadataOf([this.source.topic], { signal });
-      signal.throwIfAborted();
-      this.#metadataAtMs = nowMs;
-      this.#read(topic?.partitions.length ?? 0);
-    }
+    const [topic] = await cluster.metadataOf([this.source.topic], { signal });
+    signal.throwIfAborted();
+    this.#read(topic?.partitions.length ?? 0);
     const ends = await this.#listEnds(signal);
     return () => this.#processor.isSettled && this.#isAt(ends);
   }

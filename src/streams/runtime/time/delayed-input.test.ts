@@ -1,4 +1,4 @@
-/** If producers delay records, a live run and a backlog must agree, or one of them must count a late record. */
+/** If producers delay records or their clocks are ahead, a live run and a backlog must agree, or one of them must count a late record. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimRandom } from "../../../platform/simulated/random.ts";
@@ -20,7 +20,7 @@ const deadline = (stream: ReturnType<Program>) =>
   });
 const windowed = (stream: ReturnType<typeof first>) =>
   stream
-    .window(tumbling({ sizeMs: 60_000, graceMs: 30_000 }))
+    .window(tumbling({ sizeMs: 3_600_000, graceMs: 30_000 }))
     .aggregate("w", append)
     .updates()
     .map(({ value }) => value);
@@ -33,16 +33,29 @@ const programs: [name: string, program: Program, ...inputs: string[]][] = [
     (app) => first(app).lookup(app.table(b, { time })),
     "a:2@2 b:1@3",
     "b:1@1 a:228@2 a:3@3",
+    "b:1201@1 a:3@3",
   ],
   [
     "a versioned lookup",
     (app) => first(app).lookup(app.table(b, { time, historyMs: 99_000 })),
     "a:2@2 b:1@3",
+    "b:1@1 a:78@3 b:5@5",
+  ],
+  ["a global lookup", (app) => first(app).lookup(app.globalTable(b)), "b:1@1 a:8@3 b:5@5"],
+  [
+    "a global lookup after a repartition",
+    (app) => moved(app).lookup(app.globalTable(b)),
+    "b:1@1 a:8@3 b:5@5",
+  ],
+  [
+    "a process after a merge",
+    (app) => merged(app).process("p", { onRecord: (value, cell) => cell.emit(value) }),
+    "a:76@1 b:3@3",
   ],
   ["a table after a merge", (app) => merged(app).toTable("t").updates(), "a:2@2 b:1@3"],
   ["a fold after a merge", (app) => merged(app).aggregate("t", append).updates(), "a:2@2 b:1@3"],
   ["distinct after a merge", (app) => merged(app).distinct("d"), "a:2@2 b:1@3"],
-  ["a wall-clock timer", (app) => deadline(first(app)), "a:0@0 a:3@11"],
+  ["a wall-clock timer", (app) => deadline(first(app)), "a:0@0 a:3@11", "a:0@0 a:13@8"],
   ["a wall-clock timer after a repartition", (app) => deadline(moved(app)), "a:0@0 a:3@11"],
   ["a windowed fold after a merge", (app) => windowed(merged(app)), "a:2@2 b:1@3"],
   ["a windowed fold after a repartition", (app) => windowed(moved(app)), "a:2@2 a:1@3"],
@@ -61,7 +74,8 @@ function drawInput(random: SimRandom, topics: readonly string[]): string {
   return [1, 2, 3]
     .map((tenth) => {
       second += random.between(1, 9);
-      return `${random.pick(topics)}:${second - random.between(1, 8)}.${tenth}@${second}`;
+      const error = random.chance(0.3) ? random.pick([5, 75, 1_200]) : -random.between(1, 8);
+      return `${random.pick(topics)}:${second + error}.${tenth}@${second}`;
     })
     .join(" ");
 }
@@ -90,22 +104,34 @@ async function outcomeOf(
     }
   };
   await (isLive ? write() : run.backlog(write));
-  await run.advance(60_000);
+  await run.advance(1_500_000);
   return { values: await written(run), late: run.dropped.length };
 }
+
+const MODES = [
+  [undefined, true],
+  [2_000, true],
+  [undefined, false],
+] as const;
 
 for (const [name, program, ...inputs] of programs) {
   test(`${name} never differs silently between live input and a backlog`, async () => {
     const random = new SimRandom(1, name);
-    const drawn = Array.from({ length: 6 }, () =>
+    const drawn = Array.from({ length: 4 }, () =>
       drawInput(random, inputs[0]!.includes("b") ? ["a", "b"] : ["a"]),
     );
     for (const input of [...inputs, ...drawn]) {
-      for (const idleMs of [undefined, 2_000]) {
-        const live = await outcomeOf(program, input, idleMs, true);
-        const backlog = await outcomeOf(program, input, idleMs, false);
+      for (const [idleMs, hasWriteTimes] of MODES) {
+        // Without the times of writing, nothing tells a backlog what a live program has seen by then.
+        if (!hasWriteTimes && /global|wall-clock/.test(name)) continue;
+        const live = await outcomeOf(program, input, idleMs, true, hasWriteTimes);
+        const backlog = await outcomeOf(program, input, idleMs, false, hasWriteTimes);
         if (live.late + backlog.late === 0)
-          assert.deepEqual(live.values, backlog.values, `${input}, idleMs ${idleMs}`);
+          assert.deepEqual(
+            live.values,
+            backlog.values,
+            `${input}, idleMs ${idleMs}, ${hasWriteTimes}`,
+          );
       }
     }
   });

@@ -2,6 +2,7 @@ import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts"
 import { smallest } from "../../../core/lists.ts";
 import { STEP_MS_MAX } from "../../operators/item.ts";
 import type { Processor, RecordClock } from "../../task/contract.ts";
+import { FUTURE_MS_MAX } from "../../topology/options.ts";
 import type { TimeMetadata } from "../offsets/offset-metadata.ts";
 
 /** The number of later records that decide on a jump. */
@@ -113,7 +114,8 @@ export class PartitionClock implements RecordClock {
     }
     if (behind > ahead || (endsBehind && (isAtEnd || behind > 1))) return false;
     const { wallMs } = times;
-    const hasUsableTimestamp = this.time >= 0 && head.timestamp >= oldest;
+    const hasUsableTimestamp =
+      head.timestamp >= (this.time < 0 ? Math.max(1, time - FUTURE_MS_MAX) : oldest);
     const latest = Math.min(wallMs, hasUsableTimestamp ? head.timestamp : Infinity) + STEP_MS_MAX;
     if (time > latest && this.time <= latest) return this.#unconfirmedInRow + ahead > WITNESSES;
     // The wall clock says nothing about history that is being imported.

@@ -89,6 +89,16 @@ const cases: Record<string, Case> = {
     program: (app) => orders(app).lookup(app.table(b)).map(String),
     events: "P@1 BAD@2=3000 Q@3 x@4",
     results: "x,Q",
+    dropped: "late",
+  },
+  "a versioned table takes the row of tomorrow with a larger futureMsMax": {
+    program: (app) =>
+      orders(app)
+        .lookup(app.table(b, { historyMs: MONTH_MS }))
+        .map(String),
+    options: { futureMsMax: MONTH_MS },
+    events: "P@1 Q@2=86400 x@3 y@86401",
+    results: "x,P y,Q",
   },
   "a time far ahead of its timestamp is invalid": {
     program: (app) => counts(app.stream(a, { time: (value) => START_MS + 1_000 * Number(value) })),
