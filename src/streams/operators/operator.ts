@@ -148,14 +148,15 @@ export class Operator {
 
   /** A callback may change its value in place, so each branch but the last gets a copy. */
   protected forward(item: Item, edges: readonly Edge[] = this.edges): void {
+    const { task } = this;
     for (let at = 0; at < edges.length; at++) {
       const { operator, side, skips } = edges[at]!;
       if (operator.isBypassed || skips?.(item, side) === true) continue;
       operator.counters.records++;
-      this.task.current = operator;
+      task.current = operator;
       operator.receive(at === edges.length - 1 ? item : this.#copyItem(item), side);
     }
-    this.task.current = this;
+    task.current = this;
   }
 
   #copyItem(item: Item): Item {

@@ -70,10 +70,11 @@ export class InputReader {
   }
 
   take(record: ConsumerRecord): Decoded {
-    const decoded = this.#peek(record);
+    const isCacheEmpty = this.#head === undefined && this.#others.size === 0;
+    const decoded = isCacheEmpty ? this.#decode(record) : this.#peek(record);
     if (decoded instanceof Item && decoded.rawKey !== null)
       this.#guard?.check(record, decoded.rawKey);
-    if (!(decoded instanceof Promise)) this.#head = undefined;
+    this.#head = decoded instanceof Promise ? { record, decoded } : undefined;
     return decoded;
   }
 

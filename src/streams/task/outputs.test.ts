@@ -93,3 +93,19 @@ test("text counts with its bytes against the limit of a topic", () => {
   for (let text = ""; text.length < 100; text += "€")
     assert.equal(fits(text), fits(Buffer.from(text)));
 });
+
+test("outputs keep their bytes while later commits reuse the memory of released ones", () => {
+  const outputs = new Outputs({ clock: undefined as never, wake() {} });
+  const commit = (letter: string) => {
+    const value = letter.repeat(1_000);
+    for (let count = 0; count < 300; count++)
+      outputs.add({ topic: "t", key: null, value, timestamp: 0, headers: [] });
+    return outputs.take();
+  };
+  commit("a").release();
+  for (const [letter, list] of Object.entries({ b: commit("b"), c: commit("c") }))
+    assert.equal(
+      Array.from(list, ({ value }) => Buffer.from(value!).toString()).join(""),
+      letter.repeat(300_000),
+    );
+});

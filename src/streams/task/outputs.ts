@@ -14,6 +14,9 @@ export class Outputs {
   #indexes: number[] = [];
   #markedRows = 0;
   #markedBytes = 0;
+  /** The last topic and its limit, because most outputs go to the same topic as the previous one. */
+  #limitTopic: string | undefined;
+  #limitBytes = 0;
 
   constructor(host: ProcessorHost) {
     this.#host = host;
@@ -69,6 +72,7 @@ export class Outputs {
     this.#rows = [];
     this.#indexes = [];
     this.bytes = 0;
+    this.#limitTopic = undefined;
     const seen = new SeenRows();
     const replaced = new Uint8Array(list.length);
     let { length } = list;
@@ -77,11 +81,19 @@ export class Outputs {
       replaced[indexes[at]!] = 1;
       length--;
     }
-    return { length, [Symbol.iterator]: () => list.without(replaced) };
+    return {
+      length,
+      [Symbol.iterator]: () => list.without(replaced),
+      release: () => list.release(),
+    };
   }
 
   #recordBytesLimit({ topic }: Output): number {
-    return this.#host.recordBytesMax?.(topic) ?? Infinity;
+    if (topic !== this.#limitTopic) {
+      this.#limitTopic = topic;
+      this.#limitBytes = this.#host.recordBytesMax?.(topic) ?? Infinity;
+    }
+    return this.#limitBytes;
   }
 }
 

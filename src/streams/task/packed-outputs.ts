@@ -23,6 +23,10 @@ interface Chunk {
   end: number;
 }
 
+/** Chunks of committed outputs. New memory outside the heap for each commit causes full garbage collections. */
+const spareChunks: Chunk[] = [];
+const SPARE_CHUNKS_MAX = 128;
+
 /**
  * A list of outputs as bytes outside the heap. As objects and strings they would live until their commit has
  * ended, so the garbage collector would copy each of them and keep it long after that.
@@ -76,25 +80,40 @@ export class PackedOutputs {
   }
 
   /** Yields the outputs whose index has no 1 in `omitted`. Strings come back as UTF-8 bytes. */
-  *without(omitted: Uint8Array): Generator<Output> {
-    let index = 0;
-    for (const { memory, view, end } of this.#chunks) {
-      for (let next = 0; next < end;) {
-        const start = next;
-        const keyBytes = view.getInt32(start + 8, true);
-        const valueBytes = view.getInt32(start + 12, true);
-        const valueAt = start + HEAD_BYTES + Math.max(0, keyBytes);
-        next = valueAt + Math.max(0, valueBytes);
-        if (omitted[index++] === 1) continue;
-        const { topic, headers } = this.#envelopes[view.getInt32(start + 16, true)]!;
-        yield {
-          topic,
-          key: keyBytes === NULL ? null : new Uint8Array(memory, start + HEAD_BYTES, keyBytes),
-          value: valueBytes === NULL ? null : new Uint8Array(memory, valueAt, valueBytes),
-          timestamp: view.getFloat64(start, true),
-          headers,
-        };
+  without(omitted: Uint8Array): Iterator<Output> {
+    let [index, chunkIndex, position] = [0, 0, 0];
+    // V8 cannot inline a generator into the loop of the commit.
+    const next = (): IteratorResult<Output> => {
+      for (; chunkIndex < this.#chunks.length; chunkIndex++, position = 0) {
+        const { memory, view, end } = this.#chunks[chunkIndex]!;
+        while (position < end) {
+          const start = position;
+          const keyBytes = view.getInt32(start + 8, true);
+          const valueBytes = view.getInt32(start + 12, true);
+          const valueAt = start + HEAD_BYTES + Math.max(0, keyBytes);
+          position = valueAt + Math.max(0, valueBytes);
+          if (omitted[index++] === 1) continue;
+          const { topic, headers } = this.#envelopes[view.getInt32(start + 16, true)]!;
+          const key =
+            keyBytes === NULL ? null : new Uint8Array(memory, start + HEAD_BYTES, keyBytes);
+          const value = valueBytes === NULL ? null : new Uint8Array(memory, valueAt, valueBytes);
+          return {
+            done: false,
+            value: { topic, key, value, timestamp: view.getFloat64(start, true), headers },
+          };
+        }
       }
+      return { done: true, value: undefined };
+    };
+    return { next };
+  }
+
+  /** Lets later lists overwrite the bytes of these outputs. */
+  release(): void {
+    for (const chunk of this.#chunks.splice(0)) {
+      chunk.end = 0;
+      if (chunk.bytes.length === CHUNK_BYTES_MAX && spareChunks.length < SPARE_CHUNKS_MAX)
+        spareChunks.push(chunk);
     }
   }
 
@@ -102,13 +121,19 @@ export class PackedOutputs {
     const last = this.#chunks.at(-1);
     const capacity = last?.bytes.length ?? 0;
     if (last !== undefined && last.end + size <= capacity) return last;
-    const memory = new ArrayBuffer(
+    const chunk = takeChunk(
       Math.max(size, CHUNK_BYTES_MIN, Math.min(2 * capacity, CHUNK_BYTES_MAX)),
     );
-    const chunk = { memory, bytes: Buffer.from(memory), view: new DataView(memory), end: 0 };
     this.#chunks.push(chunk);
     return chunk;
   }
+}
+
+function takeChunk(size: number): Chunk {
+  const spare = size === CHUNK_BYTES_MAX ? spareChunks.pop() : undefined;
+  if (spare !== undefined) return spare;
+  const memory = new ArrayBuffer(size);
+  return { memory, bytes: Buffer.from(memory), view: new DataView(memory), end: 0 };
 }
 
 function spaceFor(field: NewField): number {

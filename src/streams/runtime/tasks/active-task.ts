@@ -4,7 +4,7 @@ import { largest } from "../../../core/lists.ts";
 import { changelogLoss } from "../../manifest/refusal.ts";
 import { withoutLimit } from "../../operators/stream-time.ts";
 import type { ChangelogOffset, ChangelogRecord, TaskState } from "../../state/state.ts";
-import type { LargestJob, Output, Processor } from "../../task/contract.ts";
+import type { LargestJob, OutputList, Processor } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
@@ -37,7 +37,7 @@ export interface ActiveTaskParts {
 /** The part of one task in a transaction. */
 export interface TaskCommit {
   readonly task: ActiveTask;
-  readonly outputs: Iterable<Output>;
+  readonly outputs: OutputList;
   /** The estimated size of the outputs and changes. */
   readonly bytes: number;
   readonly largestJob: LargestJob;
@@ -179,9 +179,9 @@ export class ActiveTask {
     let count = 0;
     let isBusy = false;
     const hasWork = processor.hasWork;
-    for (; count < SLICE_RECORDS && processor.isReady; count++) {
+    for (let input: TaskInput | undefined; count < SLICE_RECORDS && processor.isReady; count++) {
       if (pace.mustYield || pace.isFull) break;
-      const input = this.#order.next(processor);
+      input = this.#order.next(processor, input);
       if (input === undefined) break;
       input.feed(processor);
       isBusy ||=
@@ -289,7 +289,8 @@ export class ActiveTask {
   /**
    * Called when the transaction has committed. If the task was closed meanwhile, a restore reads the changes.
    */
-  committed({ positions, ends }: TaskCommit): void {
+  committed({ outputs, positions, ends }: TaskCommit): void {
+    outputs.release();
     if (this.closed.aborted) return;
     this.#state.commit(ends);
     this.#state.markCaughtUp();

@@ -23,6 +23,8 @@ export class RecordOrder {
   /** The oldest listing that timers wait for. A busy task would never reach the newest one. */
   #barrier: { readonly wallMs: number; readonly endOf: OffsetOf } | undefined;
   #isListing = false;
+  /** Whether no other input had a record at the last choice. */
+  #isAlone = false;
 
   constructor(
     context: RuntimeContext,
@@ -36,10 +38,22 @@ export class RecordOrder {
     this.#closed = closed;
   }
 
-  /** The input whose head record is next, or `undefined` to wait. */
-  next(processor: Times): TaskInput | undefined {
+  /**
+   * The input whose head record is next, or `undefined` to wait.
+   *
+   * @param previous the last result, if no fetch or listing can have ended since
+   */
+  next(processor: Times, previous?: TaskInput): TaskInput | undefined {
+    if (
+      previous !== undefined &&
+      this.#isAlone &&
+      previous.clock.peek(processor) !== undefined &&
+      previous.position < previous.clearedOffset
+    )
+      return previous;
     if (this.#waitsForGlobals()) return undefined;
     const first = earliestInput(this.#inputs, processor);
+    this.#isAlone = this.#inputs.findIndex(hasHead) === this.#inputs.findLastIndex(hasHead);
     if (first === undefined || first.position < first.clearedOffset) return first;
     if (this.#globals.length === 0 && this.#inputs.every(hasHead)) return first;
     if (!this.#isListing) inBackground(this.#context, this.#closed, this.#listEnds());
