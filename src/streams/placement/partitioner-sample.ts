@@ -3,12 +3,14 @@ import type { Deadline } from "../../client/cluster/deadline.ts";
 import { Consumer } from "../../client/consumer/consumer.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
-import { byteString, type ByteString } from "../state/byte-string.ts";
+import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
 import { PARTITIONERS, type KeyHash } from "./partitioners.ts";
 
 const NEWEST_PER_PARTITION = 32;
 const RECORDS_MAX = 1_000;
 const BYTES_MAX = 8 * MIB;
+/** If more keys than this ignore the last partition after it got records, their producer spreads them on purpose. */
+const STRAGGLERS_MAX = 8;
 
 /**
  * The partitioner that explains a sample of keys. A `mixed` topic has keys of both hashes, or keys from a time when it
@@ -25,6 +27,12 @@ export interface KeySample {
   readonly keys: readonly ByteString[];
 }
 
+interface SampledKey {
+  readonly key: ByteString;
+  readonly partition: number;
+  readonly timestamp: number;
+}
+
 export interface SampledTopic {
   readonly topic: string;
   readonly partitions: number;
@@ -37,8 +45,7 @@ export async function samplePartitioner(
   ends: "newest" | "both",
   deadline: Deadline,
 ): Promise<KeySample> {
-  const seen = new Set<Partitioner>();
-  const keys = new Map<string, ByteString>();
+  const sample = new Map<string, SampledKey>();
   const read = async (start: {
     from: "earliest" | { last: number };
     partitions?: number[];
@@ -52,19 +59,17 @@ export async function samplePartitioner(
       fetchMaxBytes: MIB,
       prefetchMaxBytes: BYTES_MAX,
     });
-    const classify = async (): Promise<void> => {
+    const collect = async (): Promise<void> => {
       let [records, bytes] = [0, 0];
-      for await (const { key, value, partition, offset } of consumer) {
-        if (key !== null) {
-          if (!seen.has("custom")) seen.add(partitionerOf(key, { partition, partitions }));
-          keys.set(`${partition}@${offset}`, byteString(key));
-        }
+      for await (const { key, value, partition, offset, timestamp } of consumer) {
+        if (key !== null)
+          sample.set(`${partition}@${offset}`, { key: byteString(key), partition, timestamp });
         bytes += value?.length ?? 0;
         if (++records === RECORDS_MAX || bytes >= BYTES_MAX) return;
       }
     };
     try {
-      await deadline.within(classify());
+      await deadline.within(collect());
     } finally {
       await consumer.close();
     }
@@ -75,9 +80,24 @@ export async function samplePartitioner(
     // Only the first partition is certain to have records from before the topic grew.
     await read({ from: "earliest", partitions: [0] });
   }
-  seen.delete("unknown");
-  const hashed = seen.size > 1 ? "mixed" : ([...seen][0] ?? "unknown");
-  return { partitioner: seen.has("custom") ? "custom" : hashed, keys: [...keys.values()] };
+  const keys = [...sample.values()];
+  return { partitioner: explain(keys, partitions), keys: keys.map(({ key }) => key) };
+}
+
+function explain(keys: readonly SampledKey[], partitions: number): Partitioner {
+  const inLast = keys
+    .filter(({ partition }) => partition === partitions - 1)
+    .sort((a, b) => a.timestamp - b.timestamp);
+  const grownMs = inLast[inLast.length >> 1]?.timestamp ?? Infinity;
+  const seen = new Set<Partitioner>();
+  let stragglers = 0;
+  for (const { key, partition, timestamp } of keys) {
+    const found = partitionerOf(bytesOf(key), { partition, partitions });
+    if (found === "mixed" && timestamp > grownMs) stragglers++;
+    if (found === "custom" || stragglers > STRAGGLERS_MAX) return "custom";
+    if (found !== "unknown") seen.add(found);
+  }
+  return seen.size > 1 ? "mixed" : ([...seen][0] ?? "unknown");
 }
 
 function partitionerOf(

@@ -95,7 +95,7 @@ test("text counts with its bytes against the limit of a topic", () => {
 });
 
 test("outputs keep their bytes while later commits reuse the memory of released ones", () => {
-  const outputs = new Outputs({ clock: undefined as never, wake() {} });
+  const outputs = new Outputs({ clock: new SteppedClock(), wake() {} });
   const commit = (letter: string) => {
     const value = letter.repeat(1_000);
     for (let count = 0; count < 300; count++)

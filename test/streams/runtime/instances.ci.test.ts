@@ -177,7 +177,7 @@ test("a signal cancels a start that waits, and releases the folder", async () =>
 test("every instance refuses to query a key that has rows in two partitions", async () => {
   await using scene = await Scene.open(2);
   const app = streams("app");
-  const table = app.table(input);
+  const table = app.stream(input).count("n");
   const first = await scene.start("a", app);
   await scene.feed();
   await scene.untilRead();

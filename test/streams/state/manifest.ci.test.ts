@@ -134,9 +134,10 @@ for (const [what, arrange, message] of taken) {
 
 test("a running instance learns of a grown source, a deleted changelog and a reset", async (t) => {
   const { kafka } = await cluster(t);
-  const program = await prepareProgram(kafka, rekeyed());
+  const outdated = await prepareProgram(kafka, rekeyed());
   await kafka.admin.createPartitions("orders", 5);
-  await program.check();
+  await assert.rejects(outdated.check(), { name: "PlanOutdated" });
+  const program = await prepareProgram(kafka, rekeyed());
   assert.deepEqual([program.tasksOf("orders"), program.partitionsOf(REPARTITION)], [5, 2]);
   await kafka.admin.deleteTopic(CHANGELOG);
   await assert.rejects(program.check(), { code: "STATE_LOST" });
