@@ -31,20 +31,16 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
       sorted.push(step);
     else if (emitsUnordered(step, unordered)) unordered.add(step);
   }
-  const feeding = reachable(
-    sorted.flatMap(({ inputs }) => inputs),
-    allInputsOf,
-  );
+  const feeding = stepsFeeding(sorted);
   const waiting = steps.filter((step) =>
     sorted.includes(step)
       ? waitsForResults(step)
       : inOrder && step.traits.emits === "mixed" && step.feedsTime,
   );
-  const withTimers = steps.filter(({ variant }) => variant?.hasOnTimer);
-  const feedingTimers = reachable(withTimers.flatMap(allInputsOf), allInputsOf);
+  const feedingTimers = stepsFeeding(steps.filter(({ variant }) => variant?.hasOnTimer));
   const globalLookups = steps.filter(({ remote }) => remote?.kind === "globalTable");
   const feedingGlobals = reachable(globalLookups, recordInputsOf);
-  const feedingStrict = reachable(waiting.flatMap(allInputsOf), allInputsOf);
+  const feedingStrict = stepsFeeding(waiting);
   // The lookups that `idleMs` makes wait must not rename the stores of the others.
   const isOptional = (step: Step): boolean => !waitsOnRequest(step) && !lacksOrder(step, unordered);
   const planSorter = (step: Step): SorterPlan => {
@@ -77,6 +73,10 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
       },
     ]),
   );
+}
+
+function stepsFeeding(steps: readonly Step[]): Set<Step> {
+  return reachable(steps.flatMap(allInputsOf), allInputsOf);
 }
 
 function dependsOnOrder({ traits, settings }: Step): boolean {
