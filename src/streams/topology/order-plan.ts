@@ -95,6 +95,8 @@ function followsRepartition(steps: readonly Step[]): boolean {
 }
 
 function followsMerge(step: Step): boolean {
+  // A global table merges its partitions, and a key changes its partition when the topic grows.
+  if (step.kind === "globalTable") return true;
   const before = stepsBefore(step);
   if (!dependsOnOrder(step) || step.inOrder === false || before.some(isTableChange)) return false;
   return before.some((earlier) => recordInputsOf(earlier).length > 1);

@@ -25,8 +25,9 @@ function liveEvents({ topics, events, deployment }: Scenario): InputEvent[] {
   const global = topics.find(({ role }) => role === "global table");
   const first = events.length - deployment.liveEvents;
   return events.filter(
-    ({ topic, key }, index) =>
-      index >= first && (topic !== global?.name || key === GLOBAL_CHANGE.key),
+    ({ topic, key, time }, index) =>
+      index >= first &&
+      (topic !== global?.name || (key === GLOBAL_CHANGE.key && time === GLOBAL_CHANGE.time)),
   );
 }
 

@@ -190,3 +190,15 @@ test("on a backlog, a wall-clock timer waits for the windows that idleMs had clo
   await run.advance(1_000);
   assert.deepEqual(await written(run), []);
 });
+
+test("a row of a global table that replaces a newer one is counted as late", async () => {
+  const app = streams("app");
+  orders(app).lookup(app.globalTable(b));
+  const run = testStreams(app, { partitions: 2 });
+  for (const partition of [1, 0])
+    await run.send(b, { key: "k", value: "row", partition, timestamp: 1 + partition });
+  assert.deepEqual(
+    run.dropped.map(({ kind }) => kind),
+    ["late"],
+  );
+});
