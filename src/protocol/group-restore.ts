@@ -3,7 +3,7 @@ import { array, bool, int32, int64, string, struct, type ValueOf } from "./schem
 
 export const groupChoice = struct("GroupChoice", {
   group: string("0+"),
-  /** The name of a recovery point, or an empty string for the last complete one up to `timeMs`. */
+  /** The name of a recovery point, or an empty string for the state at `timeMs`. */
   point: string("0+"),
   timeMs: int64("0+", { default: -1 }),
   /** An empty list stands for all topics. */

@@ -1,9 +1,12 @@
 import type { MetadataImage } from "../../metadata/image.ts";
 import { sourcesOf } from "../../metadata/topic-notes.ts";
 import type { GroupChoice, SavedGroup } from "../../protocol/group-restore.ts";
-import { listHistory, notInBackup, type HistoryPoint } from "../history/history.ts";
+import { listHistory, notInBackup, type HistoryPoint, pointAt } from "../history/history.ts";
 import { cappedAt, isShareGroup, readSavedOffsets, type SavedOffset } from "./saved-offsets.ts";
 import { SavedPoint, type BucketReader } from "./saved-point.ts";
+import { isComplete } from "../format/schemas.ts";
+import { chooseCut, isCutName } from "../timeline/cut-choice.ts";
+import { formatTime } from "../timeline/cut-differences.ts";
 
 /**
  * Finds the saved offsets of a group that fit the cluster whose metadata are `current`. They fit the topic of the
@@ -14,8 +17,7 @@ export async function planGroupOffsets(
   current: MetadataImage,
   choice: GroupChoice,
 ): Promise<Omit<SavedGroup, "positions"> & { readonly positions: readonly SavedOffset[] }> {
-  const point = await findPoint(reader, choice);
-  const saved = await SavedPoint.read(reader, point);
+  const { point, saved, warnings } = await findState(reader, choice);
   const chosen = new Set(choice.topics);
   const isChosen = (topic: string): boolean => chosen.size === 0 || chosen.has(topic);
   const found = await readSavedOffsets(
@@ -24,9 +26,6 @@ export async function planGroupOffsets(
     ({ groupId, topic }) => groupId === choice.group && isChosen(topic),
   );
   const offsets = found.get(choice.group) ?? [];
-  const warnings = isComplete(point)
-    ? []
-    : [`Recovery point ${point.name} is incomplete, so its offsets may be older than the point.`];
   const limits = new Map<string, readonly number[]>();
   for (const name of new Set([
     ...offsets.map(({ topic }) => topic),
@@ -71,21 +70,35 @@ function sharedEnds(
   return sourcesOf(current, present.id).find(({ topicId }) => topicId === former.id)?.endOffsets;
 }
 
-async function findPoint(
-  { store }: BucketReader,
-  { point, timeMs }: GroupChoice,
-): Promise<HistoryPoint> {
-  const found = (await listHistory(store)).find((candidate) =>
-    point === ""
-      ? candidate.timeMs <= timeMs && isComplete(candidate) && !candidate.isExpiring
-      : candidate.name === point,
-  );
-  if (found !== undefined) return found;
-  throw notInBackup(
-    `the backup has no ${point === "" ? "complete recovery point up to that time" : `recovery point ${point}`}`,
-  );
-}
-
-function isComplete({ areTransactionsWhole, stale }: HistoryPoint): boolean {
-  return areTransactionsWhole && stale.length === 0;
+async function findState(
+  reader: BucketReader,
+  { point: name, timeMs }: GroupChoice,
+): Promise<{ point: HistoryPoint; saved: SavedPoint; warnings: string[] }> {
+  const history = await listHistory(reader.store);
+  const isTimed = name === "";
+  const cut =
+    isTimed || isCutName(name)
+      ? await chooseCut(reader, history, { wanted: isTimed ? timeMs : name })
+      : undefined;
+  if (cut !== undefined) {
+    const relevant = cut.differences.filter(
+      ({ kind }) => kind.endsWith("group-repeats") || kind === "time-inexact",
+    );
+    return { ...cut, warnings: relevant.map(({ message }) => message) };
+  }
+  const point = isTimed ? pointAt(history, timeMs) : history.find((kept) => kept.name === name);
+  if (point === undefined)
+    throw notInBackup(
+      `the backup has no ${isTimed ? "complete recovery point up to that time" : `recovery point ${name}`}`,
+    );
+  const warnings: string[] = [];
+  if (!isComplete(point))
+    warnings.push(
+      `Recovery point ${name} is incomplete, so its offsets may be older than the point.`,
+    );
+  if (isTimed && point.timeMs < timeMs)
+    warnings.push(
+      `The last offsets before that time were saved at ${formatTime(point.timeMs)}. The group repeats the records that it processed in between.`,
+    );
+  return { point, saved: await SavedPoint.read(reader, point), warnings };
 }

@@ -67,9 +67,10 @@ export class BackupRequests {
       case BackupAction.LIST_DELETED_TOPICS:
         return { deletedTopics: await this.#restores.deletedTopics(signal) };
       case BackupAction.PREPARE_RESTORE:
-        await this.#coverTime(request, signal);
+        await this.#coverTime(request.restore, signal);
         return { plan: await this.#restores.plan(request.restore, request.isDryRun, signal) };
       case BackupAction.RESTORE_GROUP:
+        await this.#coverTime(request.group, signal);
         return { group: await this.#restores.restoreGroup(request, signal) };
       case BackupAction.FORGET:
       case BackupAction.FORGET_DAMAGED:
@@ -102,9 +103,11 @@ export class BackupRequests {
   }
 
   /** Makes the next point early if a restore asks for a time that no point has yet. */
-  async #coverTime({ restore }: BackupRequest, signal: AbortSignal): Promise<void> {
+  async #coverTime(
+    { point, timeMs }: BackupRequest["restore" | "group"],
+    signal: AbortSignal,
+  ): Promise<void> {
     const { clock, logger } = this.#context;
-    const { point, timeMs } = restore;
     if (
       point !== "" ||
       timeMs <= (this.#maker.completeTimeMs ?? Infinity) ||

@@ -134,7 +134,7 @@ export const groupRestore = command({
   options: {
     at: text({
       takes: "time",
-      about: "take the last recovery point up to this time, such as 2h (ago)",
+      about: "take the offsets of this time, such as 2h (ago)",
     }),
     point: text({ takes: "name", about: "take this recovery point, such as 1.42" }),
     topic: texts({ short: "t", takes: "topic", about: "only this topic", completes: "topics" }),

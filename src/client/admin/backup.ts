@@ -5,7 +5,6 @@ import {
   BackupStatus,
   type BackupRequest,
   type BackupResponse,
-  type DescribedPoint,
 } from "../../protocol/backup-request.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { throwOnError } from "../errors.ts";
@@ -37,20 +36,6 @@ export async function requestBackup(
     remedy:
       "Start the nodes with --tier, and without rsm.config.backup.enable=false or rsm.config.read.only=true. Apache Kafka and older versions of Moldau have no such history.",
   });
-}
-
-/**
- * Makes a complete recovery point that is not thinned out. Resolves with `undefined` if no broker makes
- * backups.
- * @param reason the command and its subject, such as `topic delete orders`
- */
-export async function requestPoint(
-  cluster: Cluster,
-  reason: string,
-  options: CallOptions = {},
-): Promise<DescribedPoint | undefined> {
-  const request = { action: BackupAction.MAKE_POINT, reason };
-  return (await askBrokers(cluster, request, options))?.points[0];
 }
 
 /** The first broker that makes backups gets the request. */

@@ -121,3 +121,16 @@ test("a command says that it cannot make a point, and then advises no undo", () 
     assert.match(printed, /warning: No recovery point can be made first/);
     assert.doesNotMatch(printed, /you can bring/);
   }));
+
+test("a group returns to a time between two points", () =>
+  withApplication(async (app, operator, { cluster }) => {
+    await app.send(3);
+    await operator.ok("group seek billing jobs:0=1 -y");
+    await cluster.pause(5000);
+    const time = new Date(app.kafka.cluster.platform.clock.nowMs()).toISOString();
+    await cluster.pause(5000);
+    await app.kafka.admin.resetGroupOffsets("billing", "latest");
+    await operator.fails("group restore billing --at 2099-01-01T00:00Z -y", /future/);
+    await operator.ok(`group restore billing --at ${time} -y`);
+    assert.equal(await app.unread(), "12");
+  }));

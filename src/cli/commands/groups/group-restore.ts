@@ -2,7 +2,6 @@ import { planGroupRestore, restoreGroup } from "../../../client/admin/group-rest
 import { offsetsSubject } from "../../../client/admin/undo.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { parseInstant } from "../../parsing/log-position.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupRestore } from "../../specs/group.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
@@ -12,6 +11,7 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { difference } from "../change-plan.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { refuseMembers } from "./group-reset.ts";
+import { readPastTime } from "../../parsing/past-time.ts";
 
 /** `moldau group restore`. */
 export function run(
@@ -21,7 +21,7 @@ export function run(
 ): Promise<ExitCode> {
   const { at, point = "", topic: topics } = options;
   if ((at === undefined) === (point === "")) throw usageProblem("use one of --at and --point");
-  const timeMs = at === undefined ? -1 : parseInstant(at, terminal.platform.clock.nowMs(), "at");
+  const timeMs = at === undefined ? -1 : readPastTime(terminal, at, "at");
   return withCluster(terminal, options, async (cluster) => {
     const plan = await planGroupRestore(cluster, { group, point, timeMs, topics });
     if (!options["dry-run"]) await refuseMembers(cluster, group);
@@ -34,10 +34,6 @@ export function run(
       ),
     ];
     const loss = plan.warnings.map(escapeMessage);
-    if (timeMs > plan.choice.timeMs)
-      loss.push(
-        `The last offsets before ${new Date(timeMs).toISOString()} were saved at ${time}. The group repeats the records that it processed in between.`,
-      );
     return carryOutWithUndo(terminal, options, cluster, {
       changes: [{ kind: "group", name: group, action: "restore", differences, loss }],
       question: `Give ${group} the offsets of recovery point ${plan.choice.point}?`,
