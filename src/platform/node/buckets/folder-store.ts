@@ -31,6 +31,7 @@ import {
   codeOf,
   FILE_MODE,
   FOLDER_MODE,
+  MARKER,
   syncFolder,
   unlessMissing,
   UPLOADS,
@@ -40,6 +41,8 @@ import { FolderMount } from "./folder-mount.ts";
 import { FolderThread } from "./folder-thread.ts";
 
 const PIECE_BYTES = 1024 * 1024;
+/** The buffer of such a range is allocated without asking for the size of the file. */
+const SMALL_READ_BYTES = 64 * 1024;
 /** This limit keeps each sync short, whatever the size of the object. */
 const UNSYNCED_BYTES_MAX = 32 * PIECE_BYTES;
 /** An unfinished upload that was not written to for this long belongs to a process that has ended. */
@@ -105,14 +108,21 @@ export class FolderStore implements ObjectStore {
 
   async get(key: string, options: GetOptions = {}): Promise<Buffer> {
     const path = this.#pathOf(key);
-    return this.#calls.run(`read ${path}`, options, (call) =>
-      this.#reads.run(call, async () => {
+    return this.#calls.run(`read ${path}`, options, async (call) => {
+      const checkMount = async (): Promise<void> => void (await this.#mount.check(call.what));
+      const reading = this.#reads.run(call, async () => {
         const bytes = await unlessMissing(readRange(call, path, options));
-        await this.#mount.check(call.what);
-        if (bytes === undefined) throw missingError(call.what);
-        return bytes;
-      }),
-    );
+        if (bytes !== undefined) return bytes;
+        // Only a check right after the read shows that the object is missing, and not the volume.
+        await checkMount();
+        throw missingError(call.what);
+      });
+      const checking = this.#reads.share(call, MARKER, checkMount);
+      // A failed check waits for the read, which may still be filling the caller's buffer.
+      await Promise.allSettled([reading, checking]);
+      await checking;
+      return reading;
+    });
   }
 
   async delete(key: string, options: CallOptions = {}): Promise<void> {
@@ -211,7 +221,7 @@ async function readRange(call: Call, path: string, { range, into }: GetOptions):
   const file = await open(path, "r");
   try {
     // Each call waits for a turn of the event loop, and so would one for the size.
-    const hasRoom = length <= (into?.length ?? 0);
+    const hasRoom = length <= (into?.length ?? SMALL_READ_BYTES);
     const sizeBytes = hasRoom
       ? length
       : Math.max(0, Math.min(length, (await file.stat()).size - position));
