@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { newestClaims, readHeartbeats } from "../../../src/backup/format/claims.ts";
 import { listHistory } from "../../../src/backup/history/history.ts";
 import { withOperator } from "../topic-restore/operator.fixture.ts";
 import { replace } from "./lost-cluster.fixture.ts";
@@ -9,7 +10,7 @@ const VALUES = Array.from({ length: 22 }, (_, offset) =>
   offset % 11 === 10 ? "local" : String(offset).padStart(6, "0"),
 );
 
-for (const commit of ["b1bedb6b", "24059469"]) {
+for (const commit of ["b1bedb6b", "24059469", "650f78df"]) {
   test(`the bucket of commit ${commit} is restored as a cluster and as a topic, also to a time`, () =>
     withOperator({}, async (operator, tiered, backup) => {
       const assertRestored = async (
@@ -41,3 +42,11 @@ for (const commit of ["b1bedb6b", "24059469"]) {
       await assertRestored("late", 22, 15);
     }));
 }
+
+test("a stored heartbeat says where its broker ran", () =>
+  withOperator({}, async (_, tiered, backup) => {
+    await loadSample(tiered, backup, "commit-650f78df");
+    const [claim] = await newestClaims(backup.store);
+    const [heartbeat] = await readHeartbeats(backup.store, claim!.ownerId);
+    assert.deepEqual(heartbeat?.place, ["", "", "", "node-1", "node-1"]);
+  }));
