@@ -10,6 +10,7 @@ import {
 } from "../../protocol/restore-difference.ts";
 import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
 import { unlessLost } from "../format/framing.ts";
+import { isCutName } from "../timeline/cut-choice.ts";
 import { readImage, type BucketReader } from "../topic-restore/saved-point.ts";
 import { historyProtection } from "./history-protection.ts";
 import type { WantedPoint } from "./point-choice.ts";
@@ -140,8 +141,9 @@ function* changedTransactions(plan: RestorePlan): Generator<RestoreDifference> {
 
 async function laterChanges(
   reader: BucketReader,
-  { points: [newest], image: restored }: RestorePlan,
+  { points, image: restored }: RestorePlan,
 ): Promise<RestoreDifference[]> {
+  const newest = points.find(({ name }) => !isCutName(name));
   const latest = newest && (await unlessLost(readImage(reader, newest)));
   if (latest !== undefined) return revertedMetadata({ restored, latest });
   const message =

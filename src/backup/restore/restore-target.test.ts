@@ -142,7 +142,7 @@ test("a missing node does not replace its stopped cluster, and joins one that ha
       message: /has run without it/,
       remedy: /start its other nodes/,
     });
-    for (const point of [undefined, "1.1"])
+    for (const point of [undefined, "1.1", { atMs: 5000 }])
       await assert.rejects(
         chooseTarget(options(scene, [CONTROLLER], { point }), stopped),
         /may have run without this controller/,

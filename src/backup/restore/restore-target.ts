@@ -46,8 +46,8 @@ export async function chooseTarget(
   const plan = await planRestore(store, point);
   if (owner !== undefined && point === undefined) refuseDoubtfulPoint(plan);
   const brokerIds = listBrokers(options, plan);
-  // The point of that restore has expired, so these nodes can only join with empty disks.
-  const missed = owner && point === undefined ? findMissedClaim(options, owner) : undefined;
+  // The point of that restore may have expired, and a time such as "2h" means another state by now.
+  const missed = owner && typeof point !== "string" ? findMissedClaim(options, owner) : undefined;
   if (missed !== undefined && isSameRestore(missed, brokerIds, options))
     throw ranWithout(missed, options);
   const mismatched = findNodeWithWrongRole(nodes, brokerIds);
