@@ -51,5 +51,3 @@ export const ResourcePatternTypes = {
   LITERAL: 3,
   PREFIXED: 4,
 };
-
-export { CompressionCodecs } from "./codecs.ts";

@@ -2,6 +2,7 @@
 
 import "../core/node-version.ts";
 import "../client/shared-network-errors.ts";
+import { CompressionCodecs } from "./codecs.ts";
 import * as constants from "./constants.ts";
 import { AssignerProtocol } from "./consumer/assigners/assigner-protocol.ts";
 import { PartitionAssigners } from "./consumer/assigners/round-robin.ts";
@@ -9,7 +10,7 @@ import * as errors from "./errors/errors.ts";
 import { Kafka } from "./kafka.ts";
 import { Partitioners } from "./producer/partitioners.ts";
 
-export { Kafka, Partitioners, PartitionAssigners, AssignerProtocol };
+export { Kafka, Partitioners, PartitionAssigners, AssignerProtocol, CompressionCodecs };
 export * from "./constants.ts";
 export type * from "./consumer/assigners/types.ts";
 export type * from "./consumer/events.ts";
@@ -38,6 +39,7 @@ export default {
   Partitioners,
   PartitionAssigners,
   AssignerProtocol,
+  CompressionCodecs,
   ...constants,
   ...errors,
 };
