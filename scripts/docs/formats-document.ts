@@ -4,6 +4,7 @@ import { backupSchemas } from "../../src/backup/format/schemas.ts";
 import { storedRecords } from "../../src/protocol/all-records.ts";
 import { apiMessages } from "../../src/protocol/all-messages.ts";
 import { apis, type Api } from "../../src/protocol/apis.ts";
+import { DIFFERENCE_KINDS } from "../../src/protocol/restore-difference.ts";
 import { type AnyField, type AnyMessage, type Fields } from "../../src/protocol/schema.ts";
 
 const INTRODUCTION = `# Formats
@@ -41,6 +42,13 @@ export function formatsDocument(): string {
     parts.push(readFileSync(new URL(name, import.meta.url), "utf8"));
   }
   parts.push(`${backupSchemas.map(recordLine).join("\n")}\n`);
+  parts.push(
+    "## Differences of a restore\n",
+    "Each difference in the plan of a restore has a kind, a subject and a message, and may be bounded by offsets or times.\n",
+    "| Kind | Meaning |\n| --- | --- |",
+    ...Object.entries(DIFFERENCE_KINDS).map(([kind, meaning]) => `| \`${kind}\` | ${meaning} |`),
+    "",
+  );
   return parts.join("\n");
 }
 

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/operate/tiered-storage.md. */
+/** Runs the commands of docs/operate/buckets.md#tiered-storage. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../scripts/docs/marked-blocks.ts";

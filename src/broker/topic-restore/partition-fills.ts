@@ -142,7 +142,7 @@ export class PartitionFills {
       `${name} was elected with an empty disk, and continues at offset ${offset} after its records in the bucket; later records are lost`,
       {
         code: "PARTITION_REFILLED",
-        remedy: "Produce the lost records again; see docs/operate/topic-restore.md#lost-disks.",
+        remedy: "Produce the lost records again; see docs/operate/restore.md#lost-disks.",
       },
     );
   }

@@ -90,7 +90,7 @@ function waitingForBackup(topic: string, cause: MoldauError): MoldauError {
     {
       code: cause.code,
       cause,
-      remedy: `${cause.remedy ?? "Check the bucket."} To start at offset 0 without the saved records, run \`${command}\`; see docs/operate/topic-restore.md#start-without-the-bucket.`,
+      remedy: `${cause.remedy ?? "Check the bucket."} To start at offset 0 without the saved records, run \`${command}\`; see docs/operate/restore.md#start-without-the-bucket.`,
     },
   );
 }

@@ -67,7 +67,7 @@ export class LostRecords {
         segments: lost.size,
         firstObject: objectKey(firstNew, "log"),
         remedy:
-          "Copy them back before retention deletes them; see docs/operate/tiered-storage.md#lost-disks.",
+          "Copy them back before retention deletes them; see docs/operate/restore.md#copy-lost-records-back.",
       },
     );
   }

@@ -64,7 +64,7 @@ export function run(
     if (options["dry-run"]) await noteDryRun(terminal);
     else if (options.mark) await addMarks(bucket, result);
     if (result.damaged.length > 0)
-      throw damageError(bucket, result, "See docs/operate/backup-verification.md#repair.");
+      throw damageError(bucket, result, "See docs/operate/backup.md#repair.");
     if (row.restorablePoint !== null) return ExitCode.ok;
     throw new MoldauError(`${bucket.store.url} has no recovery point that is complete`, {
       code: "BACKUP_NOT_WHOLE",

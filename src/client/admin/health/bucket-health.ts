@@ -55,7 +55,7 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
       title: "The bucket has records that the replicas have lost",
       why: `After an unclean election or the loss of disks, consumers no longer get the records that were at ${offsetsText(lost)}.`,
       remedy:
-        "Copy them back before retention deletes them; see docs/operate/tiered-storage.md#lost-disks.",
+        "Copy them back before retention deletes them; see docs/operate/restore.md#copy-lost-records-back.",
     }),
     ...missingRecords(missing),
     ...lostSegments(unreadable),

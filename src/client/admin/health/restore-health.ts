@@ -70,7 +70,7 @@ function losses(reports: readonly BucketReport[]): HealthProblem[] {
       severity: "warning",
       title: "Partitions have lost their disks or committed records",
       why: reasons.join(" "),
-      remedy: "Check which records are missing; see docs/operate/topic-restore.md#lost-disks.",
+      remedy: "Check which records are missing; see docs/operate/restore.md#lost-disks.",
     },
   ];
 }
