@@ -112,7 +112,7 @@ export class BrokerBackup {
     this.#maker = new PointMaker(context, {
       claim: options.claim,
       known: new KnownPoint(options.disk, storageSettingsOf(options.config).metadataLogDir),
-      onListing: (state) => {
+      onHistory: (state) => {
         if (this.#selfCheck.noteHistory(state)) this.#verification?.wake();
       },
       send: this.#send,

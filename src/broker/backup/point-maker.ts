@@ -41,7 +41,7 @@ export interface PointMakerOptions {
   readonly claim: Pick<BucketClaim, "check">;
   readonly known: Pick<KnownPoint, "under" | "advance">;
   /** Called after each listing of the points. */
-  readonly onListing?: (state: HistoryState) => void;
+  readonly onHistory?: (state: HistoryState) => void;
   readonly send: SendStep;
   /** Whether this broker takes part in an attempt. */
   readonly isBusy: () => boolean;
@@ -126,11 +126,11 @@ export class PointMaker {
     const listed = new Set(listing.keys);
     const head = joined ?? newest;
     const lostKeys = head === undefined ? [] : keptKeys(head).filter((key) => !listed.has(key));
-    this.#options.onListing?.({ newest, lostKeys, isBroken });
+    this.#options.onHistory?.({ newest, lostKeys, isBroken });
     // A listing whose newest point is gone may be out of date.
     if (newest?.key === lastKey && !isBroken)
       this.neededSegments.update({ newest, round: sequence, listedAtMs });
-    if (newest?.key === lastKey) this.#options.onListing?.(newest?.point, listedAtMs);
+    if (newest?.key === lastKey && !isBroken) this.#options.onListing?.(newest?.point, listedAtMs);
     await this.#setNewest(newest, signal);
     if (newest !== undefined && !isBroken) await this.#options.known.advance(claim, newest);
     // The parts of a point still name the copies of its forgotten topics, which are erased.
