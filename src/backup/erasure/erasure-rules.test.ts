@@ -49,7 +49,14 @@ for (const [name, names, beforeMs, expected] of [
   ["the present", [], 41, "edcba"],
 ] as const) {
   test(`${name} selects the points ${expected}`, () => {
-    const state = { isComplete: true, isExpiring: false, remainingMs: 0, events: [], holds: [] };
+    const state = {
+      isComplete: true,
+      isExpiring: false,
+      remainingMs: 0,
+      events: [],
+      holds: [],
+      reasons: [],
+    };
     const points = Object.entries({ d: 40, c: 30, b: 999, a: 10 }).map(([key, timeMs]) => ({
       ...state,
       key,

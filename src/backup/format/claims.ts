@@ -58,7 +58,7 @@ export function readClaim(
  */
 export function writeClaim(
   store: ObjectStore,
-  claim: Omit<Claim, "configuredClusterId">,
+  claim: Omit<Claim, "configuredClusterId" | "restoredCut">,
   call: CallOptions = {},
 ): Promise<void> {
   return store.put(claimKey(claim), encodeObject(claimSchema, claim), call);

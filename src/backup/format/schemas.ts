@@ -247,6 +247,8 @@ export const partitionTimes = struct("PartitionTimes", {
   runs: bytes("0+"),
   /** False if the leader has written no commit marker. */
   hasTransactions: bool("0+"),
+  /** The leader epoch of the last offset, or −1. */
+  lastEpoch: int32("0+", { tag: 0, taggedVersions: "0+", default: -1 }),
 });
 export type PartitionTimes = ValueOf<typeof partitionTimes>;
 

@@ -55,7 +55,15 @@ export async function planReclaim(
     Math.max(knownGeneration, newest?.generation ?? 0, parseNumberedKey(pointKey)?.generation ?? 0);
   const timeMs = clock.nowMs();
   return {
-    claim: { generation, ownerId, clusterId, timeMs, restoredFrom: null, configuredClusterId: "" },
+    claim: {
+      generation,
+      ownerId,
+      clusterId,
+      timeMs,
+      restoredFrom: null,
+      configuredClusterId: "",
+      restoredCut: "",
+    },
     former,
   };
 }

@@ -85,7 +85,11 @@ export async function nextClaim(
 }
 
 /** Writes the claim, unless the former owner has come back since it was watched. */
-export async function takeBucket(store: ObjectStore, claim: Claim, former: Owner): Promise<void> {
+export async function takeBucket(
+  store: ObjectStore,
+  claim: Omit<Claim, "restoredCut">,
+  former: Owner,
+): Promise<void> {
   const [newest] = await newestClaims(store);
   if ((newest?.generation ?? 0) < claim.generation) {
     if (hasNew(await heartbeatsOfOwners(store), former.heartbeats))

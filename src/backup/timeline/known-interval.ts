@@ -1,9 +1,10 @@
 /** Finds what the bucket knows about the cluster shortly before and after a time. */
 import { isCommitMarker } from "../../coordinator/runtime/end-marker.ts";
 import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
+import { epochAt } from "../copying/log-cut.ts";
 import type { OffsetRange } from "../copying/pinned-records.ts";
 import { comparePoints, parseTimesKey, type PointNumber, type TimesName } from "../format/keys.ts";
-import type { PartitionId, PartitionTimes, Times } from "../format/schemas.ts";
+import type { PartitionBackup, PartitionId, PartitionTimes, Times } from "../format/schemas.ts";
 import { inSlices } from "../slices.ts";
 import type { PointReader, SavedPoint } from "../topic-restore/saved-point.ts";
 import type { CommitMarker, Growth, Interval } from "./cut-instant.ts";
@@ -67,6 +68,26 @@ export async function readInterval(
   return { ...states, fromMs: states.before.timeMs, skewMs, partitions };
 }
 
+/**
+ * Whether the later point has other records at offsets that were committed before. The history does not show
+ * such a loss any more if its point was forgotten.
+ */
+export function hasDiverged({ earlier, later }: PointPair, growth: PartitionGrowth): boolean {
+  if (!later.has(growth)) return false;
+  const [first, last] = [earlier.partition(growth), later.partition(growth)];
+  return [{ ...first, lastEpoch: lastEpochOf(first) }, growth.before, growth.after].some(
+    (state) =>
+      state !== undefined &&
+      (state.endOffset > last.endOffset ||
+        (state.lastEpoch >= 0 &&
+          epochAt(last.leaderEpochs, state.endOffset - 1) > state.lastEpoch)),
+  );
+}
+
+function lastEpochOf({ leaderEpochs, endOffset }: PartitionBackup): number {
+  return epochAt(leaderEpochs, endOffset - 1);
+}
+
 async function statesAround(
   reader: PointReader,
   { earlier, later }: PointPair,
@@ -104,7 +125,12 @@ async function firstReadable(
   const partitions = [...kept.image.topicsById.values()]
     .flatMap((topic) => kept.partitions(topic))
     .filter((saved) => kept.has(saved))
-    .map((saved) => ({ ...saved, runs: Buffer.alloc(0), hasTransactions: false }));
+    .map((saved) => ({
+      ...saved,
+      runs: Buffer.alloc(0),
+      hasTransactions: false,
+      lastEpoch: lastEpochOf(saved),
+    }));
   const settingsDigest = await digestSettings(clock, kept.image);
   return {
     ...kept.point,

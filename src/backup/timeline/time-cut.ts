@@ -14,7 +14,7 @@ import {
 import { COORDINATOR_TOPICS, endAt, lastSafeInstant } from "./cut-instant.ts";
 import { changedSettings, digestSettings, mergeImages } from "./cut-metadata.ts";
 import { cutPartition, joinRecords } from "./cut-partition.ts";
-import { readInterval, type PointPair } from "./known-interval.ts";
+import { hasDiverged, readInterval, type PointPair } from "./known-interval.ts";
 
 export interface CutRequest {
   readonly earlier: RecoveryPoint;
@@ -36,9 +36,12 @@ export interface TimeCut {
 
 /**
  * The cluster as it was at a time between two complete points. All topics decide the instant, so that topics
- * which are restored one after the other fit together.
+ * which are restored one after the other fit together. Resolves with `undefined` after a loss of records.
  */
-export async function cutAtTime(reader: PointReader, request: CutRequest): Promise<TimeCut> {
+export async function cutAtTime(
+  reader: PointReader,
+  request: CutRequest,
+): Promise<TimeCut | undefined> {
   const { timeMs: wantedMs, topic: only, isPlanned = false } = request;
   const earlier = await SavedPoint.read(reader, request.earlier);
   const later = await SavedPoint.read(reader, request.later);
@@ -51,6 +54,8 @@ export async function cutAtTime(reader: PointReader, request: CutRequest): Promi
   );
   const isRestored = ({ topic, topicId }: { topic: string; topicId: Uuid }): boolean =>
     only === undefined || only === topic || only === topicId || COORDINATOR_TOPICS.has(topic);
+  if (interval.partitions.some((each) => isRestored(each) && hasDiverged(pair, each)))
+    return undefined;
   // A deleted topic has no later records, and groups must not be ahead of it.
   const hasDeleted = interval.partitions.some(
     (each) => each.after === undefined && isRestored(each),

@@ -14,7 +14,8 @@ export async function listTimeline(
   store: ObjectStore,
   call: CallOptions = {},
 ): Promise<TimesName[]> {
-  const keys = await Array.fromAsync(listKeys(store, TIMES_PREFIX, call));
+  const keys: string[] = [];
+  for await (const key of listKeys(store, TIMES_PREFIX, call)) keys.push(key);
   return keys.sort().flatMap((key) => parseTimesKey(key) ?? []);
 }
 

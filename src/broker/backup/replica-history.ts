@@ -1,3 +1,4 @@
+import { epochAt } from "../../backup/copying/log-cut.ts";
 import {
   isComplete,
   type PartitionBackup,
@@ -95,5 +96,6 @@ export function describeTimes(
   const recorder = watermarks instanceof WatermarkRecorder ? watermarks : undefined;
   const runs = encodeRuns(recorder?.since(savedOffset) ?? []);
   const hasTransactions = recorder?.hasTransactions ?? true;
-  return { topicId, partition, logStartOffset, endOffset, runs, hasTransactions };
+  const lastEpoch = epochAt(backup.leaderEpochs, endOffset - 1);
+  return { topicId, partition, lastEpoch, logStartOffset, endOffset, runs, hasTransactions };
 }

@@ -146,3 +146,23 @@ test("no time during a commit on several brokers returns a part of the transacti
       assert.equal((await restoreAt(operator, committingAtMs)).join(""), "abababab");
     },
   ));
+
+test("records that took the offsets of lost ones do not return in their place", () =>
+  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    await backup.write("a");
+    await backup.next();
+    await backup.write("lost");
+    const atMs = await moment(tiered);
+    const { sequence } = await backup.next();
+    const { log, leaderEpoch } = tiered.leader();
+    log.truncateTo(1);
+    const other = buildBatch([{ timestamp: atMs, key: null, value: Buffer.from("other") }], {
+      baseOffset: 1,
+      partitionLeaderEpoch: leaderEpoch + 1,
+    });
+    log.appendAsFollower(other, atMs);
+    log.advanceHighWatermark(2);
+    await backup.next();
+    await operator.ok(`backup forget 1.${sequence} --yes`);
+    assert.deepEqual(await restoreAt(operator, atMs, /no usable state/), ["a"]);
+  }));
