@@ -92,7 +92,11 @@ test("records that arrive and expire while the clock is ahead keep their last po
 
 test("a compaction by a cleanup policy that is wrong between two points is noticed once", () =>
   withHistory(
-    { configs: UNTIERED, set: ["log.cleaner.backoff.ms=100"] },
+    // Otherwise compaction waits for further points, which then see the policy.
+    {
+      configs: UNTIERED,
+      set: ["log.cleaner.backoff.ms=100", "rsm.config.backup.compacted.retention.ms=0"],
+    },
     async (tiered, backup) => {
       for (const value of ["a", "b", "c"]) await backup.write(value);
       tiered.roll();
