@@ -79,6 +79,31 @@ export async function chooseCut(
   return { ...cut, sourceKey, point: { ...earlier, name: sourceName(sourceKey), timeMs: cutMs } };
 }
 
+/**
+ * Thinning may drop a point of a plan while the operator reads the plan. Other points then take its place, if
+ * they have all records of the same instant.
+ */
+export async function replaceThinned(
+  reader: PointReader,
+  history: readonly HistoryPoint[],
+  {
+    point,
+    timeMs,
+    topic,
+  }: { readonly point: string; readonly timeMs: number; readonly topic: string },
+): Promise<ChosenCut | undefined> {
+  const [, from = point, to = point, time = timeMs] = CUT_NAME.exec(point) ?? [];
+  const wanted = Number(time);
+  const kept = new Set(history.flatMap(({ name, isExpiring }) => (isExpiring ? [] : name)));
+  if (point === "" || wanted < 0 || (kept.has(from) && kept.has(to))) return undefined;
+  const cut = await chooseCut(reader, history, { wanted, topic });
+  // At the same instant, a difference with times comes from the skew of clocks, which the plan has named.
+  const lacksRecords = cut?.differences.some(
+    ({ kind, fromMs }) => kind === "records-missing" && (fromMs < 0 || cut.point.timeMs !== wanted),
+  );
+  return lacksRecords === false ? cut : undefined;
+}
+
 /** After a loss or a restore, the same offsets may stand for other records. */
 function continues(
   history: readonly HistoryPoint[],

@@ -113,6 +113,15 @@ export function pointIsOlder(
   return [differenceOf("time-inexact", { subject, message, fromMs: timeMs, toMs: wantedMs })];
 }
 
+/** Without a point or a time, the operator asks for the last state of a topic. */
+export function unsavedRecords(
+  subject: string,
+  { timeMs: fromMs }: CutFacts["earlier"],
+): RestoreDifference {
+  const message = `If records were written to ${subject} after ${formatTime(fromMs)}, they do not return.`;
+  return differenceOf("records-missing", { subject, message, fromMs });
+}
+
 export function uncertainSetting(
   { earlier, later }: CutFacts,
   subject: string,

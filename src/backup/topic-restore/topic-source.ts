@@ -5,8 +5,14 @@ import type { Uuid } from "../../core/uuid.ts";
 import type { RestoreOrder } from "../../metadata/restore-order.ts";
 import type { RestoreChoice } from "../../protocol/topic-restore.ts";
 import { listHistory, type HistoryPoint } from "../history/history.ts";
-import { chooseCut, isCutName, sourceName, type ChosenCut } from "../timeline/cut-choice.ts";
-import { formatTime, pointIsOlder } from "../timeline/cut-differences.ts";
+import {
+  chooseCut,
+  isCutName,
+  replaceThinned,
+  sourceName,
+  type ChosenCut,
+} from "../timeline/cut-choice.ts";
+import { formatTime, pointIsOlder, unsavedRecords } from "../timeline/cut-differences.ts";
 import { isClusterTopic } from "./deleted-topics.ts";
 import { choosePoint, earlierEvents, type TopicLookup } from "./point-choice.ts";
 import { readImage, SavedPoint, savedSize, type BucketReader } from "./saved-point.ts";
@@ -28,11 +34,14 @@ export async function findSource(
   const history = await listHistory(reader.store);
   const lookup = lookUpTopic(reader, topic, skippedId);
   const isTimed = choice.point === "" && timeMs >= 0;
-  if (isTimed || isCutName(choice.point)) {
-    const cut = await chooseCut(reader, history, {
-      wanted: isTimed ? timeMs : choice.point,
-      topic,
-    });
+  const replacement = await replaceThinned(reader, history, choice);
+  if (isTimed || isCutName(choice.point) || replacement !== undefined) {
+    const cut =
+      replacement ??
+      (await chooseCut(reader, history, {
+        wanted: isTimed ? timeMs : choice.point,
+        topic,
+      }));
     const topicId = cut?.saved.image.topic(topic)?.id;
     if (
       cut !== undefined &&
@@ -49,6 +58,7 @@ export async function findSource(
   }
   const { point, warnings } = await choosePoint(history, choice, lookup);
   const differences = isTimed ? pointIsOlder(topic, point, timeMs) : [];
+  if (choice.point === "" && !isTimed) differences.push(unsavedRecords(topic, point));
   const saved = await SavedPoint.read(reader, point);
   return { point, sourceKey: point.key, saved, warnings, differences };
 }

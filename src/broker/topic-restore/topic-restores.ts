@@ -3,6 +3,7 @@ import type { RecoveryPoint } from "../../backup/format/schemas.ts";
 import { listDeletedTopics } from "../../backup/topic-restore/deleted-topics.ts";
 import { planTopicRestore } from "../../backup/topic-restore/topic-plan.ts";
 import { TransferPool } from "../../backup/topic-restore/transfer-pool.ts";
+import { MoldauError } from "../../core/errors.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { restoreOrderOf } from "../../metadata/restore-order.ts";
 import type {
@@ -23,6 +24,7 @@ import { restoreGroup } from "./group-offsets.ts";
 import type { BackupRequest } from "../../protocol/backup-request.ts";
 import type { SavedGroup } from "../../protocol/group-restore.ts";
 
+const PLANS_MAX = 3;
 const FAILURE_LENGTH_MAX = 2000;
 
 export interface TopicRestoresOptions extends Omit<RestoreContext, "points" | "transferPool"> {
@@ -62,9 +64,17 @@ export class TopicRestores {
   ): Promise<TopicRestorePlan> {
     const context = this.#context;
     await context.confirmMetadata(signal);
-    const { plan, order } = await planTopicRestore(context, context.metadata.image, choice);
-    if (!isDryRun && !plan.isUnderWay) await holdSource(context, choice.target, order, signal);
-    return plan;
+    for (let attempt = 1; ; attempt++) {
+      const { plan, order } = await planTopicRestore(context, context.metadata.image, choice);
+      try {
+        if (!isDryRun && !plan.isUnderWay) await holdSource(context, choice.target, order, signal);
+        return plan;
+      } catch (error) {
+        // If a point was thinned out meanwhile, other points may have the same time.
+        const hasExpired = error instanceof MoldauError && error.code === "BACKUP_NOT_FOUND";
+        if (!hasExpired || attempt === PLANS_MAX) throw error;
+      }
+    }
   }
 
   restoreGroup(request: BackupRequest, signal: AbortSignal): Promise<SavedGroup> {

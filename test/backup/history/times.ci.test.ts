@@ -29,11 +29,18 @@ test("a time between thinned points returns its records, whatever their timestam
     await write(1);
     tiered.roll();
     await backup.next(2);
+    const early = (await planRestore(backup.store, { atMs })).point.name;
     await tiered.createTopic("later");
     await backup.next(THINNING_POINTS);
     assert.match(await operator.ok("backup list"), /requested by backup now/);
     assert.deepEqual(await restoreAt(operator, atMs), expected);
+    await operator.ok(`topic restore orders --point ${early} --as planned-early --yes`);
+    assert.deepEqual(await operator.values("planned-early"), expected);
     await backup.write("in no point yet");
+    assert.match(
+      await operator.ok("topic restore orders --as x --dry-run"),
+      /written to orders after/,
+    );
     assert.deepEqual(await restoreAt(operator, await moment(tiered)), await operator.values());
 
     const { plan, claim } = await replace(tiered, { point: { atMs } });
