@@ -37,7 +37,7 @@ test("an operator makes, lists, holds, releases and forgets points", async () =>
   await machines.ok("backup now");
   assert.match(
     await machines.ok("backup list -o table"),
-    /1\.2 .* yes +up to 7 d .*\n1\.1 .* held +audit +topic-deleted: orders/,
+    /1\.3 .* yes +7 d .*requested by backup now, newest\n1\.2 .*topic-deleted: orders.*\n1\.1 .* held +audit/,
   );
   const keys = machines.bucket.keys(BUCKET);
   for (const [line, code, text] of [

@@ -111,7 +111,10 @@ for (const [name, end, keepsHold] of endings) {
       end({ restores, partition }, scene);
       await sleep(clock, 70_000);
       assert.deepEqual(await scene.holdNames(), keepsHold ? ["topic-restore-orders"] : []);
-      assert.deepEqual([scene.bucket.bucket.counts.put, scene.controllerRequests], [1, []]);
+      assert.deepEqual(
+        [scene.bucket.bucket.counts.put, scene.controllerRequests],
+        [keepsHold ? 1 : 2, []],
+      );
     }));
 }
 
