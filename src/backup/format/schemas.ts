@@ -273,6 +273,8 @@ export const knownPointSchema = message("KnownPoint", traits(16), {
   key: string("0+"),
   /** The whole object of the point. */
   point: bytes("0+"),
+  /** Describes an object that was damaged at the last verification; empty if none was. */
+  damage: string("0+", { tag: 0, taggedVersions: "0+" }),
 });
 
 export const backupSchemas = [

@@ -13,6 +13,7 @@ export class KnownPoint {
   readonly #disk: Disk;
   readonly #path: string;
   #known: (KeyedPoint & { readonly claim: string }) | undefined;
+  #damage = "";
   #isSaved = true;
   #isSaving = false;
 
@@ -23,6 +24,18 @@ export class KnownPoint {
     const saved = decodeIfIntact(knownPointSchema, disk.readFile(this.#path));
     const point = saved && decodeIfIntact(pointSchema, saved.point);
     this.#known = saved && point && { ...saved, point };
+    this.#damage = saved?.damage ?? "";
+  }
+
+  /** An example of the damage at the last verification, so that a restart does not make the backup look intact. */
+  get damage(): string {
+    return this.#damage;
+  }
+
+  noteDamage(damage: string): Promise<void> {
+    this.#isSaved &&= damage === this.#damage;
+    this.#damage = damage;
+    return this.#save();
   }
 
   /** With a new claim an operator accepts the history that the bucket has at that time. */
@@ -30,19 +43,24 @@ export class KnownPoint {
     return this.#known?.claim === claimKey(claim) ? this.#known : undefined;
   }
 
-  /** Ignores older points. A disk error must not stop the backup, so the next call tries again. */
-  async advance(claim: ClaimName, { key, point }: KeyedPoint): Promise<void> {
+  /** Ignores older points. */
+  advance(claim: ClaimName, { key, point }: KeyedPoint): Promise<void> {
     if (point.generation === claim.generation && key > (this.under(claim)?.key ?? "")) {
       this.#known = { claim: claimKey(claim), key, point };
       this.#isSaved = false;
     }
-    const known = this.#known;
+    return this.#save();
+  }
+
+  /** A disk error must not stop the backup, so the next call tries again. */
+  async #save(): Promise<void> {
+    const [known, damage] = [this.#known, this.#damage];
     if (known === undefined || this.#isSaved || this.#isSaving) return;
     this.#isSaving = true;
     try {
-      const saved = { ...known, point: encodeObject(pointSchema, known.point) };
+      const saved = { ...known, damage, point: encodeObject(pointSchema, known.point) };
       await writeFileAtomicallyAsync(this.#disk, this.#path, encodeObject(knownPointSchema, saved));
-      this.#isSaved = known === this.#known;
+      this.#isSaved = known === this.#known && damage === this.#damage;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
     } finally {

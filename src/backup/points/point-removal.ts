@@ -26,7 +26,7 @@ export function isRemovable(key: string, { generation, sequence }: PointNumber):
  * Whether an unreadable point may need an object. The point may be put back, so all objects that it could
  * refer to must stay.
  */
-function mayNeed({ generation, sequence }: PointNumber, key: string): boolean {
+export function mayNeed({ generation, sequence }: PointNumber, key: string): boolean {
   const number = parseNumberedKey(key);
   return number?.generation === generation && number.sequence <= sequence;
 }

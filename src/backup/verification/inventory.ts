@@ -4,6 +4,7 @@ import { decodeClusterRecord } from "../../metadata/record-codec.ts";
 import type { AnyMessage, ValueOf } from "../../protocol/schema.ts";
 import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
 import { readObject, unlessLost } from "../format/framing.ts";
+import { parseNumberedKey } from "../format/keys.ts";
 import { listPointKeys, readPoint } from "../format/points.ts";
 import {
   contentsSchema,
@@ -16,6 +17,7 @@ import {
 } from "../format/schemas.ts";
 import { readHistory } from "../history/history.ts";
 import { BackupInterruptedError } from "../interruption.ts";
+import { mayNeed } from "../points/point-removal.ts";
 import { inSlices } from "../slices.ts";
 import { explainLoss, type BucketAccess, type Item } from "./item.ts";
 
@@ -35,6 +37,8 @@ export class Inventory {
   readonly items = new Map<string, Item>();
   readonly #bucket: BucketAccess;
   readonly #scope: InventoryScope;
+  /** The points of which it is unknown which ranges of packs they use, as a set of bits. */
+  #unreadable = 0n;
   readonly #topicNames = new Map<Uuid, string>();
 
   private constructor(bucket: BucketAccess, scope: InventoryScope, keys: readonly string[]) {
@@ -52,6 +56,11 @@ export class Inventory {
   /** How often `backup forget` had run when the points were read. */
   get erasures(): number {
     return this.points.values().next().value?.erasures ?? 0;
+  }
+
+  /** Whether an unreadable point may use ranges of a pack that its item lacks. */
+  mayLackRanges(packKey: string): boolean {
+    return this.keysOf(this.#unreadable).some((key) => mayNeed(parseNumberedKey(key)!, packKey));
   }
 
   /** The keys of a set of points. */
@@ -202,6 +211,7 @@ export class Inventory {
       return await readObject(store, schema, key, { clock, signal });
     } catch (error) {
       item.problem = explainLoss(error);
+      if (schema.name !== metadataSchema.name) this.#unreadable |= item.points;
       return undefined;
     }
   }

@@ -107,11 +107,12 @@ export class BrokerBackup {
     };
     this.#options = options;
     this.#context = context;
-    this.#selfCheck = new SelfCheck(context, tiering);
+    const known = new KnownPoint(options.disk, storageSettingsOf(options.config).metadataLogDir);
+    this.#selfCheck = new SelfCheck(context, tiering, known);
     this.replicaHistory = new ReplicaHistory(context);
     this.#maker = new PointMaker(context, {
       claim: options.claim,
-      known: new KnownPoint(options.disk, storageSettingsOf(options.config).metadataLogDir),
+      known,
       onHistory: (state) => {
         if (this.#selfCheck.noteHistory(state)) this.#verification?.wake();
       },

@@ -18,6 +18,7 @@ test("a broker keeps lost and damaged records across a restart, until it has upl
     await tiered.alter({ "local.retention.bytes": 0 });
     await tiered.stop();
     await tiered.start();
+    assert.ok(tiered.node().broker.backup?.figures().verification?.damagedObjects);
     await untilHealth(
       tiered,
       "backup",

@@ -87,6 +87,13 @@ test("a repair needs the claim, the catalogue, the topic and sound local records
     assert.deepEqual([await repair("pack"), await repair("segment")], [false, false]);
   }));
 
+test("a pack is not rebuilt while an unreadable point may need other ranges of it", () =>
+  RestoreScene.run(async (scene) => {
+    savePoint(scene.bucket, 3, { keeps: [2, 1] });
+    const { repair } = await arrange(scene);
+    assert.deepEqual([await repair("pack"), await repair("segment")], [false, true]);
+  }));
+
 test("an erasure after the verification prevents the repair of a pack", () =>
   RestoreScene.run(async (scene) => {
     const { repair, uploads } = await arrange(scene);

@@ -39,6 +39,8 @@ export async function repairItem(
   const repair = { store, chunkBytes, signal, beforeUpload };
   try {
     if (item.kind === "description") return false;
+    // Unknown ranges would become zeros, which no listing reveals once their point is put back.
+    if (item.kind === "pack" && inventory?.mayLackRanges(item.id) === true) return false;
     if (item.kind === "pack")
       return await rebuildPack(repair, item, (id) => findReplica(context, id)?.log);
     const replica = findReplica(context, item);

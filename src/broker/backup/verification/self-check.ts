@@ -2,6 +2,7 @@ import { repeatErasure } from "../../../backup/erasure/repeated-erasure.ts";
 import { unlessLost } from "../../../backup/format/framing.ts";
 import type { PartitionId } from "../../../backup/format/schemas.ts";
 import { readHistory } from "../../../backup/history/history.ts";
+import type { KnownPoint } from "../../../backup/points/known-point.ts";
 import { inSlices } from "../../../backup/slices.ts";
 import { addMarks, removeMarks } from "../../../backup/verification/damage-marks.ts";
 import { isListed } from "../../../backup/verification/item-listing.ts";
@@ -56,6 +57,7 @@ export class SelfCheck {
   #verifiedAtMs: number | undefined;
   #repairedObjects = 0;
   #hasNotedVersions = false;
+  readonly #known: KnownPoint | undefined;
   readonly #turns: RepairTurns;
   #history: HistoryState = { newest: undefined, lostKeys: [], isBroken: false };
   /** Lost points that are reported until a verification of all points has covered them. */
@@ -64,7 +66,8 @@ export class SelfCheck {
   /** How many of the next points start a round, because local retention has missed a segment. */
   #watchedPoints = 0;
 
-  constructor(context: BackupContext, tiering: BrokerTiering) {
+  constructor(context: BackupContext, tiering: BrokerTiering, known?: KnownPoint) {
+    this.#known = known;
     this.#context = context;
     this.#tiering = tiering;
     this.#store = countReads(context.store);
@@ -103,16 +106,19 @@ export class SelfCheck {
   /** Returns `undefined` until a recovery point has been verified. */
   figures(): VerificationFigures | undefined {
     const lostKeys = this.#damaged.length === 0 ? this.#unverifiedKeys : [];
-    if (this.#verifiedAtMs === undefined && lostKeys.length === 0) return undefined;
+    const problem =
+      lostKeys.length > 0
+        ? `${lostKeys[0]} is missing`
+        : (this.#damaged[0]?.problem ?? this.#known?.damage ?? "");
+    if (this.#verifiedAtMs === undefined && problem === "") return undefined;
     const { clock, replicas } = this.#context;
     const candidates = this.#damaged.length === 0 ? [] : [...replicas.partitions()];
     const nowMs = clock.monotonicMs();
-    const problem = lostKeys.length > 0 ? `${lostKeys[0]} is missing` : this.#damaged[0]?.problem;
     return {
       ageMs: Math.round(nowMs - (this.#verifiedAtMs ?? nowMs)),
-      damagedObjects: this.#damaged.length + lostKeys.length,
+      damagedObjects: Math.max(this.#damaged.length + lostKeys.length, problem === "" ? 0 : 1),
       damagedPoints: [...this.#damagedPoints, ...pointNames(lostKeys)],
-      example: problem?.slice(0, EXAMPLE_LENGTH_MAX) ?? "",
+      example: problem.slice(0, EXAMPLE_LENGTH_MAX),
       retainedPartitions: candidates
         .filter((replica) => this.#lost.retainedFrom(replica) < Infinity)
         .map(({ log }) => log.name),
@@ -161,7 +167,7 @@ export class SelfCheck {
     if (routine.pointKeys.length === 0) return periodMs;
     const pauseMs = pausePeriods(this.#store.requests) * periodMs;
     const isSuspicious = this.#suspects.size + routine.marks.size > 0;
-    if (isSuspicious || this.#isFullRoundDue || this.#unverifiedKeys.length > 0)
+    if (isSuspicious || this.#isFullRoundDue || (this.figures()?.damagedObjects ?? 0) > 0)
       await this.#investigate(routine, signal);
     else if (isFirst) {
       const history = await this.#verify(signal, { wantsSegments: this.#isOwn });
@@ -187,7 +193,7 @@ export class SelfCheck {
     const covered = this.#history.isBroken ? undefined : this.#unverifiedKeys;
     this.#isFullRoundDue = false;
     let result = await this.#verify(signal, {});
-    this.#record(result);
+    await this.#record(result);
     if (this.#unverifiedKeys === covered) this.#unverifiedKeys = [];
     const before = this.#repairedObjects;
     const { inventory } = result;
@@ -203,7 +209,7 @@ export class SelfCheck {
     if (repaired > 0) {
       logger.info(`uploaded ${countText(repaired, "lost object")} to ${store.url} again`);
       result = await this.#verify(signal, {});
-      this.#record(result);
+      await this.#record(result);
     }
     await policy.checkWritable();
     await removeMarks({ store, clock, signal }, result, earlier.marks);
@@ -235,7 +241,7 @@ export class SelfCheck {
   }
 
   /** Records the result of a verification of all points. */
-  #record(result: Verification): void {
+  async #record(result: Verification): Promise<void> {
     const { clock, logger, store } = this.#context;
     const { damaged } = result;
     if (damaged[0] !== undefined) {
@@ -256,6 +262,7 @@ export class SelfCheck {
     this.#damagedPoints = affectedPoints(result, damaged);
     this.#verifiedAtMs = clock.monotonicMs();
     this.#retain(damaged);
+    await this.#known?.noteDamage(damaged[0]?.problem?.slice(0, EXAMPLE_LENGTH_MAX) ?? "");
   }
 
   #retain(damaged: readonly Item[]): void {

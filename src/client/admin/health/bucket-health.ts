@@ -126,7 +126,7 @@ function damagedBackup(reports: readonly Report[]): HealthProblem[] {
   return [
     ...failIf(worst.damagedObjects > 0, {
       title: "The backup is damaged",
-      why: `${countText(worst.damagedPoints.length, "recovery point")} cannot be restored in full because of ${countText(worst.damagedObjects, "object")}: ${worst.example}.`,
+      why: `${worst.damagedPoints.length > 0 ? countText(worst.damagedPoints.length, "recovery point") : "Some recovery points"} cannot be restored in full because of ${countText(worst.damagedObjects, "object")}: ${worst.example}.`,
       remedy:
         "Stop the rule or program that deletes objects. Brokers upload again what they still have. For the rest, run `moldau backup copy COPY BUCKET --repair`. To accept the loss of what no copy has, run `moldau backup forget --damaged`.",
     }),
