@@ -61,8 +61,8 @@ test("an operator makes, lists, holds, releases and forgets points", async () =>
     await machines.ok(`backup ${line} --dry-run`);
   assert.deepEqual(machines.bucket.keys(BUCKET), keys);
   await machines.ok("backup release 1.1 --name audit --yes");
-  await machines.ok("backup forget 1.1 --yes");
-  assert.deepEqual(await listNames(machines), ["1.5", "1.4", "1.3", "1.2"]);
+  await machines.ok("backup forget 1.1 1.2 --yes");
+  assert.deepEqual(await listNames(machines), ["1.6", "1.5", "1.4", "1.3"]);
   assert.ok([...machines.bucket.objects.values()].every(({ bytes }) => !bytes.includes("secret")));
 });
 
