@@ -216,10 +216,12 @@ test("dry runs change nothing in a backup", async () => {
       `rsm.config.tier=${BUCKET}`,
       // No regular point falls into the walk. The node writes one when it stops.
       "rsm.config.backup.interval.ms=600000",
+      "offsets.topic.num.partitions=1",
       "rlmm.config.remote.log.metadata.topic.num.partitions=1",
     );
   const node = await start();
   await machines.ok("produce orders a b --create");
+  await machines.ok("group seek a orders:0=1 -y");
   await machines.pause(10 * REST_MS);
   await node.close();
   await start();

@@ -1,4 +1,4 @@
-import { planGroupRestore, restoreGroup } from "../../../client/admin/group-restore.ts";
+import { planGroupRestore, restoreGroup } from "../../../client/admin/restore/group-restore.ts";
 import { offsetsSubject } from "../../../client/admin/undo.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";

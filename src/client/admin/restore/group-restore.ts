@@ -1,16 +1,16 @@
 /** Gives a consumer group or share group the offsets that it had at a recovery point. */
-import { MoldauError } from "../../core/errors.ts";
-import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import { BackupAction } from "../../protocol/backup-request.ts";
-import type { GroupChoice } from "../../protocol/group-restore.ts";
-import type { Cluster } from "../cluster/cluster.ts";
-import { requestBackup } from "./backup.ts";
-import { describeGroups } from "./describe-groups.ts";
-import { deleteGroupOffsets, listGroupOffsets } from "./group-offsets.ts";
-import { logBounds, type PartitionOffset } from "./log-positions.ts";
-import { only, valuesOf } from "./outcome.ts";
-import { deleteShareGroupOffsets, listShareGroupOffsets } from "./share-offsets.ts";
-import { METADATA_PREFIX } from "./stream-programs/rebuild-offsets.ts";
+import { MoldauError } from "../../../core/errors.ts";
+import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
+import { BackupAction } from "../../../protocol/backup-request.ts";
+import type { GroupChoice } from "../../../protocol/group-restore.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { requestBackup } from "../backup.ts";
+import { describeGroups } from "../describe-groups.ts";
+import { deleteGroupOffsets, listGroupOffsets } from "../group-offsets.ts";
+import { logBounds, type PartitionOffset } from "../log-positions.ts";
+import { only, valuesOf } from "../outcome.ts";
+import { deleteShareGroupOffsets, listShareGroupOffsets } from "../share-offsets.ts";
+import { METADATA_PREFIX } from "../stream-programs/rebuild-offsets.ts";
 
 /** An offset is null if the group has none. */
 export interface RestoredOffset extends TopicPartition {
