@@ -41,19 +41,13 @@ test("the backup page shows the points and a deleted topic, which its button res
 
   await page.getByRole("button", { name: "Restore orders" }).click();
   const dialog = page.getByRole("dialog");
-  const restoreAs = async (name: string, answer: RegExp): Promise<void> => {
-    await dialog.getByLabel("Name of the restored topic").fill(name);
-    await dialog.getByRole("button", { name: "Show the plan" }).click();
-    await hurry(dialog.getByText(answer).waitFor());
-  };
-  await restoreAs("taken", /a restore overwrites no topic/);
+  await dialog.getByLabel("Name of the restored topic").fill("taken");
+  await dialog.getByRole("button", { name: "Show the plan" }).click();
+  await hurry(dialog.getByText(/topic taken exists/i).waitFor());
   await dialog.getByLabel("Replace the present orders").check();
   await dialog.getByRole("button", { name: "Show the plan" }).click();
   await hurry(
-    dialog
-      .getByLabel("Differences")
-      .getByText(/present/)
-      .waitFor(),
+    dialog.getByLabel("Differences").getByText("The present topic orders is saved").waitFor(),
   );
   await dialog.getByRole("button", { name: "Restore" }).click();
   await hurry(dialog.getByText(/The brokers are restoring/).waitFor());
