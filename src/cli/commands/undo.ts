@@ -78,7 +78,11 @@ export async function withUndo<T>(
 ): Promise<T> {
   const undo = await prepareUndo(cluster, subjects);
   await tellObstacle(terminal, undo.obstacle, canAsk(terminal));
-  return change().finally(() => tellUndo(terminal, undo, subjects));
+  try {
+    return await change();
+  } finally {
+    await tellUndo(terminal, undo, subjects);
+  }
 }
 
 /** Scripts are not told each time that their cluster has no backup. */

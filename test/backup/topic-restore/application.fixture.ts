@@ -54,7 +54,7 @@ export class Application {
     const values: number[] = [];
     for await (const job of queue) {
       values.push(job.value);
-      if (!unfinished.includes(job.value)) job.accept();
+      if (!unfinished.includes(job.value)) void job.accept();
       if (job.value === this.#sent - 1) break;
     }
     return values;

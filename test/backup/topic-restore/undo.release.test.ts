@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { jobs, withApplication } from "./application.fixture.ts";
+import { withApplication } from "./application.fixture.ts";
 
 test("the printed commands undo each change that destroys the records or offsets of a group", () =>
   withApplication(async (app, operator) => {
