@@ -14,7 +14,8 @@ export const DIFFERENCE_KINDS = {
   "group-running": "Running members of other clients may keep their former positions.",
   "share-group-left-out": "A share group does not get its state back.",
   "share-group-repeats": "A share group may process records again.",
-  "program-ahead": "A stream program has processed records that do not return.",
+  "program-ahead":
+    "A stream program has processed later records, or may have, and then refuses to start.",
 
   "more-readers": "A principal or group can read the records, but could not before.",
   "fewer-readers": "A principal could read the records, but cannot any more.",

@@ -116,11 +116,12 @@ function repeats(
 }
 
 function programAhead(
-  { group, latest }: GroupHistory,
+  { group, restored, latest }: GroupHistory,
   ends: readonly number[],
 ): RestoreDifference[] {
-  const message = `The stream program ${group} has processed records that do not return, so it will refuse to start. To compute its state again, run: moldau streams reset ${shellWord(group)} --to earliest`;
-  return latest.flatMap(({ partition, offset: toOffset, metadata }) => {
+  const remedy = `To compute its state again, run: moldau streams reset ${shellWord(group)} --to earliest`;
+  const message = `The stream program ${group} has processed records that do not return, so it will refuse to start. ${remedy}`;
+  const passed = latest.flatMap(({ partition, offset: toOffset, metadata }) => {
     const fromOffset = ends[partition] ?? 0;
     if (!metadata.startsWith(PROGRAM_METADATA) || toOffset <= fromOffset) return [];
     return differenceOf("program-ahead", {
@@ -131,6 +132,13 @@ function programAhead(
       toOffset,
     });
   });
+  const isProgram = [...restored, ...latest].some(({ metadata }) =>
+    metadata.startsWith(PROGRAM_METADATA),
+  );
+  if (passed.length > 0 || !isProgram) return passed;
+  // No point shows what the program did after the last one, or how it stopped.
+  const doubt = `The stream program ${group} counts no record twice, so it may refuse to start if it has read later records or was not closed cleanly. Its start then says what to do.`;
+  return [differenceOf("program-ahead", { subject: group, message: doubt })];
 }
 
 /** The internal topics of a program begin with its name, as its manifest topic does. */

@@ -37,7 +37,7 @@ for (const [name, code] of [
       await operator.ok(`topic delete ${name} -y`);
       assert.match(
         await operator.ok(`topic restore ${name} --point ${point} --groups -y`),
-        /stream program app .* refuse/,
+        /stream program app has .* will refuse/,
       );
       await assert.rejects(app.count(false), { code });
     }));

@@ -85,7 +85,10 @@ test("running members of each kind of group neither skip nor repeat records", ()
 test("a stream program continues with its restored input and changelog", () =>
   withApplication(async (app, operator) => {
     await app.count(false);
-    await app.undo(await operator.ok("topic delete jobs app-total-changelog -y"));
+    assert.match(
+      await app.undo(await operator.ok("topic delete jobs app-total-changelog -y")),
+      /program app .* may refuse to start/,
+    );
     await app.count(false);
   }));
 
