@@ -55,7 +55,7 @@ export async function checkApplication(scene: Scene, restored: Restored): Promis
     const delivered = await site.inTime(`the group ${group}`, catchUp(scene, subscription));
     const processed = model.processed(subscription);
     const expected = restored.get(group) ?? expectationOf(topic);
-const stateTopic = group === SHARE_GROUP ? "__share_group_state" : "__consumer_offsets";
+    const stateTopic = group === SHARE_GROUP ? "__share_group_state" : "__consumer_offsets";
     const named = expected.named.filter(
       ({ kind, subject }) => !kind.includes("group") || [group, stateTopic].includes(subject),
     );

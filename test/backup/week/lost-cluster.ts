@@ -32,7 +32,9 @@ export async function loseCluster(scene: Scene): Promise<void> {
 
   const [first, ...others] = site.addresses;
   const line = `restore ${BUCKET}${noted === undefined ? "" : ` --at ${noted.at}`}`;
-  const differences = differencesIn(await shell.ok(`${line} --dry-run --differences`, optionsOn(scene, first!)));
+  const differences = differencesIn(
+    await shell.ok(`${line} --dry-run --differences`, optionsOn(scene, first!)),
+  );
   const { stderr } = await restoreMachine(scene, line, first!);
   const advised = /other machines with (--point \S+)\. /.exec(stderr)?.[1];
   for (const address of others)

@@ -27,6 +27,8 @@ const LOGIN_PORT = 9094;
 const PASSWORD = "secret";
 /** The machines run for this long in each period, and are suspended for the rest of it. */
 const AWAKE_MS = 1000;
+/** After a crash a node may watch the bucket for this long before it writes there. Suspended time does not count. */
+const ADMISSION_MS = 35_000;
 const WAIT_MS_MAX = 120_000;
 const LOOK_MS = 200;
 
@@ -71,6 +73,7 @@ export class Site {
   readonly #logger: Logger;
   readonly #settings: readonly string[];
   readonly #nodes = new Map<string, RunningNode>();
+  #lastFaultMs = -Infinity;
 
   constructor(world: SimWorld, { nodes, periodMs, logger, fail }: SiteOptions) {
     this.world = world;
@@ -132,6 +135,7 @@ export class Site {
       };
     });
     await this.inTime("a restart", bringBriefFault(this.world, nodes, random));
+    this.#lastFaultMs = this.nowMs;
     await this.untilWhole();
   }
 
@@ -158,6 +162,8 @@ export class Site {
   /** Suspended machines send no heartbeats, so an hour costs as little as a second. */
   async passPeriods(count: number): Promise<void> {
     const { world, periodMs } = this;
+    if (periodMs > AWAKE_MS)
+      await this.sleep(Math.max(0, this.#lastFaultMs + ADMISSION_MS - this.nowMs));
     for (let left = count; left > 0; left--) {
       if (periodMs > AWAKE_MS)
         for (const host of [...this.#nodes.keys(), REGISTRY_HOST, GATEWAY_HOST])
