@@ -90,7 +90,29 @@ export function partitionDifferences(
       [missing.startOffset, missing.nextOffset],
       `${missing.cause} removed records of ${subject} between the recovery points ${earlier.name} and ${later.name}, so some records of the requested time, or parts of transactions, may not return. For a consistent state, restore one of these points with --point.`,
     );
-  return differences;
+  return [...differences, ...abortedTransactions(facts, growth, { endOffset, highest, missing })];
+}
+
+/** A transaction whose commit marker does not return also loses its records below the missing offsets. */
+function abortedTransactions(
+  { interval, wantedMs, cutMs, earlier }: CutFacts,
+  { topic: subject, partition, mayHaveCommits }: PartitionGrowth,
+  {
+    endOffset,
+    highest,
+    missing,
+  }: Record<"endOffset" | "highest", number> & { missing: CutPartition["missing"] },
+): RestoreDifference[] {
+  const isTailMissing = missing?.nextOffset === endOffset;
+  const mayLoseCommit = isTailMissing
+    ? interval.hasTransactions
+    : mayHaveCommits && highest > endOffset;
+  if (!mayLoseCommit) return [];
+  const fromMs = isTailMissing ? earlier.timeMs : cutMs - interval.skewMs;
+  const message = `If transactions in ${subject} committed after ${formatTime(fromMs)}, their earlier records may not return either.`;
+  return [
+    differenceOf("transaction-aborted", { subject, partition, message, fromMs, toMs: wantedMs }),
+  ];
 }
 
 /** A point has the records of the few milliseconds between its time and its samples too. */

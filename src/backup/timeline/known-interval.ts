@@ -27,11 +27,15 @@ export interface PartitionGrowth extends Growth, PartitionId {
   /** Each state is `undefined` if the partition did not exist then. */
   readonly before: PartitionTimes | undefined;
   readonly after: PartitionTimes | undefined;
+  /** Whether it may have got commit markers, even if `commits` lacks them because they cannot be read. */
+  readonly mayHaveCommits: boolean;
 }
 
 export interface KnownInterval extends Interval<PartitionGrowth> {
   readonly before: KnownState;
   readonly after: KnownState;
+  /** Whether any producer of the cluster has used transactions. */
+  readonly hasTransactions: boolean;
 }
 
 /** @param needsCommits whether the commit markers of a topic are read */
@@ -55,17 +59,28 @@ export async function readInterval(
     const [fromOffset, toOffset] = [before?.endOffset ?? 0, after?.endOffset ?? 0];
     const noted = isTrusted && after !== undefined ? decodeRuns(after.runs) : [];
     const runs = runsBetween(noted, { fromOffset, toOffset });
-    const mayHaveCommits = after?.hasTransactions === true || runs[0]?.firstMs === 0;
+    const mayHaveCommits =
+      hasTransactions && (after?.hasTransactions !== false || runs[0]?.firstMs === 0);
     // Without times the cut falls on the point before, which has whole transactions.
-    const isRead = hasTransactions && mayHaveCommits && noted.length > 0 && needsCommits(topic);
+    const isRead = mayHaveCommits && noted.length > 0 && needsCommits(topic);
     const range = { startOffset: fromOffset, nextOffset: toOffset };
     const commits = isRead
       ? await readCommits(reader, { ...later.partition(id), topic }, range)
       : [];
-    partitions.push({ topic, topicId, partition, before, after, fromOffset, runs, commits });
+    partitions.push({
+      topic,
+      topicId,
+      partition,
+      before,
+      after,
+      fromOffset,
+      runs,
+      commits,
+      mayHaveCommits,
+    });
   }
   const skewMs = isTrusted ? 2 * states.after.clockErrorMs : 0;
-  return { ...states, fromMs: states.before.timeMs, skewMs, partitions };
+  return { ...states, hasTransactions, fromMs: states.before.timeMs, skewMs, partitions };
 }
 
 /**

@@ -11,10 +11,15 @@ import {
   uncertainSetting,
   type CutFacts,
 } from "./cut-differences.ts";
-import { COORDINATOR_TOPICS, endAt, lastSafeInstant } from "./cut-instant.ts";
+import { COORDINATOR_TOPICS, endAt, highestEnd, lastSafeInstant } from "./cut-instant.ts";
 import { changedSettings, digestSettings, mergeImages } from "./cut-metadata.ts";
 import { cutPartition, joinRecords } from "./cut-partition.ts";
-import { hasDiverged, readInterval, type PointPair } from "./known-interval.ts";
+import {
+  hasDiverged,
+  readInterval,
+  type PartitionGrowth,
+  type PointPair,
+} from "./known-interval.ts";
 
 export interface CutRequest {
   readonly earlier: RecoveryPoint;
@@ -60,7 +65,9 @@ export async function cutAtTime(
   const hasDeleted = interval.partitions.some(
     (each) => each.after === undefined && isRestored(each),
   );
-  const cutMs = hasDeleted ? interval.fromMs : lastSafeInstant(interval, wantedMs);
+  const staysAtPoint =
+    hasDeleted || mayLackMarkers(interval.partitions.filter(isRestored), wantedMs);
+  const cutMs = staysAtPoint ? interval.fromMs : lastSafeInstant(interval, wantedMs);
   const facts = { interval, wantedMs, cutMs, earlier: named(earlier), later: named(later) };
   const counts = countPartitions(pair, facts);
   const { image, differences, hasOtherSettings } = await cutMetadata(reader, pair, {
@@ -95,6 +102,19 @@ export async function cutAtTime(
   }
   const saved = SavedPoint.of({ ...earlier.point, timeMs: cutMs }, image, partitions);
   return { saved, differences, isUnchanged };
+}
+
+/**
+ * Prevents partial transactions. If records were deleted before any point had them, they may have included the
+ * commit marker of a transaction that another partition still has.
+ */
+function mayLackMarkers(partitions: readonly PartitionGrowth[], timeMs: number): boolean {
+  const hasGap = (growth: PartitionGrowth): boolean =>
+    growth.mayHaveCommits &&
+    Math.min(growth.after?.logStartOffset ?? 0, highestEnd(growth, timeMs)) > growth.fromOffset;
+  const hasCommit = (growth: PartitionGrowth): boolean =>
+    (growth.commits[0]?.offset ?? Infinity) < highestEnd(growth, timeMs);
+  return partitions.some(hasGap) && partitions.some(hasCommit);
 }
 
 function named({ point }: SavedPoint): CutFacts["earlier"] {

@@ -154,6 +154,32 @@ test("no time during a commit on several brokers returns a part of the transacti
     },
   ));
 
+test("a transaction whose marker was deleted in any partition returns in none, and is named", () =>
+  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    await operator.ok("topic alter orders -p 2");
+    await using kafka = await operator.connect();
+    for (const emptied of [[0], [0, 1]]) {
+      const expected = await operator.values();
+      await kafka.transaction("shop", async (transaction) => {
+        for (const partition of [0, 1]) await transaction.send("orders", { value: "a", partition });
+        await backup.next();
+      });
+      const atMs = await moment(tiered);
+      await kafka.admin.deleteRecords(
+        emptied.map((partition) => ({
+          topic: "orders",
+          partition,
+          before: tiered.leader().log.logEndOffset,
+        })),
+      );
+      await backup.next();
+      assert.deepEqual(
+        await restoreAt(operator, atMs, /If transactions in orders committed after/),
+        expected,
+      );
+    }
+  }));
+
 test("records that took the offsets of lost ones do not return in their place", () =>
   withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
     await backup.write("a");
