@@ -98,7 +98,10 @@ export class HistoryCommands {
       // The remedy of that error is `--unused`.
       if (response === undefined) return void (await this.#request({ action }));
       // Uploads that were under way may land later. The search at the end of the run covers them.
-      const unchanged = [...objects].filter(([, object]) => before.has(object));
+      // An erasure does not reach the copy that a broker may have as its wrong bucket.
+      const unchanged = [...objects].filter(
+        ([url, object]) => url.startsWith(`${BUCKET}/`) && before.has(object),
+      );
       const remains = findRemains(unchanged, erased);
       if (remains !== undefined)
         scene.history.violate("erased-records", `the erasure is confirmed, but ${remains}`);
