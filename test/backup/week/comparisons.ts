@@ -30,7 +30,8 @@ export function compareRecords(
   for (const record of written.certain(time)) {
     if (includes(found, record)) continue;
     const explains = (span: Span): boolean => !includes(written.certain(span), record);
-    if (!isNamed(expected, ["records-missing", "time-inexact"], record, explains))
+    const ofTransaction = record.key.startsWith(TRANSACTION_KEY) ? ["transaction-aborted"] : [];
+    if (!isNamed(expected, ["records-missing", "time-inexact", ...ofTransaction], record, explains))
       return `${formatRecord(record)} is missing, and the plan did not say so`;
     if (!explains({ ...time, fromMs })) return `${formatRecord(record)} is missing without need`;
   }
