@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
+import { BUCKET } from "../knobs/tiering-plan.ts";
 import { findOrphan } from "./orphans.ts";
 
 const urls = ["object"];
@@ -19,3 +20,24 @@ for (const [what, state, logStart, urlsOfPoints, isOrphan] of [
     assert.equal(found !== undefined, isOrphan);
   });
 }
+
+test("the timeline and the releases of holds must leave with their points", () => {
+  const urlsOfPoints = [`${BUCKET}/moldau/points/1-30-a.point`];
+  const names = [
+    "times/1-31-0",
+    "times/1-6-0",
+    "times/1-5-0",
+    "released/1-30-a",
+    "released/1-31-a",
+  ];
+  const orphans = names.filter(
+    (name) =>
+      findOrphan({
+        urls: [`${BUCKET}/moldau/${name}`],
+        segments: [],
+        urlsOfPoints,
+        logStartOf: () => 0,
+      }) !== undefined,
+  );
+  assert.deepEqual(orphans, ["times/1-5-0", "released/1-31-a"]);
+});

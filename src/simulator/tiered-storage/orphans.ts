@@ -1,7 +1,16 @@
-import { CLAIMS_PREFIX, HEARTBEATS_PREFIX } from "../../backup/format/keys.ts";
+import {
+  CLAIMS_PREFIX,
+  HEARTBEATS_PREFIX,
+  POINTS_PREFIX,
+  RELEASES_PREFIX,
+  TIMES_PREFIX,
+} from "../../backup/format/keys.ts";
 import { SegmentState, type TopicIdPartition } from "../../tiering/catalogue/remote-segment.ts";
 import { BUCKET } from "../knobs/tiering-plan.ts";
 import type { KnownSegment } from "./segment-states.ts";
+
+/** The objects of the timeline are removed in batches, once in this many points. */
+const TIMELINE_LAG_POINTS = 24;
 
 export interface BucketContents {
   readonly urls: readonly string[];
@@ -29,9 +38,20 @@ export function findOrphan({
       return `the segment ${url} stays in state ${state}`;
     }
   }
+  const kept = urlsOfPoints.flatMap((url) => sequenceOf(url, POINTS_PREFIX) ?? []);
+  const firstTimes = Math.min(...kept) - TIMELINE_LAG_POINTS;
+  for (const url of urls) {
+    if ((sequenceOf(url, TIMES_PREFIX) ?? -Infinity) >= firstTimes) needed.add(url);
+    if (kept.includes(sequenceOf(url, RELEASES_PREFIX) ?? -1)) needed.add(url);
+  }
   const lasting = [CLAIMS_PREFIX, HEARTBEATS_PREFIX].map((prefix) => `${BUCKET}/${prefix}`);
   const orphan = urls.find(
     (url) => !needed.has(url) && !lasting.some((one) => url.startsWith(one)),
   );
   return orphan && `nothing needs ${orphan}`;
+}
+
+/** The number of the point after which an object in this folder is named. */
+function sequenceOf(url: string, prefix: string): number | undefined {
+  return url.startsWith(`${BUCKET}/${prefix}`) ? Number(url.split("-")[1]) : undefined;
 }
