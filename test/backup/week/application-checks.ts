@@ -65,7 +65,7 @@ export async function checkApplication(scene: Scene, restored: Restored): Promis
     processed.replace(values, await site.spanFrom(fromMs));
   }
   const mayBeAhead =
-    clicks.length > found.get(CLICKS)!.length &&
+    (scene.application.wasKilled || clicks.length > found.get(CLICKS)!.length) &&
     expectationOf(CLICKS).named.some(
       ({ kind, subject }) => kind === "program-ahead" && subject === PROGRAM,
     );

@@ -31,6 +31,8 @@ const PAUSE_MS_MAX = 600;
 export class Application {
   /** A mistake is under way, so the clients may fail. */
   isDisturbed = false;
+  /** Whether the last process was killed, so that the stream program could not save its final offsets. */
+  wasKilled = false;
   readonly #site: Site;
   readonly #model: Model;
   readonly #writer: Writer;
@@ -75,13 +77,14 @@ export class Application {
     const kafka = this.#kafka;
     if (kafka === undefined) return;
     this.#kafka = undefined;
-    if (!this.isDisturbed) {
+    this.wasKilled = this.isDisturbed;
+    if (!this.wasKilled) {
       const closing = Promise.all(this.#jobs).then(() => kafka.close());
       await this.#site.inTime("the application", closing);
     }
     this.#site.world.host(HOST).kill();
     this.#folder.crash(undefined);
-    await this.#site.sleep(this.isDisturbed ? EXPIRY_MS : PAUSE_MS_MAX);
+    await this.#site.sleep(this.wasKilled ? EXPIRY_MS : PAUSE_MS_MAX);
   }
 
   /** The program counts the clicks of each key. */
