@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { RestoreDifference } from "../../protocol/restore-difference.ts";
@@ -89,11 +90,11 @@ export async function cutAtTime(
     if (partition >= (counts.get(topicId) ?? 0)) {
       if (!isRestored(growth)) continue;
       if (!COORDINATOR_TOPICS.has(topic)) differences.push(uncertainPartition(facts, growth));
-      differences.push(...partitionDifferences(facts, growth, { endOffset }));
+      pushAll(differences, partitionDifferences(facts, growth, { endOffset }));
     } else if (isRestored(growth)) {
       const { saved, missing } = await cutPartition(reader, sources, range);
       partitions.push(saved);
-      differences.push(...partitionDifferences(facts, growth, { endOffset: nextOffset, missing }));
+      pushAll(differences, partitionDifferences(facts, growth, { endOffset: nextOffset, missing }));
       isUnchanged &&= saved === sources.earlier && earlier.has(growth);
     } else {
       const isTiered = sources.earlier.tiered.length + sources.later.tiered.length > 0;

@@ -1,4 +1,5 @@
 /** Says how the restore of a topic affects consumer groups, share groups and stream programs. */
+import { pushAll } from "../../core/lists.ts";
 import { shellWord } from "../../core/shell-word.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { differenceOf, type RestoreDifference } from "../../protocol/restore-difference.ts";
@@ -56,7 +57,7 @@ export async function planGroups(
       ...programAhead(history, ends),
     ];
   });
-  if (target === topic.name) differences.push(...ownerAhead(saved, last, topic));
+  if (target === topic.name) pushAll(differences, ownerAhead(saved, last, topic));
   return { groups: withGroups ? [...restored.keys()].sort() : [], differences };
 }
 

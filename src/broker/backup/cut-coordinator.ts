@@ -4,6 +4,7 @@ import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { ClusterCut, PointPlan } from "../../backup/points/point-writer.ts";
 import type { ReportedTimes } from "../../backup/timeline/timeline-writer.ts";
 import { MoldauError } from "../../core/errors.ts";
+import { largest } from "../../core/lists.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { Timer } from "../../platform/clock.ts";
 import { randomUuid } from "../../platform/random.ts";
@@ -121,7 +122,7 @@ export class CutCoordinator {
     if (results.some(([, { parts, times }]) => parts.length > 0 && times.length === 0))
       return undefined;
     return {
-      clockErrorMs: Math.ceil(Math.max(0, ...this.#clockErrorsMs.values())),
+      clockErrorMs: Math.ceil(largest([...this.#clockErrorsMs.values()], 0)),
       partitions: results.flatMap(([id, { times }]) =>
         times.filter(
           ({ topicId, partition }) =>

@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { removalRecords } from "../../metadata/topic-notes.ts";
@@ -102,7 +103,7 @@ export function decideDeleteTopics(
       responses.push(result(name, topicId, refused));
       continue;
     }
-    records.push(...removalRecords(state.image, topicId));
+    pushAll(records, removalRecords(state.image, topicId));
     responses.push(result(name, topicId, noError));
   }
   return { records, reply: { throttleTimeMs: quota?.throttleTimeMs ?? 0, responses } };

@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import { listDefault } from "../../config/broker-changes.ts";
 import { withTieringKept } from "../../config/tiering/tiered-topic-config.ts";
 import { changeWithoutEffect, type ChangedResource } from "../../config/without-effect.ts";
@@ -65,7 +66,10 @@ export function changeConfigs(
     }
   }
   const named = new Set(changes.map(({ name }) => name));
-  records.push(...resumedRecords(state.image, resource, (name) => named.has(name)));
+  pushAll(
+    records,
+    resumedRecords(state.image, resource, (name) => named.has(name)),
+  );
   return judged(state, resource, values, records, isNew);
 }
 
@@ -109,8 +113,9 @@ export function replaceConfigs(
     refused ??= refusedMinInsyncReplicas(state, resource, name, null);
     records.push(configRecord(resource, name, null));
   }
-  records.push(
-    ...resumedRecords(state.image, resource, (name) => wanted.get(name) !== before.get(name)),
+  pushAll(
+    records,
+    resumedRecords(state.image, resource, (name) => wanted.get(name) !== before.get(name)),
   );
   const outcome = judged(state, resource, wanted, records, false);
   const isSound = outcome.error.code === ErrorCode.NONE;
