@@ -4,6 +4,7 @@ import {
   type DifferenceKind,
   type RestoreDifference,
 } from "../../protocol/restore-difference.ts";
+import type { OffsetRange } from "../copying/pinned-records.ts";
 import { highestEnd, lowestEnd } from "./cut-instant.ts";
 import type { CutPartition } from "./cut-partition.ts";
 import type { KnownInterval, PartitionGrowth } from "./known-interval.ts";
@@ -22,6 +23,13 @@ export interface CutFacts {
   readonly later: { readonly name: string; readonly timeMs: number };
 }
 
+interface CutRecords {
+  readonly endOffset: number;
+  readonly missing?: CutPartition["missing"] | undefined;
+  /** The offsets in which compaction has removed records between the two points. */
+  readonly compacted?: OffsetRange | undefined;
+}
+
 export function formatTime(timeMs: number): string {
   return new Date(timeMs).toISOString();
 }
@@ -30,10 +38,7 @@ export function formatTime(timeMs: number): string {
 export function partitionDifferences(
   facts: CutFacts,
   growth: PartitionGrowth,
-  {
-    endOffset,
-    missing,
-  }: { readonly endOffset: number; readonly missing?: CutPartition["missing"] | undefined },
+  { endOffset, missing, compacted }: CutRecords,
 ): RestoreDifference[] {
   const { interval, wantedMs, cutMs, earlier, later } = facts;
   const { topic: subject, partition, before, after } = growth;
@@ -83,6 +88,12 @@ export function partitionDifferences(
       "records-extra",
       [before.logStartOffset, Math.min(after.logStartOffset, endOffset)],
       `${subject} gets back the records that expired or were deleted between ${formatTime(interval.fromMs)} and the requested time, if there are any.`,
+    );
+  if (compacted !== undefined)
+    add(
+      "records-extra",
+      [compacted.startOffset, Math.min(compacted.nextOffset, endOffset)],
+      `${subject} gets back the replaced or deleted values that compaction removed between ${formatTime(earlier.timeMs)} and the requested time, if there are any.`,
     );
   if (missing !== undefined)
     add(

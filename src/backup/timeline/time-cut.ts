@@ -6,6 +6,7 @@ import { pointName } from "../format/keys.ts";
 import type { PartitionBackup, RecoveryPoint } from "../format/schemas.ts";
 import { inSlices } from "../slices.ts";
 import { SavedPoint, type PointReader } from "../topic-restore/saved-point.ts";
+import { findCompacted } from "./compacted-range.ts";
 import {
   partitionDifferences,
   uncertainPartition,
@@ -76,7 +77,11 @@ export async function cutAtTime(
     counts,
     only,
   });
-  let isUnchanged = !hasOtherSettings;
+  let isUnchanged =
+    !hasOtherSettings &&
+    [...earlier.image.topicsById.values()].every(
+      ({ name, id }) => counts.has(id) || !isRestored({ topic: name, topicId: id }),
+    );
   const partitions: PartitionBackup[] = [];
   for await (const growth of inSlices(reader.clock, interval.partitions)) {
     const { topic, topicId, partition, before } = growth;
@@ -94,7 +99,15 @@ export async function cutAtTime(
     } else if (isRestored(growth)) {
       const { saved, missing } = await cutPartition(reader, sources, range);
       partitions.push(saved);
-      pushAll(differences, partitionDifferences(facts, growth, { endOffset: nextOffset, missing }));
+      const isCompared =
+        !isPlanned && wantedMs > earlier.point.timeMs && !COORDINATOR_TOPICS.has(topic);
+      const compacted = isCompared
+        ? await findCompacted(reader, sources, saved.logStartOffset)
+        : undefined;
+      pushAll(
+        differences,
+        partitionDifferences(facts, growth, { endOffset: nextOffset, missing, compacted }),
+      );
       isUnchanged &&= saved === sources.earlier && earlier.has(growth);
     } else {
       const isTiered = sources.earlier.tiered.length + sources.later.tiered.length > 0;
@@ -122,13 +135,22 @@ function named({ point }: SavedPoint): CutFacts["earlier"] {
   return { name: pointName(point), timeMs: point.timeMs };
 }
 
-/** New partitions of a topic count as soon as one of them has records. */
-function countPartitions({ earlier }: PointPair, { interval, cutMs }: CutFacts): Map<Uuid, number> {
+/**
+ * New partitions of a topic count as soon as one of them has records. A topic that was deleted before the
+ * interval does not count, or it would return in place of a later topic with its name.
+ */
+function countPartitions(
+  { earlier, later }: PointPair,
+  { interval, cutMs }: CutFacts,
+): Map<Uuid, number> {
   const counts = new Map<Uuid, number>();
+  const byTopic = Map.groupBy(interval.partitions, ({ topicId }) => topicId);
   for (const { id, partitions } of earlier.image.topicsById.values())
-    counts.set(id, partitions.length);
-  for (const [id, all] of Map.groupBy(interval.partitions, ({ topicId }) => topicId)) {
-    const isNameTaken = (earlier.image.topic(all[0]!.topic)?.id ?? id) !== id;
+    if (byTopic.has(id) || later.image.topicById(id) !== undefined)
+      counts.set(id, partitions.length);
+  for (const [id, all] of byTopic) {
+    const formerId = earlier.image.topic(all[0]!.topic)?.id ?? id;
+    const isNameTaken = formerId !== id && counts.has(formerId);
     const hasGrown = all.some(
       (each) => each.before === undefined && endAt(interval, each, cutMs) > 0,
     );

@@ -7,11 +7,9 @@ import { buildBatch } from "../../../src/records/build.ts";
 import { INTERVAL_MS, UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import { replace } from "../restore/lost-cluster.fixture.ts";
 import { withOperator } from "../topic-restore/operator.fixture.ts";
-import { moment, restoreAt } from "./times.fixture.ts";
+import { CLEANER, COMPACTED, moment, restoreAt } from "./times.fixture.ts";
 
 const THINNING_POINTS = 28;
-const COMPACTED = { ...UNTIERED, "cleanup.policy": "compact", "min.cleanable.dirty.ratio": 0 };
-const CLEANER = ["log.cleaner.backoff.ms=100", "log.cleaner.dedupe.buffer.size=1048576"];
 
 test("a time between thinned points returns its records, whatever their timestamps say", () =>
   withOperator({ configs: { "retention.ms": -1 } }, async (operator, tiered, backup) => {
@@ -198,4 +196,25 @@ test("records that took the offsets of lost ones do not return in their place", 
     await backup.next();
     await operator.ok(`backup forget 1.${sequence} --yes`);
     assert.deepEqual(await restoreAt(operator, atMs, /no usable state/), ["a"]);
+  }));
+
+test("a time after a deletion has the topics of that time, even if the next points are thinned out", () =>
+  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    await backup.write("former");
+    await backup.next(2);
+    await operator.ok("topic delete orders --yes");
+    await backup.next(2);
+    const deletedMs = await moment(tiered);
+    await backup.next();
+    await tiered.createTopic("orders", UNTIERED);
+    await backup.write("a");
+    await backup.next();
+    await backup.write("b");
+    const createdMs = await moment(tiered);
+    await backup.write("later");
+    await backup.next(THINNING_POINTS);
+    assert.deepEqual(await restoreAt(operator, createdMs), ["a", "b"]);
+    assert.deepEqual(await restoreAt(operator, deletedMs, /no usable state/), ["former"]);
+    const { image } = await planRestore(backup.store, { atMs: deletedMs });
+    assert.equal(image.topic("orders"), undefined);
   }));

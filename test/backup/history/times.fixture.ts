@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
+import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import type { Operator } from "../topic-restore/operator.fixture.ts";
 
+export const COMPACTED = {
+  ...UNTIERED,
+  "cleanup.policy": "compact",
+  "min.cleanable.dirty.ratio": 0,
+};
+export const CLEANER = ["log.cleaner.backoff.ms=100", "log.cleaner.dedupe.buffer.size=1048576"];
 const INEXACT = /may lack|may have|may not return|do not return|gets back/;
 
 /** A time at which nothing happens. */

@@ -5,7 +5,7 @@ import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
 import { readSavedOffsets } from "../../../src/backup/topic-restore/saved-offsets.ts";
 import { alterGroupOffsets } from "../../../src/client/admin/group-offsets.ts";
 import { withOperator } from "../topic-restore/operator.fixture.ts";
-import { moment, restoreAt } from "./times.fixture.ts";
+import { CLEANER, COMPACTED, moment, restoreAt } from "./times.fixture.ts";
 
 test("a large tiered segment is cut in pieces, and groups return to the same time", () =>
   withOperator(
@@ -46,3 +46,19 @@ test("a large tiered segment is cut in pieces, and groups return to the same tim
       assert.equal((await restoreAt(operator, atMs)).length, 12);
     },
   ));
+
+test("the plan names the values that return although compaction had removed them", () =>
+  withOperator({ configs: COMPACTED, set: CLEANER }, async (operator, tiered, backup) => {
+    for (const value of ["old", "new"]) await backup.write(value);
+    await backup.next(8);
+    tiered.roll();
+    await tiered.cluster.pause(500);
+    assert.deepEqual(await operator.values(), ["new"]);
+    const atMs = await moment(tiered);
+    await backup.next();
+    assert.deepEqual(await restoreAt(operator, atMs, /values that compaction removed/), [
+      "old",
+      "new",
+    ]);
+    assert.deepEqual(await restoreAt(operator, await moment(tiered)), ["new"]);
+  }));
