@@ -13,6 +13,9 @@ const ALIVE = { ...RUNNING, changes: 2, timeMs: 101 };
 const PEER = { brokerId: 20, members: ["this process"] };
 const PLACE = ["one", "/data", "inode 1", "one.shop", "nine.shop"];
 const COPIED = { place: PLACE.with(1, "/copy").with(2, "inode 2") };
+const named = (host: string): { place: string[] } => ({
+  place: [host, "/data", "inode 1", host, host],
+});
 
 /** Both describe a clean restart. Each row says what differs. */
 const FACTS = {
@@ -42,6 +45,19 @@ const HEARTBEAT = {
 const ROWS: [string, Partial<AdmissionFacts>, Partial<WatchedHeartbeat>[], Admission["kind"]][] = [
   ["a clean restart", {}, [{}, { brokerId: 20, sequence: 9 }], "admit"],
   ["a new container", { place: PLACE.with(0, "two") }, [{}], "admit"],
+  [
+    "a new container that advertises its name",
+    named("3f4e8a1b9c0d"),
+    [named("77aa01c2e5f9")],
+    "admit",
+  ],
+  [
+    "a new pod that advertises its name",
+    named("shop-5d8f7c9b64-x2kqp"),
+    [named("shop-5d8f7c9b64-m7zrt")],
+    "admit",
+  ],
+  ["a renamed snapshot of a machine", named("staging"), [named("shop")], "other-place"],
   ["a copied folder", COPIED, [{}], "other-place"],
   [
     "a snapshot in another namespace",

@@ -12,6 +12,9 @@ const SIGNS = ["host name", "data path", "copy of the files", "advertised host",
 /** One sign also changes in normal operation, as the host name does with each new container. */
 const CHANGED_SIGNS_MIN = 2;
 
+/** The host names that Docker and a Deployment of Kubernetes make up for each new container. */
+const GENERATED_HOST = /^(?:[\da-f]{12}|.+-[4-9bcdf]{6,10}-[a-z\d]{5})$/;
+
 /** One value for each sign, in their order. An unknown value is empty. */
 export type Place = readonly string[];
 
@@ -36,6 +39,15 @@ function hostsOf(addresses: readonly { readonly host: string }[]): string {
 
 /** The signs that show another place. The list is empty if too few have changed. */
 export function signsOfOtherPlace(before: Place, now: Place): string[] {
-  const changed = SIGNS.filter((_, at) => Boolean(before[at] && now[at]) && before[at] !== now[at]);
+  const [from, to] = [withoutGeneratedHost(before), withoutGeneratedHost(now)];
+  const changed = SIGNS.filter((_, at) => Boolean(from[at] && to[at]) && from[at] !== to[at]);
   return changed.length >= CHANGED_SIGNS_MIN ? changed : [];
+}
+
+/** A container that advertises its generated name would otherwise look like a clone whenever it is re-created. */
+function withoutGeneratedHost([host = "", ...others]: Place): Place {
+  return [
+    host,
+    ...others.map((sign) => (GENERATED_HOST.test(host) ? sign.replaceAll(host, "*") : sign)),
+  ];
 }
