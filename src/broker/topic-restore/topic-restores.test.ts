@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { keyOf } from "../../backup/points/bucket-scene.fixture.ts";
 import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
-import { settingRecord, topicRecords } from "../../backup/points/saved-topics.fixture.ts";
+import {
+  savePoint,
+  settingRecord,
+  topicRecords,
+} from "../../backup/points/saved-topics.fixture.ts";
 import { RESTORE_SETTING } from "../../metadata/restore-order.ts";
 import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -48,6 +52,17 @@ test("a plan goes by confirmed metadata, and only a new restore holds its point"
     await restores.plan(CHOICE, false, signal);
     await restores.plan({ ...CHOICE, target: "copy" }, false, signal);
     assert.deepEqual(await scene.holdNames(), ["topic-restore-copy"]);
+  }));
+
+test("a restore is planned again if its point expires just before the hold", () =>
+  RestoreScene.run(async (scene, { policy }, signal) => {
+    const { restores } = arrange(scene);
+    scene.setMetadata([]);
+    // The broker checks its claim between the plan and the hold.
+    policy.checkWritable = async () => void savePoint(scene.bucket, 2, {});
+    assert.equal((await restores.plan(CHOICE, true, signal)).point, "1.1");
+    assert.equal((await restores.plan(CHOICE, false, signal)).point, "1.2");
+    assert.deepEqual(await scene.holdNames(), ["topic-restore-orders"]);
   }));
 
 test("only confirmed metadata shows that a topic is deleted or is being restored", () =>

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { describeRestored } from "../../../src/client/admin/restored-topics.ts";
 import { withApplication } from "./application.fixture.ts";
 
 for (const isRepartitioned of [false, true]) {
@@ -51,4 +52,18 @@ test("a stream program refuses a repartition topic that was restored by itself",
       /will refuse to start/,
     );
     await assert.rejects(app.count(true), { code: "STATE_LOST", remedy: /acceptOffsets/ });
+  }));
+
+test("the start of a stream program leaves the cleanup of its restored topics suspended", () =>
+  withApplication(async (app, operator) => {
+    await app.count(true);
+    await app.undo(await operator.ok("streams delete app -y"));
+    const topics = ["app-total-changelog", "app-moved-repartition", "app-manifest"];
+    const restored = await describeRestored(app.kafka.cluster, topics);
+    assert.deepEqual(
+      restored.map(({ value }) => value?.suspended.length),
+      [2, 2, 2],
+    );
+    await app.count(true);
+    assert.deepEqual(await describeRestored(app.kafka.cluster, topics), restored);
   }));

@@ -13,6 +13,8 @@ import { describeRestored } from "../../../src/client/admin/restored-topics.ts";
 import { planRestore, startRestore } from "../../../src/client/admin/topic-restore.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import { topic } from "../../../src/client/topics/topic.ts";
+import { createMissing } from "../../../src/host/apply/create-missing.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { record, TestRegistry } from "../../../src/registry/registry.fixture.ts";
 import { untilHealth } from "../../tiering/health.fixture.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
@@ -32,7 +34,7 @@ async function appliedChanges({ cluster }: Kafka, yaml: string): Promise<string[
   return changes.filter(isOpen).map(({ name }) => name);
 }
 
-test("cleanup stays suspended through apply, ensure and a second restore, until the operator resumes it", () => {
+test("cleanup stays suspended through apply, start --apply, ensure and a second restore, until the operator resumes it", () => {
   const config = {
     "cleanup.policy": "compact,delete",
     "retention.ms": 500_000,
@@ -55,6 +57,16 @@ test("cleanup stays suspended through apply, ensure and a second restore, until 
     assert.deepEqual(await appliedChanges(kafka, otherPolicy), []);
     for (const alter of [false, true])
       assert.equal((await kafka.admin.ensure(prices, { alter })).result, "unchanged");
+    await createMissing({
+      node: tiered.node(),
+      clock: tiered.cluster.world.clock,
+      declaration: await readDeclaration("a.yaml", memoryFiles([["a.yaml", yaml]])),
+      brokers: 1,
+      logger: { ...silentLogger, warn: (line) => assert.fail(line) },
+      signal: new AbortController().signal,
+      onWait: (reason) => assert.fail(reason),
+      open: async () => ({ kafka, close: () => Promise.resolve() }),
+    });
     const { log } = tiered.leader("prices");
     assert.deepEqual(
       [log.config.retentionMs, log.config.minCompactionLagMs],
