@@ -48,6 +48,8 @@ const verification = struct("BackupVerification", {
   example: string("0+"),
   /** Partitions whose local segments the broker keeps because the bucket has lost them. */
   retainedPartitions: array("0+", "string"),
+  /** The number of objects that the timeline has lost. No point needs them. */
+  lostTimes: int32("0+", { tag: 0, taggedVersions: "0+" }),
 });
 export type VerificationReport = ValueOf<typeof verification>;
 
@@ -85,6 +87,8 @@ const bucketReport = struct("BucketReport", {
   claimGeneration: int32("0+", { tag: 8, taggedVersions: "0+" }),
   verification: nested("0+", verification, { tag: 12, taggedVersions: "0+" }),
   losses: nested("0+", losses, { tag: 40, taggedVersions: "0+" }),
+  /** The security measures of the broker, as in a recovery point. Empty if it makes no backups. */
+  protection: string("0+", { tag: 41, taggedVersions: "0+" }),
 });
 export type BucketReport = ValueOf<typeof bucketReport>;
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parentOf, writeFileAtomically } from "../../src/platform/disk.ts";
 import { STATIC } from "./machines.fixture.ts";
-import { BUCKET, Shop } from "./shop.fixture.ts";
+import { alone, BUCKET, Shop } from "./shop.fixture.ts";
 
 const MOVED = "s3://logs/moved";
 
@@ -91,4 +91,24 @@ test("a late machine joins, and so does a new disk with the former CLUSTER_ID", 
   assert.notEqual((await shop.start(2, STATIC)).clusterId, shop.clusterId);
   await shop.ok("cluster health --wait 2m");
   assert.equal(await shop.records(), "a b");
+});
+
+test("a cluster gets the bucket of a better protected one only after it is secured", async () => {
+  const secured = [
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users=User:ANONYMOUS",
+  ];
+  using shop = await Shop.open();
+  await shop.ok("backup now");
+  await shop.stop(1);
+  await shop.restore(2, alone(2));
+  await shop.startAlone(2, ...secured);
+  await shop.ok("backup now -b two:9092");
+  await shop.stop(2);
+  await shop.startAlone(1);
+  await shop.fails(`backup claim ${BUCKET} --yes`, /lack the authorizer/);
+  await shop.ok(`backup claim ${BUCKET} --reset-protection --dry-run`);
+  await shop.stop(1);
+  await shop.startAlone(1, ...secured);
+  await shop.ok(`backup claim ${BUCKET} --yes`);
 });

@@ -44,6 +44,21 @@ test("the timeline is copied, repaired from the copy, and pruned", () =>
     assert.ok(!to.keys().includes(key));
   }));
 
+for (const sign of ["id", "claim"]) {
+  test(`a repair does not take the timeline of a cluster with another ${sign}`, () =>
+    SmallBackup.run(async (to, from) => {
+      await from.addPoint();
+      if (sign === "id") await from.rewritePoints({ clusterId: "other" });
+      else await to.store.put(claimKey({ generation: 1, ownerId: ORDERS.topicId }), BYTE);
+      await from.store.put(
+        timesKey({ generation: 1, sequence: 1, timeMs: 5 }),
+        encodeObject(timesSchema, {}),
+      );
+      await repairFromCopy({ from, to });
+      assert.deepEqual(to.keys(".times"), []);
+    }));
+}
+
 test("a copy takes claims and holds but no heartbeats, and later only what is new", () =>
   SmallBackup.run(async (from, to) => {
     const { counts } = from.world.objectStore;

@@ -28,8 +28,32 @@ export async function repairFromCopy(options: CopyOptions): Promise<CopyOutcome>
       "First update the copy: swap the two places, and use --skip-damaged instead of --repair.",
     );
   const outcome = await erasingAgain(to, (written) => putBack(options, written));
-  if (options.isDryRun !== true) await putEarlierClaimsBack(options);
+  if (options.isDryRun === true) return outcome;
+  await putEarlierClaimsBack(options);
+  await putTimelineBack(options);
   return outcome;
+}
+
+/** The keys of the timeline have no ids, so a restore would mistake the offsets of another cluster for its own. */
+async function putTimelineBack({ from, to }: CopyOptions): Promise<void> {
+  const owners = new Map(
+    (await listHistory(to.store)).map(({ generation, clusterId }) => [generation, clusterId]),
+  );
+  const claims = new Set((await listClaims(to.store)).map(claimKey));
+  const shared = new Set(
+    (await listHistory(from.store)).flatMap(({ generation, clusterId }) =>
+      owners.get(generation) === clusterId ? generation : [],
+    ),
+  );
+  // Two clusters may have been given the same id, but not the same claim.
+  if (
+    claims.size > 0 &&
+    !(await listClaims(from.store)).some((claim) => claims.has(claimKey(claim)))
+  )
+    return;
+  await copyTimeline({ from: from.store, to: to.store }, "repair", ({ generation }) =>
+    shared.has(generation),
+  );
 }
 
 /** A cluster writes only its own claim again, but the next copy also looks for those before a restore. */
@@ -102,7 +126,6 @@ async function putBack(options: CopyOptions, written: Map<Item, number>): Promis
   const offered = new Set((await listHistory(from.store)).map(({ key }) => key));
   const isOffered = ({ id }: Item): boolean => !id.startsWith(POINTS_PREFIX) || offered.has(id);
   const counts = { copiedObjects: 0, copiedBytes: 0, unusedKeys: [], isPruned: false };
-  if (!isDryRun) await copyTimeline({ from: from.store, to: to.store }, "repair");
   const holds = Map.groupBy(
     isDryRun ? [] : await listHolds(from.store),
     ({ pointKey }) => pointKey,

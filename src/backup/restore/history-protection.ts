@@ -6,6 +6,13 @@ import type { RecoveryPoint } from "../format/schemas.ts";
 import { listHistory } from "../history/history.ts";
 import { readImage, type BucketReader } from "../topic-restore/saved-point.ts";
 
+/** Stands for a broker of which nothing is known. */
+const UNPROTECTED: Protection = {
+  authorizer: false,
+  brokerListeners: [{ name: "(unknown)", tls: false, authentication: false }],
+  controllerListeners: [],
+};
+
 interface History {
   /** The point from which the cluster continues, and its metadata. */
   readonly point: RecoveryPoint;
@@ -40,14 +47,27 @@ export async function historyProtection(
   return needed;
 }
 
-/** The measures that kept points have, but that the cluster lacked at its own last point. */
-export async function lackedProtection(reader: BucketReader, clusterId: string): Promise<string[]> {
+/**
+ * The measures that kept points have, but that a broker of the cluster lacks.
+ * @param reported the protection of each broker. For an empty string the cluster's last point counts.
+ */
+export async function lackedProtection(
+  reader: BucketReader,
+  clusterId: string,
+  reported: readonly string[],
+): Promise<string[]> {
   const points = await listHistory(reader.store);
-  const point = points.find((kept) => kept.clusterId === clusterId);
-  const image = point && (await unlessLost(readImage(reader, point)));
-  if (point === undefined || image === undefined) return [];
-  return lostProtection(
-    await historyProtection(reader, { point, image, points }),
-    savedProtection({ point, image }),
-  );
+  const own = points.find((kept) => kept.clusterId === clusterId);
+  const point = own ?? points[0];
+  if (point === undefined) return [];
+  const image = (await unlessLost(readImage(reader, point))) ?? MetadataImage.empty;
+  const needed = await historyProtection(reader, { point, image, points });
+  const lacked = reported.flatMap((protection) => {
+    if (protection === "" && own === undefined) return lostProtection(needed, UNPROTECTED);
+    return lostProtection(
+      needed,
+      savedProtection({ image, point: protection === "" ? point : { protection } }),
+    );
+  });
+  return [...new Set(lacked)];
 }

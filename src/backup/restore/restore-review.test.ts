@@ -125,7 +125,14 @@ test("earlier protection counts, unless the same cluster has given it up", () =>
       [2, OPEN, ["the authorizer"]],
     ] as const) {
       savePoint(scene, 2, { generation, protection, clusterId: "own", keeps: [1] });
-      assert.deepEqual(await lackedProtection(context, "own"), lacked);
+      assert.deepEqual(await lackedProtection(context, "own", [""]), lacked);
+    }
+    for (const clusterId of ["own", "without points"]) {
+      assert.deepEqual(await lackedProtection(context, clusterId, [SECURED]), []);
+      for (const weakest of [OPEN, ""])
+        assert.deepEqual(await lackedProtection(context, clusterId, [SECURED, weakest]), [
+          "the authorizer",
+        ]);
     }
   }));
 

@@ -7,6 +7,8 @@ import { encodeObject, readObject, unlessLost } from "../format/framing.ts";
 import { parseTimesKey, TIMES_PREFIX, type TimesName } from "../format/keys.ts";
 import { timesSchema, type Times } from "../format/schemas.ts";
 
+/** With the default interval, this is more than a month. */
+export const OBJECTS_MAX = 20_000;
 const TRANSFERS_MAX = 16;
 
 /** Oldest first. */
@@ -17,6 +19,13 @@ export async function listTimeline(
   const keys: string[] = [];
   for await (const key of listKeys(store, TIMES_PREFIX, call)) keys.push(key);
   return keys.sort().flatMap((key) => parseTimesKey(key) ?? []);
+}
+
+/** The keys of the objects whose previous point has none. Only their content tells a loss from an idle cluster. */
+export function afterGaps(names: readonly TimesName[]): string[] {
+  return names.flatMap(({ key, sequence }, index) =>
+    names[index - 1]?.sequence === sequence - 1 ? [] : key,
+  );
 }
 
 export function readTimes(store: ObjectStore, key: string): Promise<Times | undefined> {
@@ -42,10 +51,11 @@ export async function verifyTimeline(store: ObjectStore): Promise<string[]> {
 export async function copyTimeline(
   { from, to }: Readonly<Record<"from" | "to", ObjectStore>>,
   mode: "add" | "prune" | "repair",
+  isWanted: (name: TimesName) => boolean = () => true,
 ): Promise<void> {
   const unused = new Set((await listTimeline(to)).map(({ key }) => key));
   for (const key of mode === "repair" ? await verifyTimeline(to) : []) unused.delete(key);
-  await forEachObject(await listTimeline(from), async (key) => {
+  await forEachObject((await listTimeline(from)).filter(isWanted), async (key) => {
     const times = unused.delete(key) ? undefined : await readTimes(from, key);
     if (times !== undefined) await to.put(key, encodeObject(timesSchema, times));
   });

@@ -8,10 +8,8 @@ import { remainingMs } from "../history/retention.ts";
 import { DAY_MS } from "../history/thinning.ts";
 import { inSlices } from "../slices.ts";
 import { digestSettings } from "./cut-metadata.ts";
-import { listTimeline } from "./timeline-objects.ts";
+import { afterGaps, listTimeline, OBJECTS_MAX, readTimes } from "./timeline-objects.ts";
 
-/** With the default interval, this is more than a month. */
-const OBJECTS_MAX = 20_000;
 const POINTS_PER_REMOVAL = 24;
 
 export type ReportedTimes = Pick<Times, "partitions" | "clockErrorMs">;
@@ -49,6 +47,21 @@ export class TimelineWriter {
       signal,
     });
     this.#last = { key, state, point };
+  }
+
+  /** Removes the references to lost objects, so that these are no longer reported. */
+  async acceptLosses(signal: AbortSignal): Promise<void> {
+    const { store, policy } = this.#context;
+    const names = await listTimeline(store, { signal });
+    const listed = new Set(names.map(({ key }) => key));
+    this.#last = undefined;
+    for (const key of afterGaps(names)) {
+      const times = await readTimes(store, key);
+      if (times === undefined || times.previousKey === "" || listed.has(times.previousKey))
+        continue;
+      await policy.checkWritable();
+      await store.put(key, encodeObject(timesSchema, { ...times, previousKey: "" }), { signal });
+    }
   }
 
   async removeIfDue(newest: RecoveryPoint, signal: AbortSignal): Promise<void> {

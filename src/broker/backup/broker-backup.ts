@@ -1,4 +1,5 @@
 import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
+import { protectionInMetadata } from "../../metadata/protection.ts";
 import { KnownPoint } from "../../backup/points/known-point.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../core/errors.ts";
@@ -62,6 +63,8 @@ export interface BackupFigures {
   /** The number of stale partitions in the newest point. */
   readonly stalePartitions: number | undefined;
   readonly restore: RestoreReport;
+  /** The security measures of this broker, as JSON. */
+  readonly protection?: string;
   readonly verification: VerificationFigures | undefined;
   /** Bytes that this broker has copied since it started. */
   readonly copiedBytes: number;
@@ -178,6 +181,9 @@ export class BrokerBackup {
       completePointTimeMs: this.#maker.completeTimeMs,
       stalePartitions: point?.stale.length,
       restore: { ...this.restores.report(point), noted: reportNotedTopics(this.#context) },
+      protection: JSON.stringify(
+        this.#context.protection?.() ?? protectionInMetadata(this.#context.metadata.image),
+      ),
       verification: this.#selfCheck.figures(),
       copiedBytes: this.steps.copies.copiedBytes,
       errors: this.#group.errors,

@@ -68,6 +68,8 @@ export class Erasure {
     pushAll(warnings, warnOfLiveCopies(context.metadata.image, topics));
     if (request.isDryRun) return { points: planned.map(({ listed }) => listed), warnings };
 
+    if (request.action === BackupAction.FORGET_DAMAGED)
+      await this.#maker.timeline.acceptLosses(signal);
     // First make a point without any deleted records, which replaces the forgotten points.
     const current = await this.#maker.makeComplete({ signal });
     const avoidedPacks = await packsWithDeleted(context, current, signal);

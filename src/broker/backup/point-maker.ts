@@ -253,7 +253,8 @@ export class PointMaker {
       `${store.url} went back to a state before an erasure, so it may have erased records again`,
       {
         code: "BACKUP_DAMAGED",
-        remedy: 'Repeat your "moldau backup forget" commands.',
+        remedy:
+          'Run "moldau backup forget --damaged", and then repeat your other "moldau backup forget" commands.',
       },
     );
   }

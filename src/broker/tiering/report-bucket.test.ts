@@ -13,6 +13,7 @@ test("a broker without tiered partitions or a backup reports neutral values", ()
     hasBucket: true,
     isReadOnly: false,
     claimGeneration: 0,
+    protection: "",
     losses: { isEmptied: false, unreadable: [] },
     failures: [],
     loadingPartitions: 0,
@@ -31,6 +32,7 @@ test("a broker without tiered partitions or a backup reports neutral values", ()
       damagedPoints: [],
       example: "",
       retainedPartitions: [],
+      lostTimes: 0,
     },
     restore: { isSupported: false, noted: [], running: [], refills: [], pointsBeforeLoss: [] },
   });

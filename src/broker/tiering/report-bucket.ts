@@ -15,6 +15,7 @@ const NOT_VERIFIED: VerificationReport = {
   damagedPoints: [],
   example: "",
   retainedPartitions: [],
+  lostTimes: 0,
 };
 
 /** The backup metrics that go into a report. */
@@ -24,6 +25,7 @@ export interface BackupState extends Pick<TaskFigures, "failure"> {
   readonly completePointTimeMs: number | undefined;
   readonly stalePartitions: number | undefined;
   readonly verification?: VerificationReport | undefined;
+  readonly protection?: string;
   readonly restore: BucketReport["restore"];
 }
 
@@ -57,6 +59,7 @@ export function reportBucket(state: BucketState): BucketReport {
     completePointAgeMs: pointMs === undefined ? -1 : Math.max(0, Math.round(nowMs - pointMs)),
     stalePartitions: backup?.stalePartitions ?? 0,
     verification: backup?.verification ?? NOT_VERIFIED,
+    protection: backup?.protection ?? "",
     losses: state.losses ?? { isEmptied: false, unreadable: [] },
     restore: backup?.restore ?? {
       isSupported: false,

@@ -15,6 +15,7 @@ export const backupClaim = command({
   ],
   options: {
     new: flag({ about: "accept a bucket without the cluster's tiered records and backup" }),
+    "reset-protection": flag({ about: "accept brokers with less protection than the backup had" }),
     ...changeOptions,
     ...outputOptions,
     ...connectionOptions,

@@ -5,6 +5,7 @@ import { pointKey } from "../../../src/backup/format/keys.ts";
 import { pointSchema } from "../../../src/backup/format/schemas.ts";
 import { ZERO_UUID } from "../../../src/core/uuid.ts";
 import { untilHealth } from "../../tiering/health.fixture.ts";
+import { BUCKET } from "../../tiering/tiered-cluster.fixture.ts";
 import { withOperator } from "../topic-restore/operator.fixture.ts";
 import {
   arrange,
@@ -57,4 +58,43 @@ test("without backups, health names lost segments until their records are delete
     await untilHealth(tiered, "bucket", /^failed: .*record delete orders:0 --before 10/);
     await operator.ok("record delete orders:0 --before 10 --yes");
     await untilHealth(tiered, "bucket", /^ok/);
+  }));
+
+test("health warns of a gap in the timeline, also after a restart, until it is repaired", () =>
+  withOperator({}, async (operator, tiered, backup) => {
+    for (const value of ["a", "b", "c"]) {
+      await backup.write(value);
+      await backup.next(2);
+    }
+    await operator.ok(COPY);
+    await backup.store.delete(backup.keys(".times").sort()[0]!);
+    await untilHealth(tiered, "backup", /lost 1 object in moldau.times/);
+    await tiered.stop();
+    await tiered.start();
+    await untilHealth(tiered, "backup", /lost 1 object in moldau.times/);
+    await operator.ok(REPAIR);
+    await assertHealthy(operator, tiered);
+  }));
+
+test("after a repair from a copy that is older than an erasure, the broker asks to repeat the erasure", () =>
+  withOperator({}, async (operator, tiered, backup) => {
+    const hasRecord = (): boolean =>
+      [...tiered.bucket.objects].some(
+        ([url, { bytes }]) => url.startsWith(BUCKET) && Buffer.from(bytes).includes("personal"),
+      );
+    const forget = "backup forget --topic orders --yes";
+    await backup.write("personal");
+    await backup.next();
+    await operator.ok(COPY);
+    await tiered.deleteTopic();
+    await operator.ok(forget);
+    await tiered.stop();
+    lose(tiered);
+    await operator.ok(REPAIR);
+    assert.ok(hasRecord());
+    await tiered.start();
+    await tiered.logged("warnings", /went back to a state before an erasure/);
+    await operator.ok("backup forget --damaged --yes");
+    await operator.ok(forget);
+    assert.ok(!hasRecord());
   }));

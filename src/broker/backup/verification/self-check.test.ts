@@ -64,6 +64,7 @@ test("local segments stay until the first round has found the backup whole", () 
       damagedPoints: [],
       example: "",
       retainedPartitions: [],
+      lostTimes: 0,
       repairedObjects: 0,
     });
     assert.deepEqual([retainedFrom(), lines], [Infinity, []]);

@@ -4,6 +4,7 @@ import type { PartitionId } from "../../../backup/format/schemas.ts";
 import { readHistory } from "../../../backup/history/history.ts";
 import type { KnownPoint } from "../../../backup/points/known-point.ts";
 import { inSlices } from "../../../backup/slices.ts";
+import { TimelineWatch } from "../../../backup/timeline/timeline-watch.ts";
 import { addMarks, removeMarks } from "../../../backup/verification/damage-marks.ts";
 import { isListed } from "../../../backup/verification/item-listing.ts";
 import type { Item } from "../../../backup/verification/item.ts";
@@ -59,10 +60,13 @@ export class SelfCheck {
   #hasNotedVersions = false;
   readonly #known: KnownPoint | undefined;
   readonly #turns: RepairTurns;
+  readonly #timeline: TimelineWatch;
   #history: HistoryState = { newest: undefined, lostKeys: [], isBroken: false };
   /** Lost points that are reported until a verification of all points has covered them. */
   #unverifiedKeys: readonly string[] = [];
   #isFullRoundDue = false;
+  /** A timeline with losses is checked again after each point. */
+  #isTimelineDue = false;
   /** How many of the next points start a round, because local retention has missed a segment. */
   #watchedPoints = 0;
 
@@ -72,6 +76,7 @@ export class SelfCheck {
     this.#tiering = tiering;
     this.#store = countReads(context.store);
     this.#scope = new RoutineScope(context.random);
+    this.#timeline = new TimelineWatch(context.store);
     this.#turns = new RepairTurns(context);
     tiering.retainLocally((replica) => this.#lost.retainedFrom(replica));
     tiering.onLostSegment = () => (this.#watchedPoints = POINTS_AFTER_LOSS);
@@ -86,6 +91,7 @@ export class SelfCheck {
       return false;
     }
     const isWatched = this.#watchedPoints > 0 && state.newest?.key !== before.newest?.key;
+    this.#isTimelineDue ||= state.newest?.key !== before.newest?.key;
     if (isWatched) this.#watchedPoints--;
     const mayBeAccepted =
       this.#damaged.length > 0 && state.newest?.point.erasures !== before.newest?.point.erasures;
@@ -122,6 +128,7 @@ export class SelfCheck {
       retainedPartitions: candidates
         .filter((replica) => this.#lost.retainedFrom(replica) < Infinity)
         .map(({ log }) => log.name),
+      lostTimes: this.#timeline.lostObjects,
       repairedObjects: this.#repairedObjects,
     };
   }
@@ -129,6 +136,10 @@ export class SelfCheck {
   /** Looks for one of the missing packs and segments, so that a repair does not wait for the next round. */
   async seesRepair(signal: AbortSignal): Promise<boolean> {
     const { store, clock, random } = this.#context;
+    if (this.#timeline.lostObjects > 0 && this.#isTimelineDue) {
+      this.#isTimelineDue = false;
+      await this.#timeline.check({ signal });
+    }
     if (this.#unlisted.length === 0) return false;
     return isListed({ store, clock, signal }, this.#unlisted[random.below(this.#unlisted.length)]!);
   }
@@ -173,6 +184,7 @@ export class SelfCheck {
       const history = await this.#verify(signal, { wantsSegments: this.#isOwn });
       if (history.damaged.length > 0) await this.#investigate(history, signal);
     }
+    await this.#timeline.check({ signal });
     this.#verifiedAtMs = clock.monotonicMs();
     return pauseMs;
   }

@@ -1,6 +1,7 @@
 import { formatBinding } from "../../../backup/claim/binding.ts";
 import { lackedProtection } from "../../../backup/restore/history-protection.ts";
 import { planReclaim } from "../../../backup/restore/reclaim.ts";
+import { restoreRefused } from "../../../backup/restore/refusal.ts";
 import { takeBucket } from "../../../backup/restore/takeover.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../../../broker/metadata/internal-topics.ts";
 import { Admin } from "../../../client/admin/admin.ts";
@@ -12,6 +13,7 @@ import { MoldauError } from "../../../core/errors.ts";
 import { largest } from "../../../core/lists.ts";
 import type { Clock } from "../../../platform/clock.ts";
 import { sleep } from "../../../platform/waiting.ts";
+import type { BucketReport } from "../../../protocol/bucket-report.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { backupClaim } from "../../specs/backup-claim.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -38,7 +40,8 @@ export function run(
   const store = openBucket(platform, config, true);
   return withCluster(terminal, options, async (cluster) => {
     const admin = new Admin(cluster);
-    const knownGeneration = await readKnownGeneration(cluster);
+    const writers = await readWriters(cluster);
+    const knownGeneration = largest(writers.map(({ claimGeneration }) => claimGeneration));
     const { clusterId } = await admin.describeCluster();
     const { topicId } = await admin.describeTopic(REMOTE_LOG_METADATA_TOPIC);
     assert(clusterId !== null && topicId !== null, "a broker with a bucket must report ids");
@@ -51,10 +54,12 @@ export function run(
       isNewBucket: options.new,
       onWait: (waitMs) => printWait(terminal, waitMs),
     });
-    const lacked = await lackedProtection({ store, clock: platform.clock }, clusterId);
-    if (lacked.length > 0)
-      terminal.stderr.write(
-        `warning: clients of this cluster will be able to restore the topics of a better protected one. At its last recovery point it lacked ${lacked.join(", ")}. Secure it first.\n`,
+    const reported = writers.map(({ protection }) => protection);
+    const lacked = await lackedProtection({ store, clock: platform.clock }, clusterId, reported);
+    if (lacked.length > 0 && !options["reset-protection"])
+      throw restoreRefused(
+        `clients of this cluster could restore better protected topics from ${store.url}, because its brokers lack ${lacked.join(", ")}`,
+        "Restart the brokers with these security settings, or accept that with --reset-protection.",
       );
     const binding = { [BINDING_SETTING]: formatBinding(claim) };
     // A claim without its binding would leave the bucket to no cluster.
@@ -76,7 +81,7 @@ export function run(
   }).finally(() => store.close());
 }
 
-async function readKnownGeneration(cluster: Cluster): Promise<number> {
+async function readWriters(cluster: Cluster): Promise<BucketReport[]> {
   const { nodes } = await clusterFacts(cluster);
   const writers = nodes.flatMap(({ bucket }) => (bucket?.isReadOnly === false ? [bucket] : []));
   if (writers.length === 0)
@@ -84,7 +89,7 @@ async function readKnownGeneration(cluster: Cluster): Promise<number> {
       "no broker reports a bucket that it may change",
       "start the brokers with --tier and without rsm.config.read.only, and log in as an administrator",
     );
-  return largest(writers.map(({ claimGeneration }) => claimGeneration));
+  return writers;
 }
 
 /** A broker whose `--tier` names another place goes on refusing, and the operator must hear of that. */

@@ -123,12 +123,19 @@ function damagedBackup(reports: readonly Report[]): HealthProblem[] {
   const retained = reports.flatMap(({ id, verification }) =>
     verification.retainedPartitions.map((name) => `${name} on broker ${id}`),
   );
+  const lostTimes = largest(reports.map(({ verification }) => verification.lostTimes));
   return [
     ...failIf(worst.damagedObjects > 0, {
       title: "The backup is damaged",
       why: `${worst.damagedPoints.length > 0 ? countText(worst.damagedPoints.length, "recovery point") : "Some recovery points"} cannot be restored in full because of ${countText(worst.damagedObjects, "object")}: ${worst.example}.`,
       remedy:
         "Stop the rule or program that deletes objects. Brokers upload again what they still have. For the rest, run `moldau backup copy COPY BUCKET --repair`. To accept the loss of what no copy has, run `moldau backup forget --damaged`.",
+    }),
+    ...warnIf(lostTimes > 0, {
+      title: "The timeline of the backup has gaps",
+      why: `The bucket has lost ${countText(lostTimes, "object")} in moldau/times/, so a restore with --at may return an earlier state. Its plan says so.`,
+      remedy:
+        "Stop the rule or program that deletes objects, and run `moldau backup copy COPY BUCKET --repair`. Without a copy, this warning ends when the points before the gaps expire.",
     }),
     ...warnIf(retained.length > 0, {
       title: "Disks have the last copies of tiered records",
