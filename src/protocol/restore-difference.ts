@@ -4,7 +4,7 @@ import { int32, int64, string, struct, type ValueOf } from "./schema.ts";
 /** The kinds and their meanings. A client also shows kinds that it does not know. */
 export const DIFFERENCE_KINDS = {
   "records-missing": "Records of the requested time do not return, or may not.",
-  "records-extra": "Records from after the requested time return, or may.",
+  "records-extra": "Records that were written later or were already removed return, or may.",
   "time-inexact": "The result is the state at some moment between two times.",
   "transaction-aborted": "A transaction that was open is aborted.",
   "transaction-partial": "A transaction may return only in part.",
