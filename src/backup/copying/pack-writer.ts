@@ -56,7 +56,13 @@ export class PackWriter {
       this.#uploads.push(upload);
       this.#open = undefined;
     }
-    while (this.#uploads.length > uploadsLeft) await this.#uploads.shift();
+    try {
+      while (this.#uploads.length > uploadsLeft) await this.#uploads.shift();
+    } catch (error) {
+      // The next attempt reuses only the packs that were stored before this one ended.
+      await Promise.allSettled(this.#uploads);
+      throw error;
+    }
   }
 
   async #upload(key: string, bytes: Buffer): Promise<void> {
