@@ -176,6 +176,15 @@ export function uncertainPartition(
   { topic: subject, partition }: PartitionGrowth,
 ): RestoreDifference {
   const [fromMs, toMs] = [interval.fromMs, interval.after.timeMs];
-  const message = `Partitions of ${subject} were created between ${formatTime(fromMs)} and ${formatTime(toMs)}. They are left out, because they had no records yet.`;
+  const message = `Partitions of ${subject} were created between ${formatTime(fromMs)} and ${formatTime(toMs)}. They are left out, because they had no records at the restored moment.`;
   return differenceOf("setting-changed", { subject, partition, message, fromMs, toMs });
+}
+
+export function uncertainTopic(
+  { interval }: CutFacts,
+  { topic: subject, partition }: PartitionGrowth,
+): RestoreDifference {
+  const [fromMs, toMs] = [interval.fromMs, interval.after.timeMs];
+  const message = `${subject} was replaced by another topic of that name between ${formatTime(fromMs)} and ${formatTime(toMs)}. The former topic returns. For the new one, choose the second of these times.`;
+  return differenceOf("time-inexact", { subject, partition, message, fromMs, toMs });
 }

@@ -11,6 +11,7 @@ import {
   partitionDifferences,
   uncertainPartition,
   uncertainSetting,
+  uncertainTopic,
   type CutFacts,
 } from "./cut-differences.ts";
 import { COORDINATOR_TOPICS, endAt, highestEnd, lastSafeInstant } from "./cut-instant.ts";
@@ -22,6 +23,7 @@ import {
   type PartitionGrowth,
   type PointPair,
 } from "./known-interval.ts";
+import { withoutReplacedTopics } from "./replaced-topics.ts";
 
 export interface CutRequest {
   readonly earlier: RecoveryPoint;
@@ -53,7 +55,7 @@ export async function cutAtTime(
   const earlier = await SavedPoint.read(reader, request.earlier);
   const later = await SavedPoint.read(reader, request.later);
   const pair = { earlier, later };
-  const interval = await readInterval(
+  const known = await readInterval(
     reader,
     pair,
     wantedMs,
@@ -61,14 +63,16 @@ export async function cutAtTime(
   );
   const isRestored = ({ topic, topicId }: { topic: string; topicId: Uuid }): boolean =>
     only === undefined || only === topic || only === topicId || COORDINATOR_TOPICS.has(topic);
-  if (interval.partitions.some((each) => isRestored(each) && hasDiverged(pair, each)))
+  if (known.partitions.some((each) => isRestored(each) && hasDiverged(pair, each)))
     return undefined;
+  const current = withoutReplacedTopics(known, later.image, wantedMs);
   // A deleted topic has no later records, and groups must not be ahead of it.
-  const hasDeleted = interval.partitions.some(
+  const hasDeleted = current.partitions.some(
     (each) => each.after === undefined && isRestored(each),
   );
   const staysAtPoint =
-    hasDeleted || mayLackMarkers(interval.partitions.filter(isRestored), wantedMs);
+    hasDeleted || mayLackMarkers(current.partitions.filter(isRestored), wantedMs);
+  const interval = staysAtPoint ? known : current;
   const cutMs = staysAtPoint ? interval.fromMs : lastSafeInstant(interval, wantedMs);
   const facts = { interval, wantedMs, cutMs, earlier: named(earlier), later: named(later) };
   const counts = countPartitions(pair, facts);
@@ -94,7 +98,9 @@ export async function cutAtTime(
     const range = { startOffset: Math.min(before?.logStartOffset ?? 0, nextOffset), nextOffset };
     if (partition >= (counts.get(topicId) ?? 0)) {
       if (!isRestored(growth)) continue;
-      if (!COORDINATOR_TOPICS.has(topic)) differences.push(uncertainPartition(facts, growth));
+      const isNameTaken = (image.topic(topic)?.id ?? topicId) !== topicId;
+      const describe = isNameTaken ? uncertainTopic : uncertainPartition;
+      if (!COORDINATOR_TOPICS.has(topic)) differences.push(describe(facts, growth));
       pushAll(differences, partitionDifferences(facts, growth, { endOffset }));
     } else if (isRestored(growth)) {
       const { saved, missing } = await cutPartition(reader, sources, range);

@@ -218,3 +218,33 @@ test("a time after a deletion has the topics of that time, even if the next poin
     const { image } = await planRestore(backup.store, { atMs: deletedMs });
     assert.equal(image.topic("orders"), undefined);
   }));
+
+for (const how of ["restored", "created"]) {
+  test(`a time right after a topic was ${how} in the place of another one has the new topic`, () =>
+    withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+      await backup.write("good");
+      await backup.next();
+      const goodMs = await moment(tiered);
+      await backup.write("bad");
+      await backup.next(2);
+      const formerMs = await moment(tiered);
+      if (how === "restored")
+        await operator.ok(`topic restore orders --at s@${goodMs} --replace --yes`);
+      else {
+        await using kafka = await operator.connect();
+        await kafka.admin.deleteTopic("orders");
+        await tiered.createTopic("orders", UNTIERED);
+        await backup.write("good");
+      }
+      await backup.write("new");
+      const atMs = await moment(tiered);
+      await backup.write("later");
+      await backup.next(2);
+      assert.deepEqual(await restoreAt(operator, atMs), ["good", "new"]);
+      if (how === "created")
+        assert.deepEqual(await restoreAt(operator, formerMs, /The former topic returns/), [
+          "good",
+          "bad",
+        ]);
+    }));
+}
