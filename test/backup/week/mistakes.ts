@@ -2,7 +2,7 @@
 import { checkApplication } from "./application-checks.ts";
 import type { Wish } from "./comparisons.ts";
 import { SCHEMAS } from "./registry.ts";
-import { goUnnoticed, noteTime, roughly, work } from "./routine.ts";
+import { goUnnoticed, noteTime, roughly, THINNING_PERIODS, work } from "./routine.ts";
 import type { Scene } from "./scene.ts";
 import { adviceIn, differencesIn } from "./shell.ts";
 import { CONSUMER_GROUP, PRICES, PROGRAM, SHARE_GROUP, TOPICS } from "./shop.ts";
@@ -15,6 +15,7 @@ const HOST = "script";
 const DELETABLE = TOPICS.filter((topic) => topic !== PRICES);
 /** Segments roll, and retention and compaction run, within this time. */
 const CLEANUP_MS = 2500;
+const COMPACTION_PERIODS = 8;
 
 interface Undo {
   readonly command: string;
@@ -79,6 +80,23 @@ export async function writeBadRecords(scene: Scene): Promise<void> {
   const wish = await noteTime(scene);
   await work(scene);
   await goBack(scene, scene.random.pick(TOPICS), wish);
+}
+
+/** The operator asks for a time shortly after an earlier restore, when the name has belonged to two topics. */
+export async function restoreTwice(scene: Scene): Promise<void> {
+  const { site, shell, application, writer, random } = scene;
+  const topic = random.pick(TOPICS);
+  await application.stop();
+  // Each compaction keeps a point, which would hide that the points after the first restore are dropped.
+  await site.passPeriods(COMPACTION_PERIODS);
+  const { command } = await destroy(scene, `topic delete ${topic}`);
+  await shell.ok(`${command} --yes`);
+  await writer.sendByGateway(topic, {});
+  await site.passPeriods(random.between(1, 3));
+  const time = await site.spanFrom(site.nowMs);
+  await site.passPeriods(THINNING_PERIODS);
+  const at = new Date(time.toMs).toISOString();
+  await undo(scene, { topic, command: `topic restore ${topic} --at ${at}` }, roughly(scene, time));
 }
 
 export async function resetGroup(scene: Scene): Promise<void> {

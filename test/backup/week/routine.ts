@@ -8,7 +8,8 @@ import { report } from "./violation.ts";
 
 const SHIFT_MS_MAX = 3000;
 /** After 24 periods the backup begins to drop points. */
-const UNNOTICED_PERIODS = [0, 2, 30, 30];
+export const THINNING_PERIODS = 30;
+const UNNOTICED_PERIODS = [0, 2, THINNING_PERIODS, THINNING_PERIODS];
 
 /** A time that the operator can pass to `--at`. */
 export interface NotedTime extends Wish {

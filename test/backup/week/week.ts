@@ -32,6 +32,7 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
   "deleted changelog": mistakes.deleteChangelog,
   "lost objects": loseObjects,
   "lost cluster": loseCluster,
+  "second restore": mistakes.restoreTwice,
 };
 
 /** With the first period, points are made while the application works. The second is the default. */
