@@ -7,8 +7,11 @@ import { decodeOptional, encodeOptional, type RowCodec } from "./row-codec.ts";
 
 /** A record that advances time by more than this may come from a wrong clock. */
 export const STEP_MS_MAX = 60_000;
-/** The topic, partition and offset of a record before a repartition that the program has not declared. */
+/** The topic, partition, offset and timestamp of a record before a repartition that the program has not declared. */
 export const SOURCE_HEADER = "moldau.streams.source";
+/** The bytes of the key and the value in the source, if that repartition has changed them. */
+export const SOURCE_KEY_HEADER = "moldau.streams.source-key";
+export const SOURCE_VALUE_HEADER = "moldau.streams.source-value";
 
 /** The topic record from which an item derives. */
 export interface Origin {
@@ -103,11 +106,21 @@ export class Item {
   }
 }
 
-function sourceOf(origin: Origin | undefined): Omit<Origin, "headers"> | undefined {
+/** Whether a record was read from a repartition that the program has not declared. */
+export function isMoved(origin: Origin | undefined): boolean {
+  return sourceOf(origin) !== origin;
+}
+
+export function sourceOf(origin: Origin | undefined): Omit<Origin, "headers"> | undefined {
   const text = origin?.topic.endsWith("-repartition") && origin.headers.text(SOURCE_HEADER);
   if (typeof text !== "string") return origin;
-  const [topic = "", partition, offset] = text.split(" ");
-  return { topic, partition: Number(partition), offset: Number(offset) };
+  const [topic = "", partition, offset, timestamp] = text.split(" ");
+  return {
+    topic,
+    partition: Number(partition),
+    offset: Number(offset),
+    timestamp: timestamp === undefined ? origin?.timestamp : Number(timestamp),
+  };
 }
 
 function formatId(origin: Origin | undefined, path: string): string {

@@ -12,7 +12,7 @@ import {
 } from "./cell/collection-rows.ts";
 import { StoredList, StoredMap } from "./cell/collections.ts";
 import { EmittedValues } from "./cell/emitted-values.ts";
-import { encodeItem, isUnstorable, Item, type KeyedItem } from "./item.ts";
+import { encodeItem, isMoved, isUnstorable, Item, type KeyedItem } from "./item.ts";
 import type { Job, Place } from "./operator.ts";
 import { plainCodec, type RowCodec } from "./row-codec.ts";
 import { writtenTimeOf } from "./sort-time.ts";
@@ -94,7 +94,7 @@ export class Process extends TimedOperator {
       const stored = encodeItem(
         item,
         this.#shared.input,
-        waitsOnlyForTimers && this.task.writesDeadLetters,
+        this.task.writesDeadLetters && (waitsOnlyForTimers || isMoved(item.origin)),
       );
       this.store.put(key, slot, stored, item.time, recordDue(time));
     } catch (thrown) {

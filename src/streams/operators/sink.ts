@@ -10,7 +10,13 @@ import type { Output } from "../task/contract.ts";
 import { toMilliseconds } from "../topology/event-time.ts";
 import { TIME_MS_MAX } from "../topology/windows.ts";
 import { sync } from "./callback.ts";
-import { isMissing, SOURCE_HEADER, type Item } from "./item.ts";
+import {
+  isMissing,
+  SOURCE_HEADER,
+  SOURCE_KEY_HEADER,
+  SOURCE_VALUE_HEADER,
+  type Item,
+} from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import { SENDER_TIME_HEADER, SORT_TIME_HEADER, WRITTEN_TIME_HEADER } from "./sort-time.ts";
@@ -18,9 +24,11 @@ import type { Callback } from "./stateless.ts";
 
 const NO_HEADERS: readonly NewHeader[] = [];
 /** Headers that name the schemas of the source's bytes. A consumer would misread the new bytes with them. */
-const SCHEMA_HEADERS = new Set(["__key_schema_id", "__value_schema_id"]);
-const OWN_HEADERS = new Set([
+export const SCHEMA_HEADERS = new Set(["__key_schema_id", "__value_schema_id"]);
+export const OWN_HEADERS = new Set([
   SOURCE_HEADER,
+  SOURCE_KEY_HEADER,
+  SOURCE_VALUE_HEADER,
   SORT_TIME_HEADER,
   SENDER_TIME_HEADER,
   WRITTEN_TIME_HEADER,

@@ -32,14 +32,17 @@ export class Sorter extends TimedOperator {
   readonly outputs: readonly SortedStream[];
   readonly #sides: readonly SortedSide[];
   readonly #isStrict: boolean;
+  /** The gates that have already put all its records in order. */
+  readonly #gates: readonly Sorter[] | undefined;
   /** For each side, the largest time that has waited since the store was last empty. */
   readonly #newest: number[];
   #sequence: number;
   #savedSequence: number;
 
-  constructor(place: Place, { store, sides, isStrict }: SorterPlan) {
+  constructor(place: Place, { store, sides, isStrict }: SorterPlan, gates?: readonly Sorter[]) {
     super(place, { graceMs: 0, slotBytes: 1, store });
     this.#sides = sides;
+    this.#gates = gates;
     this.#isStrict = isStrict;
     const saved = this.store.get("", PROGRESS_SLOT)?.value.split(",").map(Number) ?? [];
     this.#sequence = this.#savedSequence = saved[0] ?? 0;
@@ -71,8 +74,14 @@ export class Sorter extends TimedOperator {
    * The time up to which all records have arrived. A record exactly at the limit may still come, and could be
    * the change of a table.
    */
-  get #completeUpTo(): number {
+  protected get completeUpTo(): number {
     let complete = Math.max(this.bounds.limit - 1, this.bounds.drained);
+    if (this.#gates !== undefined) {
+      let passed = Infinity;
+      for (const gate of this.#gates)
+        passed = Math.min(passed, gate.completeUpTo, gate.oldestWaiting);
+      complete = Math.max(complete, passed);
+    }
     for (let side = 0; side < this.#sides.length; side++) {
       if (this.#sides[side]!.isAwaited)
         complete = Math.min(complete, this.place.inputs[side]!.bounds.limit - 1);
@@ -84,13 +93,13 @@ export class Sorter extends TimedOperator {
     const output = this.outputs[side]!;
     if (this.#sides[side]!.kind === "versioned") return;
     const time = Math.max(sortTimeOf(item), this.#timeOfPredecessor(item, side));
-    if (time <= this.#completeUpTo && time < this.oldestWaiting) return output.release(item);
+    if (time <= this.completeUpTo && time < this.oldestWaiting) return output.release(item);
     try {
       this.#buffer(item, side, time);
     } catch (thrown) {
       if (!isUnstorable(thrown)) throw thrown;
       const reason = `it continues without waiting for earlier records: ${thrown.message}. ${thrown.remedy}`;
-      this.task.drop("late", this.outputs[0]!.step ?? this, item, reason);
+      this.countUnsorted(item, reason);
       output.release(item);
     }
   }
@@ -99,7 +108,7 @@ export class Sorter extends TimedOperator {
     // The remaining responses to a change must not see a later change.
     const { step } = this.outputs[0]!;
     if (step instanceof Subscriptions && step.firstDue() !== undefined) return undefined;
-    return this.store.firstDue(Math.min(recordDue(this.#completeUpTo), Number.MAX_SAFE_INTEGER));
+    return this.store.firstDue(Math.min(recordDue(this.completeUpTo), Number.MAX_SAFE_INTEGER));
   }
 
   override saveTime(): void {
@@ -112,6 +121,10 @@ export class Sorter extends TimedOperator {
   firstChange(key: ByteString, side: number): Item | undefined {
     const row = this.#changeAt(key, side, "first");
     return row && decodeItem(row, null, this.#sides[side]!.codec);
+  }
+
+  protected countUnsorted(item: Item, reason: string): void {
+    this.task.drop("late", this.outputs[0]!.step ?? this, item, reason);
   }
 
   /** The sorter has no stream time. */

@@ -4,7 +4,8 @@ import { RegistryKeys } from "../keys/registry-keys.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { refusal, resetRemedy } from "../manifest/refusal.ts";
 import type { ByteString } from "../state/byte-string.ts";
-import { moveName } from "../topology/moved-sources.ts";
+import { needsGate } from "../topology/joint-effects.ts";
+import { isTableSource, moveName } from "../topology/moved-sources.ts";
 import type { KeyGroup, Plan, SourceMove, WatchedSource } from "../topology/plan.ts";
 import { mayDifferInEncoding } from "./key-encodings.ts";
 import { deviates, type Partitioner } from "./partitioner-sample.ts";
@@ -50,6 +51,7 @@ export function storedMoves(plan: Plan, manifest: SourceFacts["previous"]): Sour
         topic,
         isCanonical,
         partitions: found.partitions,
+        hasAllBranches: found.format["allBranches"] === true,
         hash: found.format["hash"] === "crc32" ? "crc32" : "murmur2",
       };
     });
@@ -93,10 +95,13 @@ function decideGroup(
     // A producer may spread the keys of a single stream on purpose, for an aggregation in two stages.
     const mayBeSpread =
       group.topics.length === 1 &&
-      (allUse(undefined) || (allUse("unknown") && !isTable(plan, direct[0]!)));
+      (allUse(undefined) || (allUse("unknown") && !isTableSource(plan, direct[0]!)));
     if (partitions === 1 || doProducersAgree || mayBeSpread) return UNCHANGED;
   }
-  const staying = fitting.filter((topic) => partitionsOf(topic) === partitions);
+  const placed = fitting.filter((topic) => partitionsOf(topic) === partitions);
+  // A source waits for its moved partner, and has a gate only if it moves too.
+  const hasNewMove = placed.length < direct.length && !isPlacedByProducers;
+  const staying = placed.filter((topic) => !hasNewMove || !needsGate(plan, topic));
   if (
     mustRecode ||
     (mayRecode && staying.length < direct.length) ||
@@ -114,12 +119,6 @@ function decideGroup(
     ),
     watched: partitions === 1 ? [] : staying.map((topic) => ({ topic, hash })),
   };
-}
-
-function isTable({ stages }: Plan, source: string): boolean {
-  return stages.some(({ inputs }) =>
-    inputs.some((input) => input.topic === source && input.isTable),
-  );
 }
 
 /** The topics of a key group. */

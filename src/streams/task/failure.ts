@@ -5,8 +5,16 @@ import { AssertionError } from "../../core/assert.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import { UnusableSchema } from "../../schemas/schema-problem.ts";
 import { UsageError } from "../operators/callback.ts";
-import { isMissing, type Item } from "../operators/item.ts";
+import {
+  isMissing,
+  isMoved,
+  SOURCE_KEY_HEADER,
+  SOURCE_VALUE_HEADER,
+  sourceOf,
+  type Item,
+} from "../operators/item.ts";
 import { encodePlainData } from "../operators/plain-data.ts";
+import { OWN_HEADERS } from "../operators/sink.ts";
 import { bytesOf } from "../state/byte-string.ts";
 import { StateError } from "../state/state-error.ts";
 import type { Output } from "./contract.ts";
@@ -85,7 +93,7 @@ export function createDeadLetter(
     topic: item.topic,
     partition: item.partition,
     offset: item.offset,
-    timestamp: record?.timestamp ?? item.time,
+    timestamp: sourceOf(record)?.timestamp ?? item.time,
     step,
     part: decoding?.part,
     stored: record === undefined ? true : undefined,
@@ -96,7 +104,16 @@ export function createDeadLetter(
   );
   const key = item.rawKey === null ? null : bytesOf(item.rawKey);
   const value = record === undefined ? readableBytes(item.value) : (record.valueBytes ?? null);
-  return { topic, key, value, timestamp, headers: [...item.headers, ...added] };
+  const { headers } = item;
+  if (!isMoved(item.origin))
+    return { topic, key, value, timestamp, headers: [...headers, ...added] };
+  return {
+    topic,
+    key: headers.get(SOURCE_KEY_HEADER) ?? key,
+    value: (record && headers.get(SOURCE_VALUE_HEADER)) ?? value,
+    timestamp,
+    headers: [...[...headers].filter((header) => !OWN_HEADERS.has(header.key)), ...added],
+  };
 }
 
 /** Strips a dead letter that is too large for its topic. Its headers still say where the record is. */

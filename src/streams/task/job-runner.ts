@@ -2,7 +2,7 @@ import { codecAt } from "../../client/topics/codec.ts";
 import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import { TaskKeys } from "../keys/task-keys.ts";
-import type { Item } from "../operators/item.ts";
+import { sourceOf, type Item } from "../operators/item.ts";
 import { MapAsync } from "../operators/map-async.ts";
 import type { Job, Operator, TaskContext } from "../operators/operator.ts";
 import { encodePlainData } from "../operators/plain-data.ts";
@@ -269,7 +269,12 @@ export class JobRunner implements TaskContext {
 
   drop(kind: DroppedRecord["kind"], operator: Operator, item: Item, reason: string): void {
     operator.counters[kind]++;
-    this.#options.host.dropped?.({ kind, step: operator.place.id, reason, source: item.origin });
+    this.#options.host.dropped?.({
+      kind,
+      step: operator.place.id,
+      reason,
+      source: sourceOf(item.origin),
+    });
   }
 
   wake(): void {

@@ -2,6 +2,7 @@ import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { assert } from "../../core/assert.ts";
 import { reviewStoredKeys } from "../keys/stored-keys.ts";
 import { Subscriptions } from "../operators/foreign-key-join.ts";
+import { Gate } from "../operators/gate.ts";
 import { Item } from "../operators/item.ts";
 import { Lookup } from "../operators/lookup.ts";
 import { MapAsync } from "../operators/map-async.ts";
@@ -86,9 +87,12 @@ export class TaskProcessor implements Processor {
     this.#sources = all.filter((operator) => operator instanceof Source);
     if (options.plan.globals.includes(options.stage))
       this.tableTimes = all.find((operator) => operator instanceof StoredTable);
-    this.#timePath = created.flatMap(([step, { sorting, operator }]) =>
-      needsTime(step) ? [...sorting, operator] : sorting,
-    );
+    // A gate comes last, because its records follow the due rows of all steps, as those of a topic do.
+    this.#timePath = created
+      .flatMap(([step, { sorting, operator }]) =>
+        needsTime(step) ? [...sorting, operator] : sorting,
+      )
+      .sort((a, b) => Number(a instanceof Gate) - Number(b instanceof Gate));
     this.#asyncSteps = all.filter((operator) => operator instanceof MapAsync);
     this.#processSteps = all.filter((operator) => operator instanceof Process);
     this.#changeWatchers = all.filter(

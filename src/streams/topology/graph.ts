@@ -53,6 +53,8 @@ export interface NewStep {
   readonly variant?: StepVariant;
   /** How the values of each input are stored while they wait in a sorter. */
   readonly inputCodecs?: readonly RowCodec[];
+  /** Present if the step is the `Gate` of a moved source. */
+  readonly gate?: "stream" | "table";
   /** The option of a lookup. */
   readonly inOrder?: boolean | undefined;
   readonly create: (place: Place) => Operator;
@@ -79,14 +81,18 @@ export class Graph {
   readonly name: string;
   readonly steps: Step[] = [];
   readonly #names = new Set<string>();
+  /** The numbers below this belong to the steps of another graph, which are copied. */
+  readonly #reserved: number;
   #isSealed = false;
 
-  constructor(name: string) {
+  constructor(name: string, reserved = 0) {
     checkName(name, "program");
     this.name = name;
+    this.#reserved = reserved;
   }
 
-  add(given: NewStep): Step {
+  /** `number` is part of the id of a step without a name. */
+  add(given: NewStep, number = this.#reserved + this.steps.length): Step {
     if (this.#isSealed) {
       throw invalidTopology(
         `the program "${this.name}" has been started`,
@@ -99,7 +105,7 @@ export class Graph {
         "Connect two programs with a topic.",
       );
     }
-    const id = "name" in given ? this.#claim(given) : `${given.kind}:${this.steps.length}`;
+    const id = "name" in given ? this.#claim(given) : `${given.kind}:${number}`;
     const traits = traitsOf(given.kind, given.variant);
     const step = { ...given, id, traits, feedsTime: false, order: UNPLANNED };
     if (traits.usesTime)

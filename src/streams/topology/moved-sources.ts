@@ -1,39 +1,69 @@
 /** Adds the repartitions that a program needs because of the way in which its sources are partitioned. */
-import { MovedReceiver, MovedSender, movedCodecOf } from "../operators/moved-source.ts";
+import { MovedReceiver, MovedSender, movedCodecOf, SourceKey } from "../operators/moved-source.ts";
+import { Operator } from "../operators/operator.ts";
+import { rowCodecOfSource } from "../operators/row-codec.ts";
 import { WithTombstones } from "../operators/source.ts";
 import { Filter } from "../operators/stateless.ts";
 import { compile, isKeyed } from "./compile.ts";
 import { Graph, upstreamOf, type Step } from "./graph.ts";
+import { continuesAfterFailure, needsGate } from "./joint-effects.ts";
 import type { Plan, SourceMove } from "./plan.ts";
 
 export function moveName({ topic, isCanonical }: Omit<SourceMove, "partitions">): string {
   return `${topic}.moved${isCanonical ? "-canonical" : ""}`;
 }
 
-/** Compiles the declared plan again. Branches without state or lookups still read their source directly. */
+export function isTableSource({ stages }: Plan, source: string): boolean {
+  return stages.some(({ inputs }) =>
+    inputs.some((input) => input.topic === source && input.isTable),
+  );
+}
+
+/**
+ * Compiles the declared plan again, and keeps the ids of its steps. Branches without state or lookups still read
+ * their source directly, unless a failure in another branch must be able to undo them.
+ */
 export function withMoves(declared: Plan, moves: readonly SourceMove[]): Plan {
   if (moves.length === 0) return declared;
-  const graph = new Graph(declared.name);
+  const graph = new Graph(declared.name, declared.steps.length);
   const keyed = upstreamOf(declared.steps.filter(isKeyed));
   const copies = new Map<Step, Step>();
-  const moved = new Map<Step, (reader: Step) => Step>();
-  for (const step of declared.steps) {
+  const moved = new Map<Step, ReadonlyMap<Step, Step>>();
+  for (const [number, step] of declared.steps.entries()) {
     const { inputs, remote, sides } = step;
-    const copyOf = (input: Step): Step =>
-      (keyed.includes(step) ? moved.get(input)?.(step) : undefined) ?? copies.get(input)!;
-    const copy = graph.add({
-      ...step,
-      inputs: inputs.map(copyOf),
-      ...(remote && { remote: copyOf(remote) }),
-      ...(sides && { sides: { left: copyOf(sides.left), right: copyOf(sides.right) } }),
-    });
+    const copyOf = (input: Step): Step => moved.get(input)?.get(step) ?? copies.get(input)!;
+    const copy = graph.add(
+      {
+        ...step,
+        inputs: inputs.map(copyOf),
+        ...(remote && { remote: copyOf(remote) }),
+        ...(sides && { sides: { left: copyOf(sides.left), right: copyOf(sides.right) } }),
+      },
+      number,
+    );
     copies.set(step, copy);
     const move = moves.find(({ topic }) => topic === step.topic);
     if (move === undefined || !keyed.includes(step)) continue;
-    const readers = keyed.filter((other) => other.inputs.includes(step));
-    moved.set(step, addMove(graph, copy, move, readers));
+    const all = declared.steps.filter((other) => other.inputs.includes(step));
+    const stateful = all.filter((reader) => keyed.includes(reader));
+    const { hasAllBranches = continuesAfterFailure(declared) && stateful.length < all.length } =
+      move;
+    const readers = hasAllBranches ? all : stateful;
+    const inputOf = addMove(graph, copy, { ...move, hasAllBranches, declared }, readers);
+    const replace = (reader: Step): Step =>
+      stateful.includes(reader) ? inputOf(reader) : addSourceKey(graph, inputOf(reader));
+    moved.set(step, new Map(readers.map((reader) => [reader, replace(reader)])));
   }
   return compile(graph, declared.options, { declared, moves });
+}
+
+function addSourceKey(graph: Graph, input: Step): Step {
+  return graph.add({
+    kind: "map",
+    inputs: [input],
+    key: input.key,
+    create: (place) => new SourceKey(place),
+  });
 }
 
 function takesTombstones({ kind }: Step): boolean {
@@ -44,7 +74,7 @@ function takesTombstones({ kind }: Step): boolean {
 function addMove(
   graph: Graph,
   source: Step,
-  move: SourceMove,
+  { declared, ...move }: SourceMove & { readonly declared: Plan },
   readers: readonly Step[],
 ): (reader: Step) => Step {
   const { key } = source;
@@ -69,7 +99,7 @@ function addMove(
     partitions: move.partitions,
     create: (place) => new MovedSender(place, { ...route, topic: place.topic! }, move.isCanonical),
   });
-  const all = graph.add({
+  const receiver = graph.add({
     kind: "receive",
     inputs: [],
     remote: sender,
@@ -79,9 +109,22 @@ function addMove(
       value: route.codec.name,
       moves: move.topic,
       ...(move.hash === "crc32" && { hash: move.hash }),
+      ...(move.hasAllBranches === true && { allBranches: true }),
     },
     create: (place) => new MovedReceiver(place, value),
   });
+  const all = needsGate(declared, move.topic)
+    ? graph.add({
+        kind: "merge",
+        name,
+        suffix: "-gate",
+        inputs: [receiver],
+        key,
+        gate: isTableSource(declared, move.topic) ? "table" : "stream",
+        inputCodecs: [rowCodecOfSource(value)],
+        create: (place) => new Operator(place),
+      })
+    : receiver;
   if (!hasTombstones || readers.every(takesTombstones)) return () => all;
   const values = graph.add({
     kind: "filter",

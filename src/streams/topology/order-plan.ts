@@ -25,11 +25,14 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
   for (const step of steps) {
     if (
       step.inputCodecs &&
+      step.gate === undefined &&
       needsOrder.has(step) &&
       (waitsForResults(step) || lacksOrder(step, unordered))
     )
       sorted.push(step);
     else if (emitsUnordered(step, unordered)) unordered.add(step);
+    // Later steps keep their sorters, because records may wait there from before the gate was added.
+    if (step.gate !== undefined) sorted.push(step);
   }
   const feeding = stepsFeeding(sorted);
   const waiting = steps.filter((step) =>

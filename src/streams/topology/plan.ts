@@ -89,6 +89,8 @@ export interface SourceMove {
   readonly isCanonical: boolean;
   /** The hash that has placed the existing rows. Default: murmur2. */
   readonly hash?: KeyHash;
+  /** Whether the branches without state pass it too. A new move decides that by `onError`. */
+  readonly hasAllBranches?: boolean;
 }
 
 /** A source that is read directly, on the condition that one hash places all its keys. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { temporaryFolder } from "../../../src/streams/state/state.fixture.ts";
+import { runGateSample } from "./gate-sample.fixture.ts";
 import { click, KEYS, MARK_SAMPLES, orders, prices, program } from "./mark-sample.fixture.ts";
 import { MOVE_SAMPLES, runMoveSample } from "./move-sample.fixture.ts";
 import { openBroker, START_MS, unpack } from "./sample-files.fixture.ts";
@@ -33,4 +34,13 @@ test("a program continues with the move by CRC-32, the times and the mark of a l
     "the second order must replace the imported timer",
   );
   assert.equal(running.status().steps.find(({ kind }) => kind === "lookup")?.figures.late, 1);
+});
+
+test("the records that wait at a gate in format-2 reach all branches or none, with their own keys", async (t) => {
+  const folder = temporaryFolder(t);
+  unpack(join(MOVE_SAMPLES, "format-2"), folder, /./);
+  assert.deepEqual(await runGateSample(folder, 1), [
+    'out {"z":1,"a":2} 1',
+    'dead {"z":1,"a":2} -1',
+  ]);
 });
