@@ -29,6 +29,8 @@ export interface TaskView {
   readonly streamTime?: number | undefined;
   /** The partition for which the stream time waits. */
   readonly heldBackBy?: TopicPartition | undefined;
+  /** The partition of a global table that must be read before the next record. */
+  readonly awaitedGlobal?: TopicPartition | undefined;
   /** Whether a store of an active task has rows that wait for their time. */
   readonly hasDueRows?: (store: string) => boolean;
 }
@@ -47,7 +49,7 @@ export interface InstanceView {
   tasksOf(stage: string): number;
   /** The partition count of a source or repartition topic, by its name in the plan. */
   partitionsOf(planned: string): number;
-  /** A source of the table whose keys are not partitioned by murmur2, so that the task of a key is unknown. */
+  /** A source of the table whose keys may not be partitioned by murmur2, so that the task of a key is unknown. */
   misplacedSourceOf(table: Pick<QueryPlan, "stage" | "inputs">): Promise<string | undefined>;
   /** The real name of a topic of the plan. A renamed repartition keeps its topic. */
   topicOf(planned: string): string;

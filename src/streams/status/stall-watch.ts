@@ -21,6 +21,7 @@ interface Progress {
   readonly time: Steady | undefined;
   readonly restore: Steady | undefined;
   readonly unreadTopic: string | undefined;
+  readonly awaitedGlobal?: TaskView["awaitedGlobal"];
   readonly waitingStep: string | undefined;
 }
 
@@ -56,8 +57,10 @@ export class StallWatch {
     };
     // The record that last advanced the time is committed a little later, and must not count.
     const getsRecords = this.#nowMs - progress.offsets.sinceMs < this.#limitMs / 2;
+    const table = progress.awaitedGlobal;
     return (
       stall("restore", progress.restore) ??
+      (table && stall("global", progress.work, `${table.topic}-${table.partition}`)) ??
       stall("input", progress.work, progress.unreadTopic) ??
       stall(getsRecords ? "time" : "quiet", progress.time, progress.waitingStep)
     );
@@ -86,6 +89,7 @@ export class StallWatch {
       time: waits ? steady(before?.time, task.streamTime) : undefined,
       restore: undefined,
       unreadTopic: unread?.topic,
+      awaitedGlobal: task.awaitedGlobal,
       waitingStep,
     };
   }

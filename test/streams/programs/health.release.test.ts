@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { topic } from "../../../src/client/index.ts";
 import type { GroupDetail } from "../../../src/console/shared/group-api.ts";
 import type { ProgramRow } from "../../../src/console/shared/streams-api.ts";
 import { commandsOf } from "../../cli/pairs/commands.fixture.ts";
@@ -105,4 +106,23 @@ test("the first scrape lists a program whose state is slow to read", async () =>
   const metrics = await (await features.console()).text("/metrics");
   assert.ok(clock.monotonicMs() - beganMs < 2_000, "the scrape must stay far from its time limit");
   assert.match(metrics, /program="slow",state="unknown"} 1/);
+});
+
+test("a program that waits for a global table names the table's partition", async () => {
+  await using features = await Features.start();
+  const { cluster, kafka } = features;
+  const rates = topic("rates", { key: "string", value: "string", partitions: 1 });
+  await kafka.admin.ensure(rates);
+  await kafka.admin.ensure(clicks);
+  const app = streams("app");
+  app.stream(clicks).lookup(app.globalTable(rates), { by: String }).count("n");
+  await using _running = await app.start(kafka);
+  const transaction = await block(cluster, rates.name);
+  await kafka.producer().send(clicks, { key: "k", value: 1 });
+  await cluster.broker.clock.advance(80_000);
+  const { health } = await kafka.admin.describeStreamProgram("app");
+  assert.match(`${health.reason} ${health.remedy}`, /global table rates-0.* transaction/);
+  await transaction.commit();
+  await cluster.broker.clock.advance(7_000);
+  assert.equal((await kafka.admin.describeStreamProgram("app")).health.state, "running");
 });

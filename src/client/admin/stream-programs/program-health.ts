@@ -134,6 +134,14 @@ function describeStall(
       remedy: "Check that its changelogs have leaders, and read the log of its instance.",
     };
   }
+  if (cause === "global") {
+    return {
+      state: "stalled",
+      reason: `Task ${stage}:${partition} has committed no record for ${duration}, because the global table ${subject} holds it back.`,
+      remedy:
+        "Commit or abort the open transaction in that partition. If it has none, check that it has a leader.",
+    };
+  }
   if (cause === "input") {
     return {
       state: "stalled",

@@ -66,6 +66,7 @@ export interface StreamStall {
   /**
    * `restore`: its changelogs are not read. `input`: it has input, but commits none. `time`: records arrive, but
    * results wait for a stream time that does not advance. `quiet`: results wait, and no records arrive.
+   * `global`: its input waits for the partition of a global table that `subject` names.
    */
   readonly cause: string;
   readonly forMs: number;

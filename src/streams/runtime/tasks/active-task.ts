@@ -117,6 +117,10 @@ export class ActiveTask {
     this.#busyAtMs = context.cluster.platform.clock.monotonicMs();
   }
 
+  get awaitedGlobal(): RecordOrder["awaitedGlobal"] {
+    return this.#order.awaitedGlobal;
+  }
+
   get committedOffsets(): InputOffset[] {
     return this.inputs.map(({ topic, partition, start, committedOffset }) => ({
       topic,

@@ -10,6 +10,13 @@ import { isOutOfRange, fetchLag, Reader } from "../reading/reader.ts";
 import { inBackground, pause, retry } from "../retries.ts";
 import { earliestInput } from "../time/partition-clock.ts";
 import type { TaskView } from "../view.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
+
+/** The progress of a global table towards the ends of one listing. */
+export interface CatchUp {
+  isDone(): boolean;
+  unread(): TopicPartition | undefined;
+}
 
 import { CAUGHT_UP_EVERY_MS, TombstoneWatch } from "./tombstone-watch.ts";
 
@@ -79,17 +86,24 @@ export class GlobalTable {
   }
 
   /** Lists the ends. The result tells whether the table has all rows that were written before this call. */
-  async catchUp(signal: AbortSignal): Promise<() => boolean> {
+  async catchUp(signal: AbortSignal): Promise<CatchUp> {
     const { cluster } = this.#context;
     const [topic] = await cluster.metadataOf([this.source.topic], { signal });
     signal.throwIfAborted();
     this.#read(topic?.partitions.length ?? 0);
     const ends = await this.#listEnds(signal);
-    return () => this.#processor.isSettled && this.#isAt(ends);
+    return {
+      isDone: () => this.#processor.isSettled && this.#isAt(ends),
+      unread: () => this.#partitions[this.#firstBehind(ends)],
+    };
   }
 
   #isAt(ends: readonly number[]): boolean {
-    return this.#inputs.every(({ position }, partition) => position >= (ends[partition] ?? 0));
+    return this.#firstBehind(ends) < 0;
+  }
+
+  #firstBehind(ends: readonly number[]): number {
+    return this.#inputs.findIndex(({ position }, partition) => position < (ends[partition] ?? 0));
   }
 
   view(): TaskView {

@@ -90,6 +90,7 @@ export class LocalTask {
       hasDueRows: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER) !== undefined,
       restoreLag: active === undefined ? this.#follower?.lag : 0,
       streamTime: active?.processor.streamTime,
+      awaitedGlobal: active?.awaitedGlobal,
       heldBackBy: active?.time.heldBackBy,
     };
   }

@@ -1,9 +1,10 @@
+import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Processor } from "../../task/contract.ts";
 import type { RuntimeContext } from "../context.ts";
 import { highWatermarks, type OffsetOf } from "../reading/log-bounds.ts";
 import { inBackground, retry } from "../retries.ts";
 import { earliestInput, type Times } from "../time/partition-clock.ts";
-import type { GlobalTable } from "./global-table.ts";
+import type { CatchUp, GlobalTable } from "./global-table.ts";
 import type { TaskInput } from "./task-input.ts";
 
 const hasHead = ({ clock }: TaskInput): boolean => clock.head !== undefined;
@@ -19,7 +20,7 @@ export class RecordOrder {
   readonly #closed: AbortSignal;
   readonly #globals: readonly GlobalTable[];
   /** Whether each global table has reached the ends of the last listing. It is emptied when all have. */
-  #globalChecks: readonly (() => boolean)[] = [];
+  #globalChecks: readonly CatchUp[] = [];
   /** The oldest listing that timers wait for. A busy task would never reach the newest one. */
   #barrier: { readonly wallMs: number; readonly endOf: OffsetOf } | undefined;
   #isListing = false;
@@ -78,9 +79,13 @@ export class RecordOrder {
     return true;
   }
 
+  get awaitedGlobal(): TopicPartition | undefined {
+    return this.#globalChecks.flatMap((check) => check.unread() ?? [])[0];
+  }
+
   #waitsForGlobals(): boolean {
     if (this.#globalChecks.length > 0)
-      this.#globalChecks = this.#globalChecks.filter((isDone) => !isDone());
+      this.#globalChecks = this.#globalChecks.filter((check) => !check.isDone());
     return this.#globalChecks.length > 0;
   }
 
