@@ -276,10 +276,11 @@ export class Queries implements TableQueries {
       });
     }
     if (this.#failure !== undefined) throw this.#failure;
+    // This comes before any wait, because the next instance may know a larger count than the rows have.
+    const partitions = plan.isGlobal ? 1 : this.#view.partitionsOf(plan.inputs[0]!);
     const isAnywhere = (await this.#view.misplacedSourceOf(plan)) !== undefined;
     const { keys, store, indexSlot, hasCanonicalKeys } = plan;
     const bytes = await (hasCanonicalKeys ? keys.encodeCanonical(key) : keys.encode(key));
-    const partitions = plan.isGlobal ? 1 : this.#view.partitionsOf(plan.inputs[0]!);
     const likely = partitionOfKey(bytesOf(bytes), partitions);
     // A producer that encodes the key differently has also chosen another partition for it.
     const length = isAnywhere || (indexSlot !== undefined && !hasCanonicalKeys) ? partitions : 1;

@@ -38,6 +38,8 @@ export interface InstanceParts {
   readonly program: PreparedProgram | undefined;
   readonly globals: readonly GlobalSource[];
   readonly endpoint: string | undefined;
+  /** The counters of the instance that this one replaces. */
+  readonly counted?: ReturnType<InstanceView["counters"]>;
   /** Stops the queries and the status, before the instance's state is closed. */
   readonly onStopped: (cause: unknown) => Promise<unknown>;
 }
@@ -160,7 +162,7 @@ export class Instance implements InstanceView {
   }
 
   async misplacedSourceOf(table: Pick<QueryPlan, "stage" | "inputs">): Promise<string | undefined> {
-    return this.#manager?.misplacedSourceOf(table);
+    return this.#manager === undefined ? table.inputs[0] : this.#manager.misplacedSourceOf(table);
   }
 
   topicOf(planned: string): string {
@@ -202,7 +204,7 @@ export class Instance implements InstanceView {
   }
 
   counters(): ReturnType<InstanceView["counters"]> {
-    return this.#processors.counters();
+    return this.#processors.counters(this.#parts.counted);
   }
 
   #taskView(task: LocalTask): TaskView {

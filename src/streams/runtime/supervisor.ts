@@ -94,7 +94,7 @@ export class Supervisor {
         async () => (parts = await reopen(cause, signal)),
       );
       signal.throwIfAborted();
-      this.#current = this.#create(opened);
+      this.#current = this.#create({ ...opened, counted: this.#current.instance.counters() });
       this.queries.continueWith(this.#current.instance);
       return true;
     } catch (error) {

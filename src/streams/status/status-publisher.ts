@@ -34,6 +34,7 @@ export class StatusPublisher {
   constructor(view: InstanceView, commitMs: number) {
     this.#stalls = new StallWatch(view.plan, commitMs);
     this.#view = view;
+    for (const [id, { records }] of view.counters()) this.#counts.set(id, records);
     this.#clock = view.kafka.cluster.platform.clock;
     this.#countedMs = this.#clock.monotonicMs();
     this.#timer = this.#clock.setTimer(FIRST_STATUS_MS, () => this.#tick());

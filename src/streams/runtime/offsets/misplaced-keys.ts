@@ -15,6 +15,7 @@ const REFRESH_MS = 1_000;
 export class MisplacedKeys {
   readonly #context: RuntimeContext;
   readonly #topics = new Set<string>();
+  #hasResponse = false;
   #fetchedAtMs = -Infinity;
   #fetching: Promise<void> | undefined;
 
@@ -24,7 +25,7 @@ export class MisplacedKeys {
 
   /**
    * Tasks of other instances report such keys with their offsets. While the coordinator is unavailable, its
-   * last response is used.
+   * last response is used. Without one, or in an instance that is being replaced, any source may have them.
    */
   async sourceOf(
     { stage, inputs: feeding }: Pick<QueryPlan, "stage" | "inputs">,
@@ -42,7 +43,7 @@ export class MisplacedKeys {
     const local = active.filter(({ spec }) => spec.stage.name === stage);
     for (const input of local.flatMap(({ inputs }) => inputs))
       if (input.hasMisplacedKeys) this.#topics.add(input.topic);
-    const { cluster } = this.#context;
+    const { cluster, stopped } = this.#context;
     const isOld = cluster.platform.clock.monotonicMs() - this.#fetchedAtMs >= REFRESH_MS;
     if (sources.length > 0 && local.length < specs.length && isOld) {
       this.#fetching ??= waitBestEffort(cluster, REFRESH_MS, this.#fetch(layout)).then(() => {
@@ -51,7 +52,8 @@ export class MisplacedKeys {
       });
       await this.#fetching;
     }
-    return sources.find(({ topic }) => this.#topics.has(topic))?.topic;
+    const isUnknown = stopped.aborted || (local.length < specs.length && !this.#hasResponse);
+    return sources.find(({ topic }) => isUnknown || this.#topics.has(topic))?.topic;
   }
 
   async #fetch({ partitions }: Layout): Promise<void> {
@@ -61,6 +63,7 @@ export class MisplacedKeys {
       { group: plan.name, partitions },
       cluster.deadline({ signal }),
     );
+    this.#hasResponse = true;
     for (const { topic, metadata } of offsets)
       if (decodeMetadata(metadata)?.misplaced === true) this.#topics.add(topic);
   }

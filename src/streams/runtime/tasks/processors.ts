@@ -86,8 +86,9 @@ export class Processors {
     if (this.#open.delete(processor)) addCounters(this.#closedCounters, processor.counters);
   }
 
-  counters(): Map<string, StepCounters> {
+  counters(earlier: Processor["counters"] = new Map()): Map<string, StepCounters> {
     const sums = new Map(this.#closedCounters);
+    addCounters(sums, earlier);
     for (const { counters } of this.#open) addCounters(sums, counters);
     return sums;
   }
