@@ -3,6 +3,7 @@ import { resolvePositions, type LogPosition } from "../../client/admin/log-posit
 import { KafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
+import { returnDeadLetter } from "../../client/producer/copying/dead-letter-return.ts";
 import { copyOfRecord } from "../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import { BadRequest, wholeIn } from "../http/request.ts";
@@ -63,7 +64,8 @@ export async function replay(
         if (record.offset + 1 >= end) open.delete(record.partition);
         if (record.offset >= end) continue;
         const keepPartition = record.partition < partitions;
-        if (!(await writer.write(copyOfRecord(record, { keepPartition })))) return;
+        const copy = copyOfRecord(record, { keepPartition });
+        if (!(await writer.write(returnDeadLetter(copy, { topic: target, partitions })))) return;
         const nowMs = clock.monotonicMs();
         if (nowMs - progressMs < PROGRESS_EVERY_MS) continue;
         progressMs = nowMs;

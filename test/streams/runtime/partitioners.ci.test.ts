@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test } from "node:test";
-import { streams } from "../../../src/streams/index.ts";
+import { crc32 } from "node:zlib";
+import type { Kafka } from "../../../src/client/index.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { streams, type Running } from "../../../src/streams/index.ts";
+import { temporaryFolder } from "../../../src/streams/state/state.fixture.ts";
+import { commandsOf } from "../../cli/pairs/commands.fixture.ts";
+import { Features } from "../../console/pairs/features.fixture.ts";
 import { checkJoin, type JoinCase } from "./partitioners.fixture.ts";
 import { input, rowsIn, Scene } from "./scene.fixture.ts";
 
@@ -55,4 +62,64 @@ test("a row that a lookup has missed before its sources were repartitioned is co
   await scene.kafka.producer().send(rows, { key: "k", value: 1, timestamp: 1 });
   const running = await scene.start("again", app);
   await scene.until("the row is late", () => running.status().figures.late === 1);
+});
+
+/** A program whose sum fails for negative values, with a producer that partitions as librdkafka does. */
+function stock(kafka: Kafka) {
+  const app = streams("app", { onError: { deadLetter: "dead" } });
+  const counts = app.stream(input).count("counts");
+  const add = (sum: number, value: number): number => (value < 0 ? assert.fail() : sum + value);
+  app.stream(input).aggregate("sums", { start: () => 0, add });
+  const keys = Array.from({ length: 8 }, (_, at) => `k${at}`);
+  return {
+    app,
+    write: (value: number) =>
+      kafka.producer().sendAll(
+        input,
+        keys.map((key) => ({ key, value, partition: crc32(key) % 2 })),
+      ),
+    counted: async (running: Running) =>
+      (await Promise.all(keys.map((key) => running.get(counts, key)))).join(""),
+  };
+}
+
+test("a restart for a move keeps the rows of queries, the counters and the undoing of failures", async () => {
+  await using scene = await Scene.open(2);
+  const { app, write, counted } = stock(scene.kafka);
+  for (const value of [1, -1]) await write(value);
+  let duringRestart: Promise<string> | undefined;
+  const log = (message: string): void => {
+    if (message.startsWith("an instance restarts")) duringRestart = counted(running);
+  };
+  const logger = { error: log, warn: log, info: log, debug: log };
+  const running = await scene.start("first", app, {}, { logger });
+  await scene.untilRead();
+  await scene.kafka.admin.createPartitions(input.name, 3);
+  await write(-1);
+  assert.equal(await scene.until("the instance restarts", () => duringRestart), "11111111");
+  await write(1);
+  await scene.until("only the others count", async () => (await counted(running)) === "22222222");
+  assert.ok(running.status().figures.failed! >= 16, "the failures before the restart must count");
+});
+
+test("each kind of replay returns dead letters to the partitions of their records", async (t) => {
+  await using features = await Features.start();
+  const { kafka } = features;
+  await kafka.admin.createTopic({ name: input.name, partitions: 2 });
+  const { app, write } = stock(kafka);
+  const running = await app.start(kafka);
+  await write(-1);
+  await eventually(
+    features.cluster.clock,
+    "all have failed",
+    () => running.status().figures.failed === 8,
+  );
+  await running.close();
+  const { ok } = commandsOf(features);
+  const file = join(temporaryFolder(t), "dead.ndjson");
+  for (const line of ["dead in", `dead --to-file ${file}`, `--from-file ${file} in`])
+    await ok(`replay ${line} -y`);
+  const records = await Array.fromAsync(kafka.consume(input, { until: "end" }));
+  assert.equal(records.length, 24);
+  for (const { key, partition } of records) assert.equal(partition, crc32(key!) % 2);
 });

@@ -1,6 +1,7 @@
 import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
 import type { RawRecord } from "../../../client/producer/records/producer-record.ts";
 import { Producer } from "../../../client/producer/producer.ts";
+import { returnDeadLetter } from "../../../client/producer/copying/dead-letter-return.ts";
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
 import { headersToWrite } from "../../../client/topics/headers.ts";
 import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
@@ -59,7 +60,14 @@ export function fromFile(
         changes: [changeOf(target, [])],
         apply: async () => {
           const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how });
-          await importing.run(terminal, producer, runs, stop);
+          const to = {
+            topic: target,
+            partitions: cluster.knownTopic(target)?.partitions.length ?? 0,
+          };
+          const placed = selected(runs, (record) =>
+            record.partition === undefined ? returnDeadLetter(record, to) : record,
+          );
+          await importing.run(terminal, producer, placed, stop);
           return [outcomeOf(importing)];
         },
       });

@@ -2,6 +2,10 @@ import { createTopicLike } from "../../../client/admin/create-topic-like.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
 import { Producer } from "../../../client/producer/producer.ts";
+import {
+  returnDeadLetter,
+  type ReplayTarget,
+} from "../../../client/producer/copying/dead-letter-return.ts";
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
 import { copyOfRecord } from "../../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../../client/producer/copying/topic-writer.ts";
@@ -119,7 +123,7 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
     return printPlan(terminal, options, target, count);
   }
   if (options.create) await createTopicLike(cluster, { source, target });
-  await cluster.topic(target);
+  const partitions = (await cluster.topic(target)).partitions.length;
   const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
   const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how, createTopics: false });
   const { clock } = cluster.platform;
@@ -127,7 +131,9 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   return carryOut(terminal, options, {
     changes: [changeOf(target, [])],
     apply: async (): Promise<readonly Outcome[]> => {
-      const error = await copy(replay, writer).catch((thrown: unknown) => thrown);
+      const error = await copy(replay, writer, { topic: target, partitions }).catch(
+        (thrown: unknown) => thrown,
+      );
       await writer.close();
       const differences = [difference("records", null, `+${writer.written}`)];
       const failure = error ?? writer.error;
@@ -137,7 +143,7 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
 }
 
 /** Writes every record of the source until the signal. */
-async function copy(replay: Replay, writer: TopicWriter): Promise<void> {
+async function copy(replay: Replay, writer: TopicWriter, target: ReplayTarget): Promise<void> {
   const { options, properties, cluster, reading, signal } = replay;
   const how = {
     keepPartition: options["keep-partitions"],
@@ -148,7 +154,9 @@ async function copy(replay: Replay, writer: TopicWriter): Promise<void> {
     {
       async take(records) {
         for (const record of records) {
-          if (!(await writer.write(copyOfRecord(record, how)))) return;
+          const made = copyOfRecord(record, how);
+          if (!(await writer.write(how.keepPartition ? made : returnDeadLetter(made, target))))
+            return;
         }
       },
     },
