@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { json, topic } from "../../client/index.ts";
 import { streams, testStreams, tumbling, type Stream, type Table } from "../index.ts";
 
-type Numbers = Stream<unknown, number>;
+type Numbers = Stream<string | null, number>;
 
 /** Like a codec with a schema, this one needs a header. */
 const hex = {
@@ -19,7 +19,7 @@ function check(value: number): number {
 }
 
 const sum = { start: () => 0, add: (all: number, value: number) => all + check(value) };
-const FAILING: Record<string, (stream: Numbers, table: Table<unknown, number>) => unknown> = {
+const FAILING: Record<string, (stream: Numbers, table: Table<string, number>) => unknown> = {
   aggregate: (stream) => stream.aggregate("x", sum),
   window: (stream) => stream.window(tumbling({ sizeMs: 10, graceMs: 9 })).aggregate("x", sum),
   process: (stream) => stream.process("x", { onRecord: (value) => void check(value) }),
@@ -37,7 +37,7 @@ async function run(
   key: "string" | "json",
   partitions: number | Record<string, number>,
 ) {
-  const source = (name: string) => topic(name, { key: key as "json", value: hex });
+  const source = (name: string) => topic(name, { key: key as "string", value: hex });
   const app = streams("app", { onError: { deadLetter: "dead" } });
   const [stream, table] = [app.stream(source("a")), app.table(source("b"))];
   const counts = stream.count("counts");

@@ -58,10 +58,11 @@ export class StallWatch {
     // The record that last advanced the time is committed a little later, and must not count.
     const getsRecords = this.#nowMs - progress.offsets.sinceMs < this.#limitMs / 2;
     const table = progress.awaitedGlobal;
+    const input = stall("input", progress.work, progress.unreadTopic);
+    if (input && table) return { ...input, globalTable: `${table.topic}-${table.partition}` };
     return (
       stall("restore", progress.restore) ??
-      (table && stall("global", progress.work, `${table.topic}-${table.partition}`)) ??
-      stall("input", progress.work, progress.unreadTopic) ??
+      input ??
       stall(getsRecords ? "time" : "quiet", progress.time, progress.waitingStep)
     );
   }

@@ -23,13 +23,8 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
   const unordered = new Set<Step>();
   const sorted: Step[] = [];
   for (const step of steps) {
-    if (
-      step.inputCodecs &&
-      step.gate === undefined &&
-      needsOrder.has(step) &&
-      (waitsForResults(step) || lacksOrder(step, unordered))
-    )
-      sorted.push(step);
+    const maySort = step.inputCodecs && step.gate === undefined && needsOrder.has(step);
+    if (maySort && (waitsForResults(step) || lacksOrder(step, unordered))) sorted.push(step);
     else if (emitsUnordered(step, unordered)) unordered.add(step);
     // Later steps keep their sorters, because records may wait there from before the gate was added.
     if (step.gate !== undefined) sorted.push(step);

@@ -119,7 +119,8 @@ test("each kind of replay returns dead letters to the partitions of their record
   const file = join(temporaryFolder(t), "dead.ndjson");
   for (const line of ["dead in", `dead --to-file ${file}`, `--from-file ${file} in`])
     await ok(`replay ${line} -y`);
-  const records = await Array.fromAsync(kafka.consume(input, { until: "end" }));
+  const records = [];
+  for await (const record of kafka.consume(input, { until: "end" })) records.push(record);
   assert.equal(records.length, 24);
   for (const { key, partition } of records) assert.equal(partition, crc32(key!) % 2);
 });

@@ -124,7 +124,7 @@ function findStall(tasks: readonly StreamTask[], cause: string): StreamHealth | 
 
 function describeStall(
   { stage, partition, streamTime, heldBackBy }: StreamTask,
-  { cause, forMs, subject = stage }: StreamStall,
+  { cause, forMs, subject = stage, globalTable }: StreamStall,
 ): StreamHealth {
   const duration = `${Math.floor(forMs / 60_000)} min`;
   if (cause === "restore") {
@@ -134,10 +134,10 @@ function describeStall(
       remedy: "Check that its changelogs have leaders, and read the log of its instance.",
     };
   }
-  if (cause === "global") {
+  if (globalTable !== undefined) {
     return {
       state: "stalled",
-      reason: `Task ${stage}:${partition} has committed no record for ${duration}, because the global table ${subject} holds it back.`,
+      reason: `Task ${stage}:${partition} has committed no record for ${duration}, because the global table ${globalTable} holds it back.`,
       remedy:
         "Commit or abort the open transaction in that partition. If it has none, check that it has a leader.",
     };

@@ -17,7 +17,12 @@ const task = declareData({
   streamTime: count(0),
   heldBackBy: declareData({ topic: text().required(), partition: count(0).required() }),
   rebuildLag: count(0),
-  stall: declareData({ cause: text().required(), forMs: count(0).required(), subject: text() }),
+  stall: declareData({
+    cause: text().required(),
+    forMs: count(0).required(),
+    subject: text(),
+    globalTable: text(),
+  }),
 });
 const failure = declareData({
   atMs: count(0).required(),

@@ -66,12 +66,13 @@ export interface StreamStall {
   /**
    * `restore`: its changelogs are not read. `input`: it has input, but commits none. `time`: records arrive, but
    * results wait for a stream time that does not advance. `quiet`: results wait, and no records arrive.
-   * `global`: its input waits for the partition of a global table that `subject` names.
    */
   readonly cause: string;
   readonly forMs: number;
   /** The input topic or the step that waits, if it is known. */
   readonly subject?: string | undefined;
+  /** The partition of a global table for which the input waits, such as `rates-0`. */
+  readonly globalTable?: string | undefined;
 }
 
 /** The one state that the console, the command line and the metrics show for a program. */
