@@ -10,7 +10,14 @@ import { notedTopicIds, removalRecords, sealOf, sealRecord } from "./topic-notes
 export const RESTORE_SETTING = "moldau.restore";
 
 const ORDER =
-  /^(moldau\/points\/[\w-]{1,64}\.point) ([\w-]{22}) (\d{1,9}) (\d{1,15}) (true|false)$/;
+  /^(moldau\/points\/[\w-]{1,64}\.point) ([\w-]{22}) (\d{1,9}) (\d{1,15}) (true|false)((?: \d{1,9}:\d{1,16}-\d{1,16})*)$/;
+
+/** Offsets that a restore leaves out. */
+export interface RestoreGap {
+  readonly partition: number;
+  readonly startOffset: number;
+  readonly nextOffset: number;
+}
 
 export interface RestoreOrder {
   readonly pointKey: string;
@@ -20,15 +27,27 @@ export interface RestoreOrder {
   readonly leaderEpoch: number;
   readonly sizeBytes: number;
   readonly withGroups: boolean;
+  /** They ascend within each partition. */
+  readonly gaps?: readonly RestoreGap[];
 }
 
 export function formatRestoreOrder(order: RestoreOrder): string {
   const { pointKey, sourceId, leaderEpoch, sizeBytes, withGroups } = order;
-  return [pointKey, sourceId, leaderEpoch, sizeBytes, withGroups].join(" ");
+  return [pointKey, sourceId, leaderEpoch, sizeBytes, withGroups].join(" ") + formatGaps(order);
+}
+
+export function formatGaps({ gaps = [] }: RestoreOrder): string {
+  return gaps.map((gap) => ` ${gap.partition}:${gap.startOffset}-${gap.nextOffset}`).join("");
+}
+
+function parseGap(text: string): RestoreGap {
+  const [partition = 0, startOffset = 0, nextOffset = 0] = text.split(/[:-]/).map(Number);
+  return { partition, startOffset, nextOffset };
 }
 
 export function parseRestoreOrder(text: string | undefined): RestoreOrder | undefined {
-  const [, pointKey, sourceId, leaderEpoch, sizeBytes, withGroups] = ORDER.exec(text ?? "") ?? [];
+  const [, pointKey, sourceId, leaderEpoch, sizeBytes, withGroups, gaps = ""] =
+    ORDER.exec(text ?? "") ?? [];
   if (pointKey === undefined || sourceId === undefined) return undefined;
   return {
     pointKey,
@@ -36,6 +55,7 @@ export function parseRestoreOrder(text: string | undefined): RestoreOrder | unde
     leaderEpoch: Number(leaderEpoch),
     sizeBytes: Number(sizeBytes),
     withGroups: withGroups === "true",
+    ...(gaps !== "" && { gaps: gaps.trim().split(" ").map(parseGap) }),
   };
 }
 

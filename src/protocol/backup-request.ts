@@ -53,7 +53,7 @@ export const backupRequest = struct("BackupRequest", {
   holdMs: int64("0+"),
   /** Forgets all points before this time. */
   beforeMs: int64("0+"),
-  /** The topics to erase from all earlier points. */
+  /** The topics to erase from all earlier points, or those whose objects `MAKE_POINT` checks. */
   topics: array("0+", "string"),
   restore: nested("0+", restoreChoice),
   group: nested("0+", groupChoice, { tag: 10, taggedVersions: "0+" }),
@@ -103,5 +103,7 @@ export const backupResponse = struct("BackupResponse", {
   deletedTopics: array("0+", deletedTopic),
   plan: nested("0+", topicRestorePlan),
   group: nested("0+", savedGroup, { tag: 10, taggedVersions: "0+" }),
+  /** The checked topics that the point cannot restore in full, or the only topics that `FORGET_DAMAGED` erases. */
+  damagedTopics: array("0+", "string", { tag: 30, taggedVersions: "0+" }),
 });
 export type BackupResponse = ValueOf<typeof backupResponse>;

@@ -26,6 +26,8 @@ export const DIFFERENCE_KINDS = {
   "topic-changed": "The restore of a cluster undoes the creation, deletion or growth of a topic.",
   "cleanup-suspended": "Retention and compaction are off until the operator allows them.",
   "replaced-records": "The present topic of that name is saved and then deleted.",
+  "replaced-damaged":
+    "The present topic cannot be saved in full, because the bucket has lost objects.",
 } as const;
 export type DifferenceKind = keyof typeof DIFFERENCE_KINDS;
 

@@ -13,8 +13,11 @@ export const restoreChoice = struct("RestoreChoice", {
   withGroups: bool("0+"),
   /** An older broker ignores this, and so refuses a target that exists. */
   replace: bool("0+", { tag: 0, taggedVersions: "0+" }),
+  /** An older broker ignores this, and so refuses a point that lacks objects. */
+  skipDamaged: bool("0+", { tag: 1, taggedVersions: "0+" }),
 });
-export type RestoreChoice = Omit<ValueOf<typeof restoreChoice>, "replace"> & {
+export type RestoreChoice = Omit<ValueOf<typeof restoreChoice>, "replace" | "skipDamaged"> & {
+  readonly skipDamaged?: boolean;
   readonly replace?: boolean;
 };
 
@@ -47,6 +50,8 @@ export const topicRestorePlan = struct("TopicRestorePlan", {
   undoPoint: string("0+", { tag: 2, taggedVersions: "0+" }),
   /** The schemas of the point that the records may use. */
   schemas: array("0+", savedSchema, { tag: 3, taggedVersions: "0+" }),
+  /** The offsets that are left out, as the restore order lists them; empty if there are none. */
+  gaps: string("0+", { tag: 4, taggedVersions: "0+" }),
 });
 export type TopicRestorePlan = ValueOf<typeof topicRestorePlan>;
 
@@ -104,5 +109,7 @@ export const restoreReport = struct("RestoreReport", {
   /** The names of the kept points after which the cluster has lost records or disks. */
   pointsBeforeLoss: array("0+", "string"),
   noted: array("0+", notedTopic, { tag: 0, taggedVersions: "0+" }),
+  /** Whether the broker understands a restore order with gaps. */
+  supportsGaps: bool("0+", { tag: 1, taggedVersions: "0+" }),
 });
 export type RestoreReport = ValueOf<typeof restoreReport>;

@@ -24,6 +24,8 @@ export interface Selection {
   readonly points: readonly ListedPoint[];
   readonly isDropped: (point: ListedPoint) => boolean;
   readonly topics: readonly string[];
+  /** Topics that only some points lose, by the keys of these points. Their restored copies stay. */
+  readonly damagedIds?: ReadonlyMap<string, ReadonlySet<Uuid>>;
 }
 
 /**
@@ -41,7 +43,8 @@ export async function findAffected(
   const affected: AffectedPoint[] = [];
   for (const listed of selection.points) {
     const isDropped = selection.isDropped(listed);
-    if (!isDropped && wanted.size === 0) continue;
+    const damagedIds = selection.damagedIds?.get(listed.key);
+    if (!isDropped && wanted.size === 0 && damagedIds === undefined) continue;
     const point = await unlessLost(readPoint(store, listed.key, call));
     if (point === undefined && listed.isLost !== true) continue;
     const records =
@@ -50,7 +53,7 @@ export async function findAffected(
     const copies = findSavedCopies(records ?? [], wanted);
     const topics = new Map(
       [...topicNames(records ?? [])].filter(
-        ([id, name]) => isDropped || wanted.has(name) || copies.has(id),
+        ([id, name]) => isDropped || wanted.has(name) || copies.has(id) || damagedIds?.has(id),
       ),
     );
     if (isDropped || topics.size > 0) affected.push({ listed, point, isDropped, topics, copies });

@@ -90,3 +90,16 @@ export function notInBackup(message: string): MoldauError {
     remedy: 'Run "moldau backup list" to see the recovery points and their holds.',
   });
 }
+
+/** The end of an error message if a time is before all complete points, and otherwise an empty string. */
+export function earliestTimeNote(
+  history: readonly Pick<
+    HistoryPoint,
+    "timeMs" | "isExpiring" | "areTransactionsWhole" | "stale"
+  >[],
+  timeMs: number,
+): string {
+  const oldest = history.findLast((point) => isComplete(point) && !point.isExpiring);
+  if (oldest === undefined || timeMs < 0 || timeMs >= oldest.timeMs) return "";
+  return `; the earliest time in the backup is ${new Date(oldest.timeMs).toISOString()}`;
+}

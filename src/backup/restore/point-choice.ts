@@ -5,7 +5,7 @@ import { unlessLost } from "../format/framing.ts";
 import { parseNumberedKey, pointName } from "../format/keys.ts";
 import { listPointKeys, readPoint } from "../format/points.ts";
 import { isComplete, type Claim, type RecoveryPoint } from "../format/schemas.ts";
-import { listHistory, pointAt, type HistoryPoint } from "../history/history.ts";
+import { earliestTimeNote, listHistory, pointAt, type HistoryPoint } from "../history/history.ts";
 import { chooseCut, isCutName } from "../timeline/cut-choice.ts";
 import { pointIsOlder } from "../timeline/cut-differences.ts";
 import type { SavedPoint } from "../topic-restore/saved-point.ts";
@@ -115,7 +115,7 @@ function noSuchPoint(
 ): Error {
   if (typeof wanted !== "string")
     return restoreRefused(
-      `${url} has no complete recovery point at or before that time`,
+      `${url} has no complete recovery point at or before that time${earliestTimeNote(points, wanted.atMs)}`,
       "Choose a later time. Without --at, --dry-run lists the points with their times.",
     );
   return restoreRefused(

@@ -1,7 +1,13 @@
 import type { MetadataImage } from "../../metadata/image.ts";
 import { sourcesOf } from "../../metadata/topic-notes.ts";
 import type { GroupChoice, SavedGroup } from "../../protocol/group-restore.ts";
-import { listHistory, notInBackup, type HistoryPoint, pointAt } from "../history/history.ts";
+import {
+  earliestTimeNote,
+  listHistory,
+  notInBackup,
+  type HistoryPoint,
+  pointAt,
+} from "../history/history.ts";
 import { cappedAt, isShareGroup, readSavedOffsets, type SavedOffset } from "./saved-offsets.ts";
 import { SavedPoint, type BucketReader } from "./saved-point.ts";
 import { isComplete } from "../format/schemas.ts";
@@ -89,7 +95,7 @@ async function findState(
   const point = isTimed ? pointAt(history, timeMs) : history.find((kept) => kept.name === name);
   if (point === undefined)
     throw notInBackup(
-      `the backup has no ${isTimed ? "complete recovery point up to that time" : `recovery point ${name}`}`,
+      `the backup has no ${isTimed ? `complete recovery point up to that time${earliestTimeNote(history, timeMs)}` : `recovery point ${name}`}`,
     );
   const warnings: string[] = [];
   if (!isComplete(point))

@@ -3,7 +3,7 @@ import type { Uuid } from "../../core/uuid.ts";
 import type { RestoreChoice } from "../../protocol/topic-restore.ts";
 import { unlessLost } from "../format/framing.ts";
 import { mayConcern, Reason } from "../history/events.ts";
-import type { HistoryPoint } from "../history/history.ts";
+import { earliestTimeNote, type HistoryPoint } from "../history/history.ts";
 
 /** The largest timestamp that a `Date` supports. */
 const LAST_DATE_MS = 8.64e15;
@@ -59,7 +59,7 @@ export async function choosePoint<Point extends ChoosablePoint>(
     }
     incomplete ??= point;
   }
-  throw notFound(choice, incomplete);
+  throw notFound(choice, incomplete, history);
 }
 
 function candidates<Point extends ChoosablePoint>(
@@ -115,15 +115,19 @@ function suggestPoint({ name }: ChoosablePoint): string {
 function notFound(
   { topic, point, timeMs }: Choice,
   incomplete: ChoosablePoint | undefined,
+  history: readonly ChoosablePoint[],
 ): MoldauError {
   const limit =
     timeMs < 0 ? "" : ` up to ${new Date(Math.min(timeMs, LAST_DATE_MS)).toISOString()}`;
   const points = point === "" ? `complete recovery point${limit}` : `recovery point ${point}`;
-  return new MoldauError(`the backup has no ${points} with the topic ${topic}`, {
-    code: "BACKUP_NOT_FOUND",
-    remedy:
-      incomplete === undefined
-        ? 'Run "moldau backup list" to see the recovery points and the deleted topics.'
-        : `${describeIncomplete(incomplete)} ${suggestPoint(incomplete)}`,
-  });
+  return new MoldauError(
+    `the backup has no ${points} with the topic ${topic}${point === "" ? earliestTimeNote(history, timeMs) : ""}`,
+    {
+      code: "BACKUP_NOT_FOUND",
+      remedy:
+        incomplete === undefined
+          ? 'Run "moldau backup list" to see the recovery points and the deleted topics.'
+          : `${describeIncomplete(incomplete)} ${suggestPoint(incomplete)}`,
+    },
+  );
 }

@@ -5,6 +5,7 @@ import { largest } from "../../core/lists.ts";
 import { countText } from "../../core/quantity-text.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import {
+  formatGaps,
   formatRestoreOrder,
   restoreOrderOf,
   type RestoreOrder,
@@ -21,6 +22,11 @@ import { savedSize, type BucketReader } from "./saved-point.ts";
 import { findSource } from "./topic-source.ts";
 import { planGroups } from "./group-differences.ts";
 import { TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
+import { sourcesOf } from "../../metadata/topic-notes.ts";
+import { gapDifferences, planGaps } from "./gaps.ts";
+
+/** The order is the value of a setting, which has at most 32,767 bytes. */
+const GAPS_LENGTH_MAX = 32_000;
 
 export interface PlanContext extends BucketReader {
   readonly config: BrokerConfig;
@@ -42,6 +48,9 @@ export async function planTopicRestore(
   const topic = saved.image.topic(choice.topic)!;
   const partitions = saved.partitions(topic);
   const { offsets, sizeBytes } = savedSize(partitions);
+  const named = partitions.map((partition) => ({ ...partition, topic: topic.name }));
+  const planned = choice.skipDamaged && running === undefined ? await planGaps(context, named) : [];
+  const gaps = (choice.skipDamaged ? running?.gaps : undefined) ?? planned;
   const order = {
     pointKey: sourceKey,
     sourceId: topic.id,
@@ -52,13 +61,10 @@ export async function planTopicRestore(
       ) + TOPIC_EPOCH_GAP,
     sizeBytes,
     withGroups: choice.withGroups,
+    ...(gaps.length > 0 && { gaps }),
   };
-  if (running !== undefined && formatRestoreOrder(running) !== formatRestoreOrder(order))
-    throw refused(
-      `topic ${choice.target} is being restored with other options`,
-      "Wait for that restore, or cancel it by deleting the topic.",
-    );
-  await checkObjects(context.store, topic, partitions);
+  checkOrder(choice, order, running);
+  if (!choice.skipDamaged) await checkObjects(context.store, topic, partitions);
   const created = await planNewTopic(context, { current, saved, topic, choice, order });
   const readers = await planGroups(context, saved, topic, choice);
   const plan = {
@@ -70,10 +76,33 @@ export async function planTopicRestore(
     sizeBytes: order.sizeBytes,
     groups: readers.groups,
     warnings: [...warnings, ...created.warnings],
-    differences: [...differences, ...created.differences, ...readers.differences],
+    differences: [
+      ...differences,
+      ...planned.flatMap(gapDifferences),
+      ...created.differences,
+      ...readers.differences,
+    ],
+    gaps: formatGaps(order),
     isUnderWay: running !== undefined,
   };
   return { plan, order };
+}
+
+function checkOrder(
+  { topic, target }: RestoreChoice,
+  order: RestoreOrder,
+  running: RestoreOrder | undefined,
+): void {
+  if (running !== undefined && formatRestoreOrder(running) !== formatRestoreOrder(order))
+    throw refused(
+      `topic ${target} is being restored with other options`,
+      "Wait for that restore, or cancel it by deleting the topic.",
+    );
+  if (formatGaps(order).length > GAPS_LENGTH_MAX)
+    throw refused(
+      `${topic} has ${order.gaps?.length} gaps, which is too many for the restore of a topic`,
+      'Make a copy of the cluster with "moldau restore BUCKET --read-only --skip-damaged".',
+    );
 }
 
 function checkNames(
@@ -89,11 +118,17 @@ function checkNames(
       `${internal} holds the state of the brokers, and cannot be restored by itself`,
       "For the offsets of groups, restore their topic with --groups.",
     );
-  if (running === undefined && !replace && current.topic(target) !== undefined)
+  const present = current.topic(target);
+  if (running !== undefined || replace || present === undefined) return;
+  if (sourcesOf(current, present.id)[0]?.name === topic)
     throw refused(
-      `topic ${target} exists`,
-      `To restore beside it, add --as ${target}-old. To save the present topic and replace it, add --replace.`,
+      `topic ${target} exists, and has been restored from ${topic} already`,
+      "That restore has finished. To restore once more, choose another name with --as, or add --replace.",
     );
+  throw refused(
+    `topic ${target} exists`,
+    `To restore beside it, add --as ${target}-old. To save the present topic and replace it, add --replace.`,
+  );
 }
 
 /** Checks that all objects exist, so that a restore that can never finish does not start. */
@@ -119,7 +154,8 @@ async function checkObjects(
     `${store.url} lacks ${countText(missing.size, "object")} of ${name}, such as ${first}`,
     {
       code: "BACKUP_DAMAGED",
-      remedy: "Put the objects back, or choose another recovery point with --point.",
+      remedy:
+        'Put the objects back with "moldau backup copy COPY BUCKET --repair", or choose another recovery point with --point. To restore only the intact records, add --skip-damaged.',
     },
   );
 }

@@ -11,7 +11,10 @@ const AUDIT = { points: ["1.1"], holdName: "audit" };
 test("a requested point is described as the list shows it, and a dry run makes none", () =>
   RequestScene.run(async (scene, { context, bucket }) => {
     const done = { status: BackupStatus.DONE, bucket: context.store.url };
-    assert.deepEqual(await scene.ask(MAKE_POINT, { isDryRun: true }), done);
+    assert.deepEqual(await scene.ask(MAKE_POINT, { isDryRun: true }), {
+      ...done,
+      damagedTopics: [],
+    });
     const { points } = await scene.ask(MAKE_POINT);
     assert.deepEqual(await scene.ask(DESCRIBE), {
       ...done,

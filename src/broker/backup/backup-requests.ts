@@ -15,6 +15,7 @@ import type { BackupContext } from "./backup-context.ts";
 import { Erasure } from "./erasure.ts";
 import type { PointMaker } from "./point-maker.ts";
 import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
+import { makeCheckedPoint, predictDamagedTopics } from "./checked-point.ts";
 
 const REASON_LENGTH_MAX = 100;
 
@@ -90,16 +91,27 @@ export class BackupRequests {
   }
 
   async #makePoint(
-    { isDryRun, reason }: BackupRequest,
+    { isDryRun, reason, topics }: BackupRequest,
     signal: AbortSignal,
   ): Promise<BackupAnswer> {
-    const { store, retentionMs: remainingMs } = this.#context;
-    if (isDryRun) return { bucket: store.url };
+    const { store, clock, metadata, retentionMs: remainingMs } = this.#context;
+    const bucket = { store, clock, signal };
+    if (isDryRun)
+      return {
+        bucket: store.url,
+        damagedTopics: await predictDamagedTopics(bucket, metadata.image, topics),
+      };
     const requestedFor = reason.slice(0, REASON_LENGTH_MAX) || MANUAL_REQUEST;
-    const { point } = await this.#maker.makeComplete({ signal, requestedFor });
+    const { point, damagedTopics } = await makeCheckedPoint(bucket, this.#maker, {
+      topics,
+      requestedFor,
+    });
     const reasons = [requestReason(requestedFor), "newest"];
     const state = { isComplete: true, isExpiring: false, remainingMs, events: [], holds: [] };
-    return { points: [{ ...state, reasons, name: pointName(point), timeMs: point.timeMs }] };
+    return {
+      points: [{ ...state, reasons, name: pointName(point), timeMs: point.timeMs }],
+      damagedTopics,
+    };
   }
 
   /** Makes the next point early if a restore asks for a time that no point has yet. */

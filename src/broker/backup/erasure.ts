@@ -22,6 +22,7 @@ import type { BackupContext } from "./backup-context.ts";
 import type { PointMaker } from "./point-maker.ts";
 import type { BackupAnswer } from "./running-operations.ts";
 import { findDamagedPoints } from "./verification/damaged-points.ts";
+import { warnOfAcceptedLoss } from "../../backup/erasure/accepted-loss.ts";
 
 /** Erases whole points, or the history of topics, from the bucket. Each step can be repeated. */
 export class Erasure {
@@ -49,8 +50,8 @@ export class Erasure {
     const context = this.#context;
     const { topics } = request;
     refuseInternal(topics);
-    const { points, isDropped } = await this.#select(request, signal);
-    const planned = await findAffected(context, { points, isDropped, topics }, signal);
+    const selection = { ...(await this.#select(request, signal)), topics };
+    const planned = await findAffected(context, selection, signal);
     const segments = new SegmentErasure(context, signal);
     const found = new Set([
       ...(await segments.noteFolders(topics)),
@@ -66,6 +67,7 @@ export class Erasure {
       );
     pushAll(warnings, warnOfErasedCopies(planned, topics));
     pushAll(warnings, warnOfLiveCopies(context.metadata.image, topics));
+    if (request.isDryRun && selection.damagedIds !== undefined) return describeLoss(planned);
     if (request.isDryRun) return { points: planned.map(({ listed }) => listed), warnings };
 
     if (request.action === BackupAction.FORGET_DAMAGED)
@@ -78,7 +80,7 @@ export class Erasure {
     const earlier = (await describeKeptPoints(context.store, { signal })).filter(
       ({ key }) => key < clean.key,
     );
-    const affected = await findAffected(context, { points: earlier, isDropped, topics }, signal);
+    const affected = await findAffected(context, { ...selection, points: earlier }, signal);
     // A planned point may have expired meanwhile, and left its segments behind.
     for (const point of new Map(
       [...planned, ...affected].map((each) => [each.listed.key, each]),
@@ -100,10 +102,15 @@ export class Erasure {
     const context = this.#context;
     const damaged =
       request.action === BackupAction.FORGET_DAMAGED
-        ? new Set(await findDamagedPoints(context, this.#maker, { ...request, signal }))
+        ? await findDamagedPoints(context, this.#maker, { ...request, signal })
         : undefined;
     const points = await describeKeptPoints(context.store, { signal });
-    if (damaged !== undefined) return { points, isDropped: ({ name }) => damaged.has(name) };
+    if (damaged !== undefined)
+      return {
+        points,
+        isDropped: ({ key }) => damaged.droppedKeys.has(key),
+        damagedIds: damaged.damagedIds,
+      };
     return {
       points,
       isDropped: selectPoints(points, { ...request, nowMs: context.clock.nowMs() }),
@@ -154,6 +161,15 @@ interface Prepared {
   readonly segments: SegmentErasure;
   /** Whether the request names neither topics nor points. */
   readonly isGeneral: boolean;
+}
+
+function describeLoss(planned: readonly AffectedPoint[]): BackupAnswer {
+  const names = new Set(planned.flatMap(({ topics }) => [...topics.values()]));
+  return {
+    points: planned.map(({ listed }) => listed),
+    warnings: warnOfAcceptedLoss(planned),
+    damagedTopics: planned.some(({ isDropped }) => isDropped) ? [] : [...names],
+  };
 }
 
 function refuseInternal(topics: readonly string[]): void {

@@ -34,7 +34,14 @@ test("a broker without tiered partitions or a backup reports neutral values", ()
       retainedPartitions: [],
       lostTimes: 0,
     },
-    restore: { isSupported: false, noted: [], running: [], refills: [], pointsBeforeLoss: [] },
+    restore: {
+      isSupported: false,
+      supportsGaps: false,
+      noted: [],
+      running: [],
+      refills: [],
+      pointsBeforeLoss: [],
+    },
   });
 });
 

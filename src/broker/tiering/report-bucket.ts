@@ -63,6 +63,7 @@ export function reportBucket(state: BucketState): BucketReport {
     losses: state.losses ?? { isEmptied: false, unreadable: [] },
     restore: backup?.restore ?? {
       isSupported: false,
+      supportsGaps: false,
       noted: [],
       running: [],
       refills: state.refills ?? [],

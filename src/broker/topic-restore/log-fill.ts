@@ -13,6 +13,7 @@ import type { ActiveProducer } from "../../storage/producers/producer-state.ts";
 import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import { appendFetched } from "../replication/follower-log.ts";
 import { restoreStalled } from "./restore-context.ts";
+import type { OffsetRange } from "../../backup/copying/pinned-records.ts";
 
 type FillContext = Pick<TransferContext, "store" | "clock" | "transferPool">;
 type Producer = Pick<ActiveProducer, "producerId" | "producerEpoch" | "coordinatorEpoch">;
@@ -37,8 +38,11 @@ export class LogFill {
     this.#signal = signal;
   }
 
-  /** Downloads the records that are not tiered. A log that has other records stays as it is. */
-  async download(): Promise<void> {
+  /**
+   * Downloads the records that are not tiered. A log that has other records stays as it is.
+   * @param timeMs the timestamp of the markers in the gaps
+   */
+  async download(gaps: readonly OffsetRange[] = [], timeMs = 0): Promise<void> {
     const log = this.#log;
     const { copies, copyStartOffset } = this.#saved;
     checkRunning(this.#signal);
@@ -49,12 +53,17 @@ export class LogFill {
       copies.findLastIndex(({ startOffset }) => startOffset < log.logEndOffset),
     );
     const resumeOffset = copies[first]?.startOffset ?? copyStartOffset;
-    if (resumeOffset > copyStartOffset) log.truncateTo(resumeOffset);
+    if (first > 0 && resumeOffset > copyStartOffset) log.truncateTo(resumeOffset);
     else await this.#startEmpty();
-    for (const copy of copies.slice(first))
+    for (const copy of copies.slice(first)) {
+      for (const gap of gaps)
+        if (this.#isAhead(gap) && gap.nextOffset <= copy.startOffset)
+          await this.#markGap(gap, timeMs);
       await this.#context.transferPool.run(copy.sizeBytes, this.#signal, () =>
         this.#appendCopy(copy),
       );
+    }
+    for (const gap of gaps) if (this.#isAhead(gap)) await this.#markGap(gap, timeMs);
   }
 
   /** Aborts the open transactions, whose coordinators will send no markers, appends `added`, and flushes the log. */
@@ -65,13 +74,8 @@ export class LogFill {
   ): Promise<void> {
     const log = this.#log;
     const { endOffset, logStartOffset } = this.#saved;
-    const abort = (producer: Producer, offset: number): void => {
-      // The producer may still be running, so the marker must not raise its epoch.
-      const coordinatorEpoch = Math.max(0, producer.coordinatorEpoch);
-      const batch = endMarkerBatch({ ...producer, coordinatorEpoch, commit: false }, timeMs);
-      stampBatch(batch, 0, offset, leaderEpoch);
-      this.#append(batch);
-    };
+    const abort = (producer: Producer, offset: number): void =>
+      this.#abort(producer, { offset, leaderEpoch, timeMs });
     checkRunning(this.#signal);
     if (log.logEndOffset < endOffset && this.hasOtherRecords) {
       throw restoreStalled(
@@ -104,6 +108,46 @@ export class LogFill {
       lastOffset >= endOffset ||
       (log.epochOf(lastOffset) ?? -1) > epochAt(leaderEpochs, endOffset - 1)
     );
+  }
+
+  #isAhead({ startOffset }: OffsetRange): boolean {
+    return startOffset >= this.#log.logEndOffset;
+  }
+
+  /**
+   * Aborts the open transactions within a gap. It may have had their abort markers, and then the next commits of
+   * their producers would expose aborted records. Each gap gets a marker, so that its offsets have a leader epoch.
+   */
+  async #markGap({ startOffset, nextOffset }: OffsetRange, timeMs: number): Promise<void> {
+    const log = this.#log;
+    const { leaderEpochs, endOffset } = this.#saved;
+    checkRunning(this.#signal);
+    const open = log
+      .activeProducers()
+      .filter((producer) => producer.currentTransactionStartOffset >= 0)
+      .sort((a, b) => a.currentTransactionStartOffset - b.currentTransactionStartOffset);
+    if (open.length > nextOffset - startOffset && nextOffset < endOffset)
+      throw restoreStalled(
+        `the gap at offset ${startOffset} of ${log.name} is too small to abort its open transactions`,
+        "Delete the unfinished topic, and restore it again.",
+      );
+    let offset = startOffset;
+    for (const producer of [...open, UNUSED_PRODUCER].slice(0, nextOffset - startOffset)) {
+      this.#abort(producer, { offset, leaderEpoch: epochAt(leaderEpochs, offset), timeMs });
+      offset++;
+    }
+    await log.flush();
+  }
+
+  #abort(
+    producer: Producer,
+    { offset, leaderEpoch, timeMs }: Record<"offset" | "leaderEpoch" | "timeMs", number>,
+  ): void {
+    // The producer may still be running, so the marker must not raise its epoch.
+    const coordinatorEpoch = Math.max(0, producer.coordinatorEpoch);
+    const batch = endMarkerBatch({ ...producer, coordinatorEpoch, commit: false }, timeMs);
+    stampBatch(batch, 0, offset, leaderEpoch);
+    this.#append(batch);
   }
 
   async #startEmpty(): Promise<void> {

@@ -7,8 +7,9 @@ import type { Partition } from "../partition/partition.ts";
 import { LogFill } from "./log-fill.ts";
 import { loadCatalogue, restoreStalled, type FillContext } from "./restore-context.ts";
 import { skippedSchemaIds } from "./skipped-schema-ids.ts";
+import { withoutGaps } from "../../backup/topic-restore/gaps.ts";
 
-/** Fills a partition of a topic that is being restored. It never leaves out a damaged object. */
+/** Fills a partition of a topic that is being restored. It leaves out only the gaps of the order. */
 export async function restorePartition(
   context: FillContext,
   partition: Partition,
@@ -18,7 +19,8 @@ export async function restorePartition(
   const source = await context.points.read(order.pointKey, order.sourceId);
   const { name: topic, id: topicId } = sourceTopic(source, order);
   const origin = { topic, topicId, partition: partition.partition };
-  const saved = source.partition(origin);
+  const gaps = (order.gaps ?? []).filter((gap) => gap.partition === origin.partition);
+  const saved = await withoutGaps(context.store, { ...source.partition(origin), topic }, gaps);
   if (saved.tiered.length > 0) {
     const segments = saved.tiered.map((segment) => ({ ...segment, ...origin }));
     await transferSegments(
@@ -30,7 +32,7 @@ export async function restorePartition(
   }
   const state = await withTieredProducers(context.store, saved, topic, signal);
   const fill = new LogFill(context, partition.log, state, signal);
-  await fill.download();
+  await fill.download(gaps, source.point.timeMs);
   const added = await skippedSchemaIds(context, partition, saved);
   await fill.finish(partition.leaderEpoch, source.point.timeMs, added);
 }

@@ -153,6 +153,7 @@ test("the leader of another partition than 0 only reports its local and tiered b
     ];
     assert.deepEqual(restores.report(undefined), {
       isSupported: true,
+      supportsGaps: true,
       running,
       refills: [],
       pointsBeforeLoss: [],

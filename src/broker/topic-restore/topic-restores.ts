@@ -143,7 +143,13 @@ export class TopicRestores {
     const pointsBeforeLoss = (newest?.earlier ?? [])
       .flatMap(({ key, lossFoundMs }) => (lossFoundMs < 0 ? [] : (parseNumberedKey(key) ?? [])))
       .map(pointName);
-    return { isSupported: true, running, refills: this.#fills.refills(), pointsBeforeLoss };
+    return {
+      isSupported: true,
+      supportsGaps: true,
+      running,
+      refills: this.#fills.refills(),
+      pointsBeforeLoss,
+    };
   }
 
   #progress(partitions: readonly Partition[]): Omit<RunningRestore, "topic" | "sizeBytes"> {

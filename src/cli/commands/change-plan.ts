@@ -32,6 +32,7 @@ export interface Outcome {
   readonly unchanged?: boolean;
   /** Differences that are only known afterwards. */
   readonly differences?: readonly Difference[];
+  readonly undoCommands?: readonly string[];
 }
 
 /** The changes that a command is going to make. */
@@ -124,6 +125,7 @@ const NOTHING_TO_CHANGE = "There is nothing to change.";
 
 function itemOf(change: Change, result: ChangeResult, outcome: Outcome): ChangeItem {
   const { kind, name, action, settled } = change;
+  const { undoCommands = [] } = outcome;
   const error = settled?.error ?? outcome.error;
   const problem = error === undefined ? undefined : problemOf(error);
   return {
@@ -133,6 +135,7 @@ function itemOf(change: Change, result: ChangeResult, outcome: Outcome): ChangeI
     result: settled?.result ?? result,
     differences: outcome.differences ?? change.differences,
     ...change.details,
+    ...(undoCommands.length > 0 && { undoCommands }),
     ...(problem === undefined ? {} : { error: problem.message, code: problem.code }),
   };
 }

@@ -41,7 +41,10 @@ export async function carryOutWithUndo<C extends Change>(
     isDryRun: true,
   });
   await tellObstacle(terminal, undo.obstacle, forPeople);
+  let isInterrupted = false;
   let harmed: readonly UndoSubject[] = [];
+  const commandsFor = (some: readonly UndoSubject[]): string[] =>
+    undoCommands(undo, some).map(({ command }) => command);
   try {
     return await carryOut(terminal, options, {
       ...plan,
@@ -55,17 +58,28 @@ export async function carryOutWithUndo<C extends Change>(
       async apply(open) {
         // If the change throws, a part of it may be done.
         harmed = subjects;
+        isInterrupted = true;
         const outcomes = await plan.apply(open);
+        isInterrupted = false;
         harmed = open
           .filter((_, index) => outcomes[index]?.error === undefined)
           .flatMap(subjectsOf);
-        return outcomes;
+        return outcomes.map((outcome, index) =>
+          outcome.error === undefined
+            ? {
+                ...outcome,
+                undoCommands: commandsFor(open.slice(index, index + 1).flatMap(subjectsOf)),
+              }
+            : outcome,
+        );
       },
     });
   } finally {
-    // With JSON, stderr has only errors as JSON.
+    // With JSON, the commands are in the items. A change that throws prints no items.
     if (options.output !== "json" && options.output !== "ndjson")
       await tellUndo(terminal, undo, harmed);
+    else if (isInterrupted && undo.point !== undefined)
+      await write(terminal.stderr, `${JSON.stringify({ undoCommands: commandsFor(harmed) })}\n`);
   }
 }
 
@@ -109,9 +123,12 @@ async function tellUndo(
     remainingMs === 0
       ? "For the next few minutes"
       : `Until ${new Date(timeMs + Math.min(remainingMs, CENTURY_MS)).toISOString()}`;
-  for (const { subject, command } of undoCommands(undo, subjects)) {
+  for (const { subject, command, isPartial } of undoCommands(undo, subjects)) {
     const name = subject.kind === "group" ? `group ${subject.name}` : subject.name;
-    const text = `${until} you can bring ${name} back as it was at ${new Date(timeMs).toISOString()}: ${command}`;
+    const result = isPartial
+      ? `only the intact records of ${name} back as they were`
+      : `${name} back as it was`;
+    const text = `${until} you can bring ${result} at ${new Date(timeMs).toISOString()}: ${command}`;
     await write(terminal.stderr, `${escapeMessage(text)}\n`);
   }
 }

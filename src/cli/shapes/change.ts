@@ -36,6 +36,7 @@ export const changeShape = shape("Change", "one change, done or planned", {
     ),
     "changed fields",
   ),
+  undoCommands: optional(list(text(""), "the commands that undo the change from the backup")),
   error: optional(text("why it failed")),
   code: optional(text("the code of the error")),
 });

@@ -57,7 +57,7 @@ export const backupForget = command({
     topic: text({ takes: "name,…", about: "erase these topics from all earlier points" }),
     before: text({ takes: "time", about: "all points before 2026-01-31T12:00, or 2d (ago)" }),
     unused: flag({ about: "erase only leftover bytes that no point uses" }),
-    damaged: flag({ about: "accept a loss: all points that cannot be restored in full" }),
+    damaged: flag({ about: "accept a loss: the topics or points that cannot be restored in full" }),
     ...changing,
   },
   examples: [

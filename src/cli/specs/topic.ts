@@ -223,6 +223,7 @@ export const topicRestore = command({
     as: text({ takes: "name", about: "give the restored topic another name" }),
     replace: flag({ about: "if a topic has that name, save it in the backup and replace it" }),
     groups: flag({ about: "also restore the offsets that groups had in the topic" }),
+    "skip-damaged": flag({ about: "leave out the records whose objects are missing or damaged" }),
     ...changeOptions,
     ...outputOptions,
     ...connectionOptions,

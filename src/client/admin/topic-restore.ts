@@ -16,7 +16,12 @@ import { brokerError } from "../errors.ts";
 import { requestBackup } from "./backup.ts";
 import { describeLogDirsAt } from "./log-dirs.ts";
 import { callOptions, everyBroker } from "./requests/routes.ts";
-import { checkCreation, createRestored, type Creation } from "./restore/restore-creation.ts";
+import {
+  checkCreation,
+  createRestored,
+  undoDifferences,
+  type Creation,
+} from "./restore/restore-creation.ts";
 import { schemaDifferences } from "./restore/schema-differences.ts";
 import { subscriberDifferences } from "./restore/subscriber-differences.ts";
 import { presentGroupDifferences } from "./restore/present-groups.ts";
@@ -40,11 +45,12 @@ export async function planRestore(
 ): Promise<TopicRestorePlan> {
   const plan = await prepare(cluster, choice, { isDryRun: true });
   if (plan.isUnderWay) return plan;
-  await checkBrokers(cluster);
+  await checkBrokers(cluster, plan);
   const error = await checkCreation(cluster, choice.target, plan);
   if (error !== undefined && !isOvertaken(choice, error)) throw error;
   const differences = [
     ...plan.differences,
+    ...(await undoDifferences(cluster, choice.target, plan)),
     ...(await presentGroupDifferences(cluster, choice.target, plan)),
     ...(await schemaDifferences(cluster, choice, plan)),
     ...(await subscriberDifferences(cluster, choice)),
@@ -86,7 +92,13 @@ async function begin(
     if (plan.isUnderWay || (plan.undoPoint !== "" && plan.undoPoint === last?.undoPoint))
       return { undoPoint: plan.undoPoint, replacedId: ZERO_UUID };
     checkSameReaders(planned, plan);
-    last = await createRestored(cluster, choice.target, plan, () => bucketReports(cluster));
+    if (plan.gaps !== planned.gaps)
+      throw new MoldauError("the damage in the bucket has changed since the plan was made", {
+        code: "TOPIC_RESTORE_REFUSED",
+        remedy: "Repeat the command.",
+      });
+    const confirmed = { ...plan, differences: planned.differences };
+    last = await createRestored(cluster, choice.target, confirmed, () => bucketReports(cluster));
     if (last.error === undefined) return { undoPoint: last.undoPoint, replacedId: plan.replacedId };
     if (!isOvertaken(choice, last.error) || attempt === CREATIONS_MAX) throw last.error;
   }
@@ -156,19 +168,23 @@ async function prepare(
   choice: RestoreChoice,
   { isDryRun }: { readonly isDryRun: boolean },
 ): Promise<TopicRestorePlan> {
-  const restore = { replace: false, ...choice };
+  const restore = { replace: false, skipDamaged: false, ...choice };
   return (await requestBackup(cluster, { action: BackupAction.PREPARE_RESTORE, restore, isDryRun }))
     .plan;
 }
 
 /** Apache Kafka or an older version would serve its partitions of the topic empty. */
-async function checkBrokers(cluster: Cluster): Promise<void> {
+async function checkBrokers(cluster: Cluster, { gaps }: TopicRestorePlan): Promise<void> {
   const unable = (await bucketReports(cluster)).find(
-    ({ bucket }) => bucket?.restore.isSupported !== true,
+    ({ bucket }) =>
+      bucket?.restore.isSupported !== true || (gaps !== "" && !bucket.restore.supportsGaps),
   );
   if (unable === undefined) return;
-  throw new MoldauError(`${unable.broker} cannot restore topics`, {
-    code: "TOPIC_RESTORE_REFUSED",
-    remedy: "Run this version of Moldau on all brokers, with backups on.",
-  });
+  throw new MoldauError(
+    `${unable.broker} cannot restore topics${gaps === "" ? "" : " with gaps"}`,
+    {
+      code: "TOPIC_RESTORE_REFUSED",
+      remedy: "Run this version of Moldau on all brokers, with backups on.",
+    },
+  );
 }

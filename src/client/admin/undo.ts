@@ -1,8 +1,12 @@
 /** Makes a recovery point before a change that destroys data, and finds the commands that undo the change. */
 import { MoldauError } from "../../core/errors.ts";
 import { shellWord } from "../../core/shell-word.ts";
-import { BackupAction, type DescribedPoint } from "../../protocol/backup-request.ts";
-import type { Cluster } from "../cluster/cluster.ts";
+import {
+  BackupAction,
+  type BackupRequest,
+  type DescribedPoint,
+} from "../../protocol/backup-request.ts";
+import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { AuthorizationError } from "../errors.ts";
 import { requestBackup } from "./backup.ts";
 import { describeTopics } from "./describe-topics.ts";
@@ -10,6 +14,9 @@ import type { TopicPartition } from "../../core/topic-partition.ts";
 
 /** A bucket that hangs must not keep an operator from deleting a topic that fills the disks. */
 const WAIT_MS_MAX = 20_000;
+
+/** Every undo reads the state of groups. */
+const GROUP_TOPICS = ["__consumer_offsets", "__share_group_state"];
 
 /** A topic that loses records, or a group that loses offsets. Without `topics`, it loses all. */
 export type UndoSubject =
@@ -26,6 +33,8 @@ export interface PreparedUndo {
   readonly point?: DescribedPoint | undefined;
   /** The topics that the point cannot restore. */
   readonly unsaved: readonly string[];
+  /** The topics that the point can restore only in part. */
+  readonly damaged?: readonly string[];
   /** The user must see this before the change is made. */
   readonly obstacle?: UndoObstacle;
 }
@@ -33,6 +42,7 @@ export interface PreparedUndo {
 export interface UndoCommand {
   readonly subject: UndoSubject;
   readonly command: string;
+  readonly isPartial: boolean;
 }
 
 export function subjectsOf(kind: UndoSubject["kind"], names: readonly string[]): UndoSubject[] {
@@ -54,12 +64,16 @@ export async function prepareUndo(
   const { signal } = abort;
   const timer = cluster.platform.clock.setTimer(WAIT_MS_MAX, () => abort.abort());
   try {
-    const request = { action: BackupAction.MAKE_POINT, isDryRun, reason: reasonOf(subjects) };
-    const [point] = (await requestBackup(cluster, request, { signal })).points;
+    const request = { topics: topicsOf(subjects), isDryRun, reason: reasonOf(subjects) };
+    const { point, damaged } = await requestUndoPoint(cluster, request, { signal });
     const unsaved = await findUnsaved(cluster, subjects, signal);
-    if (unsaved.length === 0) return { point, unsaved };
-    const message = `No recovery point can bring back ${unsaved.join(", ")}, because a topic is restored only if it has leaders and does not belong to the brokers.`;
-    return { point, unsaved, obstacle: { kind: "failed", message } };
+    const messages = damaged.length === 0 ? [] : [damageMessage(damaged)];
+    if (unsaved.length > 0)
+      messages.push(
+        `No recovery point can bring back ${unsaved.join(", ")}, because a topic is restored only if it has leaders and does not belong to the brokers.`,
+      );
+    if (messages.length === 0) return { point, unsaved };
+    return { point, unsaved, damaged, obstacle: { kind: "failed", message: messages.join(" ") } };
   } catch (error) {
     if (!(error instanceof MoldauError)) throw error;
     return { unsaved: [], obstacle: obstacleOf(error, signal.aborted) };
@@ -68,9 +82,33 @@ export async function prepareUndo(
   }
 }
 
+/** Makes a point, and has the broker check that the bucket has all objects of the topics and of the groups. */
+export async function requestUndoPoint(
+  cluster: Cluster,
+  request: Pick<BackupRequest, "topics"> & Partial<Pick<BackupRequest, "isDryRun" | "reason">>,
+  options: CallOptions = {},
+): Promise<{ readonly point: DescribedPoint | undefined; readonly damaged: readonly string[] }> {
+  const topics = [...request.topics, ...GROUP_TOPICS];
+  const { points, damagedTopics } = await requestBackup(
+    cluster,
+    { ...request, action: BackupAction.MAKE_POINT, topics },
+    options,
+  );
+  if (damagedTopics.some((topic) => GROUP_TOPICS.includes(topic)))
+    throw new MoldauError("the bucket has lost the offsets of groups that were just saved", {
+      code: "BACKUP_DAMAGED",
+      remedy: "Stop the rule or program that deletes objects.",
+    });
+  return { point: points[0], damaged: damagedTopics };
+}
+
+export function damageMessage(topics: readonly string[]): string {
+  return `This change cannot be undone in full, because objects of ${topics.join(", ")} are missing or damaged in the bucket. To repair them first, follow "moldau cluster health".`;
+}
+
 /** One command for each subject. Groups come last, because their offsets need the topics. */
 export function undoCommands(
-  { point, unsaved }: PreparedUndo,
+  { point, unsaved, damaged = [] }: PreparedUndo,
   subjects: readonly UndoSubject[],
 ): UndoCommand[] {
   if (point === undefined) return [];
@@ -84,12 +122,21 @@ export function undoCommands(
   return [...saved, ...byName("group")].map((same) => {
     const subject = same[0]!;
     const { kind, name } = subject;
-    const flags = [`--point ${point.name}`, ...flagsOf(same)].join(" ");
+    const isPartial = kind === "topic" && damaged.includes(name);
+    const flags = [
+      `--point ${point.name}`,
+      ...flagsOf(same),
+      ...(isPartial ? ["--skip-damaged"] : []),
+    ].join(" ");
     const words = name.startsWith("-")
       ? `${flags} -- ${shellWord(name)}`
       : `${shellWord(name)} ${flags}`;
-    return { subject, command: `moldau ${kind} restore ${words}` };
+    return { subject, isPartial, command: `moldau ${kind} restore ${words}` };
   });
+}
+
+function topicsOf(subjects: readonly UndoSubject[]): string[] {
+  return [...new Set(subjects.flatMap(({ kind, name }) => (kind === "topic" ? name : [])))];
 }
 
 function reasonOf(subjects: readonly UndoSubject[]): string {
@@ -114,9 +161,9 @@ async function findUnsaved(
   subjects: readonly UndoSubject[],
   signal: AbortSignal,
 ): Promise<string[]> {
-  const names = new Set(subjects.flatMap(({ kind, name }) => (kind === "topic" ? name : [])));
-  if (names.size === 0) return [];
-  return (await describeTopics(cluster, [...names], { signal }))
+  const names = topicsOf(subjects);
+  if (names.length === 0) return [];
+  return (await describeTopics(cluster, names, { signal }))
     .flatMap(({ value }) => value ?? [])
     .filter(
       ({ name, isInternal, partitions }) =>

@@ -160,7 +160,10 @@ test("a broker with a wrong bucket says so, and not that the backup lacks a topi
     for (const request of [
       orders,
       { action: BackupAction.HOLD, points: ["1.1"], holdName: "audit" },
-      { action: BackupAction.PREPARE_RESTORE, restore: { ...restore, replace: false } },
+      {
+        action: BackupAction.PREPARE_RESTORE,
+        restore: { ...restore, replace: false, skipDamaged: false },
+      },
     ])
       assert.equal((await forget(tiered, request)).code, "BUCKET_MISMATCH");
   }));

@@ -178,5 +178,12 @@ test("the plan names missing schemas, and its command brings them back without r
     const nextId = await idle.register("next-value", record("d"));
     assert.ok(nextId > laterId);
     assert.equal(await running.register("last-value", record("e")), nextId + 1);
+    const replace = `topic restore orders --point ${point} --replace --dry-run`;
+    for (const path of ["orders-value/versions/1", "orders-value"]) {
+      assert.doesNotMatch(await operator.ok(replace), /is deleted in the registry/);
+      assert.equal(await running.code(`DELETE /subjects/${path}`), 200);
+      assert.match(await operator.ok(replace), /orders-value is deleted in the registry/);
+      await running.register("orders-value", record("a"));
+    }
     for (const { server } of [running, idle]) await server.close();
   }));

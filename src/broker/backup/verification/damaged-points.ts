@@ -1,10 +1,11 @@
-import { affectedPoints, verifyBackup } from "../../../backup/verification/verify.ts";
+import { verifyBackup } from "../../../backup/verification/verify.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import type { BackupContext } from "../backup-context.ts";
 import type { PointMaker } from "../point-maker.ts";
+import { planAcceptedLoss, type AcceptedLoss } from "../../../backup/erasure/accepted-loss.ts";
 
 /**
- * The names of the points that `backup forget --damaged` drops. A real run first makes a point, and requires it
+ * The points and topics that `backup forget --damaged` gives up. A real run first makes a point, and requires it
  * to be intact, because forgetting would otherwise destroy the history and leave the damage.
  * @throws MoldauError BACKUP_REFUSED or BACKUP_NOT_FOUND
  */
@@ -12,7 +13,7 @@ export async function findDamagedPoints(
   { store, clock }: BackupContext,
   maker: PointMaker,
   { isDryRun, signal }: { readonly isDryRun: boolean; readonly signal: AbortSignal },
-): Promise<string[]> {
+): Promise<AcceptedLoss> {
   const bucket = { store, clock, signal };
   let result = await verifyBackup(bucket);
   if (!isDryRun) {
@@ -27,7 +28,7 @@ export async function findDamagedPoints(
           'Wait until the brokers have uploaded what they still have. Then delete the lost records as "moldau cluster health" advises, and repeat this command.',
       });
   }
-  if (result.damaged.length > 0) return affectedPoints(result, result.damaged);
+  if (result.damaged.length > 0) return planAcceptedLoss(bucket, result);
   throw new MoldauError(`no recovery point in ${store.url} is damaged`, {
     code: "BACKUP_NOT_FOUND",
     remedy: 'If only --read-data has found the damage, repeat "moldau backup verify" with --mark.',

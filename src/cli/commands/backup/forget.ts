@@ -26,7 +26,9 @@ export function run(
   return withCluster(terminal, options, async (cluster) => {
     const planned = await requestBackup(cluster, { ...request, isDryRun: true });
     await warn(planned.warnings);
-    const name = options.topic ?? (options.unused ? "unused bytes" : "all topics");
+    const name =
+      options.topic ??
+      (options.unused ? "unused bytes" : planned.damagedTopics.join() || "all topics");
     const place = options.unused
       ? "the bucket"
       : countText(planned.points.length, "recovery point");

@@ -20,7 +20,11 @@ export function run(
   options: Options<typeof groupRestore>,
 ): Promise<ExitCode> {
   const { at, point = "", topic: topics } = options;
-  if ((at === undefined) === (point === "")) throw usageProblem("use one of --at and --point");
+  if ((at === undefined) === (point === ""))
+    throw usageProblem(
+      "use one of --at and --point",
+      `give a time before the mistake, such as --at 2h, or the point that "moldau backup list" keeps for "a change of group ${group}"`,
+    );
   const timeMs = at === undefined ? -1 : readPastTime(terminal, at, "at");
   return withCluster(terminal, options, async (cluster) => {
     const plan = await planGroupRestore(cluster, { group, point, timeMs, topics });

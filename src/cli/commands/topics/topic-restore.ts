@@ -19,6 +19,7 @@ import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
+import { replacesDamaged } from "../../../client/admin/restore/restore-creation.ts";
 
 /** `moldau topic restore`. */
 export function run(
@@ -36,6 +37,7 @@ export function run(
     timeMs,
     withGroups: options.groups,
     replace: options.replace,
+    skipDamaged: options["skip-damaged"],
   };
   return withCluster(terminal, options, async (cluster) => {
     const plan = await planRestore(cluster, choice);
@@ -55,10 +57,16 @@ export function run(
       isShownFirst: true,
       apply: async () => {
         const undoPoint = await startRestore(cluster, choice, plan);
-        const undo = `The replaced topic is saved. To bring it back, run:\n  ${undoReplaceCommand(target, undoPoint)}\n`;
-        if (undoPoint !== "") await write(terminal.stderr, undo);
+        const [saved, flag] = replacesDamaged(plan)
+          ? [
+              "Only the intact records of the replaced topic are saved. To bring them back",
+              " --skip-damaged",
+            ]
+          : ["The replaced topic is saved. To bring it back", ""];
+        const undo = undoReplaceCommand(target, undoPoint) + flag;
+        if (undoPoint !== "") await write(terminal.stderr, `${saved}, run:\n  ${undo}\n`);
         await showProgress(terminal, cluster, target, plan);
-        return [{}];
+        return [{ undoCommands: undoPoint === "" ? [] : [undo] }];
       },
     });
     const command = retentionCommand(target, plan);

@@ -8,6 +8,9 @@ import type { KafkaError } from "../../errors.ts";
 import { requestBackup } from "../backup.ts";
 import { createTopics } from "../topics.ts";
 import { changeSeal, TopicSeal, type AskBrokers } from "./topic-seal.ts";
+import { MoldauError } from "../../../core/errors.ts";
+import { differenceOf, type RestoreDifference } from "../../../protocol/restore-difference.ts";
+import { damageMessage, requestUndoPoint } from "../undo.ts";
 
 /** A replacement can be undone for this long, even if the backup has a shorter retention. */
 const UNDO_MS_MIN = 3_600_000;
@@ -33,6 +36,23 @@ export async function checkCreation(
   });
 }
 
+/** Says beforehand if the topic that a plan replaces cannot be saved in full. */
+export async function undoDifferences(
+  cluster: Cluster,
+  name: string,
+  plan: TopicRestorePlan,
+): Promise<RestoreDifference[]> {
+  if (plan.replacedId === ZERO_UUID) return [];
+  const { damaged } = await requestUndoPoint(cluster, { topics: [name], isDryRun: true });
+  return damaged.map((subject) =>
+    differenceOf("replaced-damaged", { subject, message: damageMessage([subject]) }),
+  );
+}
+
+export function replacesDamaged({ differences }: TopicRestorePlan): boolean {
+  return differences.some(({ kind }) => kind === "replaced-damaged");
+}
+
 /** A replaced topic is sealed and saved first. The controller then swaps the topics in one step. */
 export async function createRestored(
   cluster: Cluster,
@@ -45,7 +65,7 @@ export async function createRestored(
   const seal = new TopicSeal(cluster, { name, topicId: plan.replacedId });
   try {
     const token = await seal.acquire(askBrokers);
-    const undoPoint = await save(cluster, name);
+    const undoPoint = await save(cluster, name, plan);
     const settings = {
       [REPLACES_SETTING]: `${plan.replacedId} ${token}`,
       [REPLACED_NOTE]: undoPoint,
@@ -56,10 +76,19 @@ export async function createRestored(
   }
 }
 
-async function save(cluster: Cluster, topic: string): Promise<string> {
+async function save(cluster: Cluster, topic: string, plan: TopicRestorePlan): Promise<string> {
   const reason = `topic restore ${topic} --replace`;
-  const { points } = await requestBackup(cluster, { action: BackupAction.MAKE_POINT, reason });
-  const { name, remainingMs } = points[0]!;
+  const { point, damaged } = await requestUndoPoint(cluster, { topics: [topic], reason });
+  if (damaged.length > 0 && !replacesDamaged(plan))
+    throw new MoldauError(
+      `${topic} is not replaced, because the bucket has lost some of its objects`,
+      {
+        code: "TOPIC_RESTORE_REFUSED",
+        remedy:
+          'Repair them as "moldau cluster health" advises, or repeat the command to accept that it cannot be undone in full.',
+      },
+    );
+  const { name, remainingMs } = point!;
   if (remainingMs < UNDO_MS_MIN) {
     const hold = { points: [name], holdName: "replaced-topic", holdMs: UNDO_MS_MIN };
     await requestBackup(cluster, { action: BackupAction.HOLD, ...hold });

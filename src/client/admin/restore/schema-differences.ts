@@ -1,5 +1,6 @@
 import { MoldauError } from "../../../core/errors.ts";
 import {
+  liveSubjects,
   registeredSchema,
   SCHEMAS_TOPIC,
   type RegisteredSchema,
@@ -17,9 +18,11 @@ export async function schemaDifferences(
 ): Promise<RestoreDifference[]> {
   if (target !== SCHEMAS_TOPIC && (saved.length === 0 || topic === SCHEMAS_TOPIC)) return [];
   let present: RegisteredSchema[];
+  let live: ReadonlySet<string>;
   try {
     const values = await latestValues(cluster, SCHEMAS_TOPIC, Infinity, {});
     present = [...values.values()].flatMap((value) => registeredSchema(value) ?? []);
+    live = liveSubjects(values.values());
   } catch (error) {
     if (!(error instanceof MoldauError)) throw error;
     return [
@@ -43,19 +46,20 @@ export async function schemaDifferences(
       `The registry no longer has the schemas of ${subject} with the ids ${ids}, which restored records may need. To bring them back, run "moldau topic restore ${SCHEMAS_TOPIC} --point ${point} --replace".`,
     ),
   );
-  const renamed = (topic === target ? [] : ["key", "value"]).flatMap((part) => {
+  const unusable = ["key", "value"].flatMap((part) => {
     const [from, to] = [`${topic}-${part}`, `${target}-${part}`];
-    if (
-      !saved.some(({ subject }) => subject === from) ||
-      present.some(({ subject }) => subject === to)
-    )
-      return [];
+    if (!saved.some(({ subject }) => subject === from) || live.has(to)) return [];
+    if (topic === target)
+      return missing(
+        to,
+        `The subject ${to} is deleted in the registry, so producers may fail or write records without a schema. Register its schema again before you start them.`,
+      );
     return missing(
       to,
       `The subject ${from} is not copied to ${to}. Consumers find schemas by id, but producers may need that subject.`,
     );
   });
-  return [...lost, ...renamed];
+  return [...lost, ...unusable];
 }
 
 function lacking(
