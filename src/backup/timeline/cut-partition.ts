@@ -42,6 +42,8 @@ export async function cutPartition(
   if (later.logStartOffset > tail.startOffset) {
     // A log must have no gap, because the gap may have had abort markers. So the longer side returns.
     const cause = "Retention or a deletion";
+    // Either side alone could lack the whole state of a group.
+    if (isClusterTopic(earlier.topic)) return { saved: earlier, missing: { ...tail, cause } };
     const rest = { startOffset: Math.min(later.logStartOffset, nextOffset), nextOffset };
     if (head.nextOffset - startOffset > nextOffset - rest.startOffset)
       return { saved: await joinRecords(store, sources, head), missing: { ...tail, cause } };

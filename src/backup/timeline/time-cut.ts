@@ -20,6 +20,7 @@ import { cutPartition, joinRecords } from "./cut-partition.ts";
 import {
   hasDiverged,
   readInterval,
+  type KnownInterval,
   type PartitionGrowth,
   type PointPair,
 } from "./known-interval.ts";
@@ -65,15 +66,7 @@ export async function cutAtTime(
     only === undefined || only === topic || only === topicId || COORDINATOR_TOPICS.has(topic);
   if (known.partitions.some((each) => isRestored(each) && hasDiverged(pair, each)))
     return undefined;
-  const current = withoutReplacedTopics(known, later.image, wantedMs);
-  // A deleted topic has no later records, and groups must not be ahead of it.
-  const hasDeleted = current.partitions.some(
-    (each) => each.after === undefined && isRestored(each),
-  );
-  const staysAtPoint =
-    hasDeleted || mayLackMarkers(current.partitions.filter(isRestored), wantedMs);
-  const interval = staysAtPoint ? known : current;
-  const cutMs = staysAtPoint ? interval.fromMs : lastSafeInstant(interval, wantedMs);
+  const { interval, cutMs } = chooseInstant(known, later, { wantedMs, isRestored });
   const facts = { interval, wantedMs, cutMs, earlier: named(earlier), later: named(later) };
   const counts = countPartitions(pair, facts);
   const { image, differences, hasOtherSettings } = await cutMetadata(reader, pair, {
@@ -122,6 +115,23 @@ export async function cutAtTime(
   }
   const saved = SavedPoint.of({ ...earlier.point, timeMs: cutMs }, image, partitions);
   return { saved, differences, isUnchanged };
+}
+
+function chooseInstant(
+  known: KnownInterval,
+  later: SavedPoint,
+  {
+    wantedMs,
+    isRestored,
+  }: { readonly wantedMs: number; readonly isRestored: (growth: PartitionGrowth) => boolean },
+): Pick<CutFacts, "interval" | "cutMs"> {
+  const interval = withoutReplacedTopics(known, later.image, wantedMs);
+  const restored = interval.partitions.filter(isRestored);
+  // A deleted topic has no later records, and groups must not be ahead of it.
+  const hasDeleted = restored.some(({ after }) => after === undefined);
+  if (hasDeleted || mayLackMarkers(restored, wantedMs))
+    return { interval: known, cutMs: known.fromMs };
+  return { interval, cutMs: lastSafeInstant(interval, wantedMs) };
 }
 
 /**

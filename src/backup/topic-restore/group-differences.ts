@@ -78,7 +78,7 @@ function leftOut({ group, restored, latest }: GroupHistory): RestoreDifference {
   const isShare = isShareGroup(restored) || isShareGroup(latest);
   const reason =
     restored.length === 0
-      ? "had no offsets in the topic at that time"
+      ? "has no saved offsets in the topic for that time"
       : "does not get its offsets back without --groups";
   return differenceOf(isShare ? "share-group-left-out" : "group-left-out", {
     subject: group,

@@ -8,6 +8,7 @@ import {
 import { encodeRuns } from "../../backup/timeline/runs.ts";
 import { WatermarkRecorder } from "../../backup/timeline/watermark-recorder.ts";
 import type { Log } from "../../storage/log.ts";
+import { SHARE_GROUP_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { BackupContext } from "./backup-context.ts";
 
@@ -19,7 +20,7 @@ export class ReplicaHistory {
   readonly #context: BackupContext;
   /** The leader epoch in which each log got its recorder. */
   readonly #epochs = new WeakMap<Log, number>();
-  /** The stable offsets of compacted logs, and the sequence of the first point that was listed after them. */
+  /** The stable offsets of compacted and pruned logs, and the sequence of the first point that was listed after them. */
   #pending:
     | { readonly offsets: Map<Log, number>; readonly atMs: number; sequence?: number }
     | undefined;
@@ -62,8 +63,9 @@ export class ReplicaHistory {
       this.#isOverdue = false;
     }
     const offsets = new Map<Log, number>();
-    for (const { log } of replicas.partitions())
-      if (log.config.compact) offsets.set(log, log.lastStableOffset);
+    for (const { log, topic } of replicas.partitions())
+      if (log.config.compact || topic === SHARE_GROUP_STATE_TOPIC)
+        offsets.set(log, log.lastStableOffset);
     this.#pending = { offsets, atMs: clock.monotonicMs() };
   }
 

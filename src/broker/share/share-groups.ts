@@ -6,6 +6,7 @@ import { ConfigResourceType, type MetadataImage } from "../../metadata/image.ts"
 import type { Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { hasRecordsOnlyInBucket } from "../../tiering/reading/tiered-partition.ts";
+import type { Log } from "../../storage/log.ts";
 import { SHARE_GROUP_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
@@ -146,7 +147,8 @@ export class ShareGroups {
         for (const { partition: index, beforeOffset } of coordinator.unneeded()) {
           const partition = replicas.partitionOf(SHARE_GROUP_STATE_TOPIC, index);
           if (partition?.isLeader !== true) continue;
-          partition.log.advanceLogStartOffset(Math.min(beforeOffset, partition.highWatermark));
+          const { log, highWatermark } = partition;
+          log.advanceLogStartOffset(prunableOffset(log, Math.min(beforeOffset, highWatermark)));
         }
         coordinator.refreshCold();
         this.pruneRegularly();
@@ -269,4 +271,17 @@ function durationMs(reset: string): number | undefined {
     sum += Number(count) * (PART_MS[unit ?? ""] ?? 0);
   }
   return sum;
+}
+
+/**
+ * A restore to a time needs the former states. So while compaction waits for a backup, pruning does too. It then takes only whole
+ * segments, because the backup keeps a recovery point before each pruning.
+ */
+function prunableOffset({ pins, segments, logStartOffset }: Log, unneededOffset: number): number {
+  if (pins.savedOffset === Infinity) return unneededOffset;
+  const limit = Math.min(unneededOffset, pins.savedOffset);
+  return Math.max(
+    logStartOffset,
+    segments.findLast(({ baseOffset }) => baseOffset <= limit)?.baseOffset ?? 0,
+  );
 }

@@ -4,6 +4,7 @@ import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
 import { verifyTimeline } from "../../../src/backup/timeline/timeline-objects.ts";
 import { WAITED_PERIODS_MAX } from "../../../src/broker/backup/replica-history.ts";
 import { buildBatch } from "../../../src/records/build.ts";
+import { configureShareGroup } from "../../client/share-group.fixture.ts";
 import { INTERVAL_MS, UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import { replace } from "../restore/lost-cluster.fixture.ts";
 import { withOperator } from "../topic-restore/operator.fixture.ts";
@@ -246,5 +247,41 @@ for (const how of ["restored", "created"]) {
           "good",
           "bad",
         ]);
+    }));
+}
+
+for (const keptMs of [86_400_000, 0]) {
+  const set = [
+    `rsm.config.backup.compacted.retention.ms=${keptMs}`,
+    "share.coordinator.state.topic.num.partitions=1",
+    "share.coordinator.state.topic.prune.interval.ms=1000",
+    "share.coordinator.snapshot.update.records.per.snapshot=0",
+  ];
+  test(`after pruning, a share group gets its state ${keptMs > 0 ? "of the requested time" : "of the point before"}`, () =>
+    withOperator({ configs: UNTIERED, set }, async (operator, tiered, backup) => {
+      await using kafka = await operator.connect();
+      await configureShareGroup(kafka, "jobs");
+      const work = async (job: string): Promise<string[]> => {
+        await backup.write(job);
+        const done: string[] = [];
+        await using worker = kafka.share("orders", { group: "jobs" });
+        void worker.forEach(({ value }) => void done.push(String(value)));
+        await tiered.cluster.pause(8_000);
+        return done;
+      };
+      await work("a");
+      await operator.ok("backup now");
+      tiered.bucket.plan({ operation: "put", key: ".pack", times: Infinity });
+      await work("b");
+      const atMs = await moment(tiered);
+      await work("c");
+      const { log } = tiered.leader("__share_group_state");
+      log.tiering.roll();
+      await work("d");
+      tiered.bucket.heal();
+      await backup.next(8);
+      assert.ok(log.logStartOffset > 0, "the former states must have been pruned");
+      await operator.ok(`group restore jobs --at s@${atMs} --yes`);
+      assert.equal((await work("e")).join(""), keptMs > 0 ? "cde" : "bcde");
     }));
 }

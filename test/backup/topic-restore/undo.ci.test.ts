@@ -16,7 +16,7 @@ test("a plan names the groups that it leaves out, whose offsets fit a restored t
     const restore = `topic restore jobs ${point} --replace`;
     assert.match(
       await operator.ok(`${restore} --groups --dry-run`),
-      /"billing" continues.*at least 2 offsets.*"late" had no offsets.*"new" loses/s,
+      /"billing" continues.*at least 2 offsets.*"late" has no saved offsets.*"new" loses/s,
     );
     assert.match(await operator.ok(`${restore} -y`), /"billing" does not get its offsets back/);
     await operator.ok(`group restore billing ${point} -y`);
