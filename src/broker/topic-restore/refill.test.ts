@@ -162,6 +162,8 @@ for (const isOrigin of [false, true]) {
       await refill();
       assert.deepEqual([log.logStartOffset, log.localStartOffset, log.logEndOffset], [0, 2, 4]);
       assert.partialDeepStrictEqual(scene.catalogue.finished, [{ ...ORDERS, id: tiered[0]!.id }]);
-      assert.equal(scene.bucket.warnings.length, isOrigin ? 0 : 1);
+      // The saved segment has no objects here, so its producers cannot be read.
+      const isOfSaved = scene.bucket.warnings.map((line) => line.includes(`${"0".repeat(20)}-`));
+      assert.deepEqual(isOfSaved, isOrigin ? [true] : [false, true]);
     }));
 }
