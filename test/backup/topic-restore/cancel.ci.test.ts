@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withOperator } from "./operator.fixture.ts";
 
-test("a stalled restore ends the command, and deleting its topic leaves nothing in the bucket", () =>
+test("a stalled restore ends the command, and deleting its topic removes its objects and its hold", () =>
   withOperator(
     { set: ["rsm.config.backup.interval.ms=20000"] },
     async (operator, tiered, backup) => {
@@ -24,7 +24,8 @@ test("a stalled restore ends the command, and deleting its topic leaves nothing 
       await operator.ok("topic delete copy --yes");
       await tiered.until(
         "the objects and the hold are gone",
-        () => backup.keys("copy").length === 0,
+        // The empty mark of the released hold stays as long as its point.
+        () => backup.keys("copy").every((key) => key.endsWith(".release")),
       );
     },
   ));
