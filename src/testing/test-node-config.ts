@@ -20,6 +20,8 @@ const SETTINGS: Readonly<Record<string, string>> = {
 };
 const TIER_SETTINGS: Readonly<Record<string, string>> = {
   [TIER]: "s3://test",
+  // Otherwise compaction would wait for minutes, until the backup has the records.
+  "rsm.config.backup.compacted.retention.ms": "0",
   "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
   "remote.log.manager.task.interval.ms": "1000",
   "log.retention.check.interval.ms": "1000",

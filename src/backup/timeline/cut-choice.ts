@@ -1,5 +1,5 @@
 /** Chooses the two points for a time, and gives their cut a name and a key. */
-import type { MoldauError } from "../../core/errors.ts";
+import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
 import type { RestoreDifference } from "../../protocol/restore-difference.ts";
@@ -10,7 +10,7 @@ import { isComplete } from "../format/schemas.ts";
 import { Reason } from "../history/events.ts";
 import { notInBackup, pointAt, type HistoryPoint } from "../history/history.ts";
 import { SavedPoint, type PointReader } from "../topic-restore/saved-point.ts";
-import { cutAtTime } from "./time-cut.ts";
+import { cutAtTime, type CutRequest, type TimeCut } from "./time-cut.ts";
 
 const CUT_NAME = /^(\d+\.\d+)-(\d+\.\d+)@(\d{1,15})$/;
 /**
@@ -41,7 +41,7 @@ export function findLaterKey(keys: readonly string[], cutName: string): string |
 /**
  * Resolves with `undefined` if no readable point continues the last complete one before the time.
  * @param wanted a time, or the name of a cut
- * @throws MoldauError BACKUP_NOT_FOUND if a named cut cannot be made
+ * @throws MoldauError BACKUP_NOT_FOUND if a named cut cannot be made, and BACKUP_DAMAGED if the cut needs a lost object
  */
 export async function chooseCut(
   reader: PointReader,
@@ -60,7 +60,7 @@ export async function chooseCut(
     );
   const cut =
     earlier && later && continues(history, { earlier, later })
-      ? await unlessLost(cutAtTime(reader, { earlier, later, timeMs, topic }))
+      ? await cutOrRefuse(reader, { earlier, later, timeMs, topic })
       : undefined;
   if (from !== undefined && cut?.saved.point.timeMs !== timeMs) throw noSuchCut(String(wanted));
   if (earlier === undefined || later === undefined || cut === undefined) return undefined;
@@ -77,6 +77,20 @@ export async function chooseCut(
     `_${later.sequence - earlier.sequence}_${cutMs}.point`,
   );
   return { ...cut, sourceKey, point: { ...earlier, name: sourceName(sourceKey), timeMs: cutMs } };
+}
+
+/** Damage must not turn the restore into one of an older point, because a repair may bring the wanted records back. */
+async function cutOrRefuse(reader: PointReader, request: CutRequest): Promise<TimeCut | undefined> {
+  const read = await unlessLost(cutAtTime(reader, request).then((cut) => ({ cut })));
+  if (read !== undefined) return read.cut;
+  const [earlier, later] = [request.earlier, request.later].map(pointName);
+  throw new MoldauError(
+    `objects for that time are missing or damaged in the recovery points ${earlier} and ${later}`,
+    {
+      code: "BACKUP_DAMAGED",
+      remedy: `If you have a copy of the backup, run "moldau backup copy COPY ${reader.store.url} --repair". Otherwise replace --at by --point ${earlier} or --point ${later}.`,
+    },
+  );
 }
 
 /**

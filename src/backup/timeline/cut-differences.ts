@@ -99,7 +99,9 @@ export function partitionDifferences(
     add(
       "records-missing",
       [missing.startOffset, missing.nextOffset],
-      `${missing.cause} removed records of ${subject} between the recovery points ${earlier.name} and ${later.name}, so some records of the requested time, or parts of transactions, may not return. For a consistent state, restore one of these points with --point.`,
+      missing.cause === "An erasure"
+        ? `The records written to ${subject} after ${formatTime(earlier.timeMs)} do not return, because they were erased from the backup.`
+        : `${missing.cause} removed records of ${subject} between the recovery points ${earlier.name} and ${later.name}, so some records of the requested time, or parts of transactions, may not return. For a consistent state, restore one of these points with --point.`,
     );
   return [...differences, ...abortedTransactions(facts, growth, { endOffset, highest, missing })];
 }

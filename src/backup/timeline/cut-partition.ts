@@ -24,7 +24,9 @@ export type Sources = Readonly<Record<"earlier" | "later", NamedBackup>>;
 export interface CutPartition {
   readonly saved: PartitionBackup;
   /** The wanted offsets of which some or all records do not return. */
-  readonly missing?: OffsetRange & { readonly cause: "Retention or a deletion" | "Compaction" };
+  readonly missing?: OffsetRange & {
+    readonly cause: "Retention or a deletion" | "Compaction" | "An erasure";
+  };
 }
 
 export async function cutPartition(

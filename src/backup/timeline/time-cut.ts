@@ -16,7 +16,7 @@ import {
 } from "./cut-differences.ts";
 import { COORDINATOR_TOPICS, endAt, highestEnd, lastSafeInstant } from "./cut-instant.ts";
 import { changedSettings, digestSettings, mergeImages } from "./cut-metadata.ts";
-import { cutPartition, joinRecords } from "./cut-partition.ts";
+import { cutPartition, joinRecords, type CutPartition } from "./cut-partition.ts";
 import {
   hasDiverged,
   readInterval,
@@ -96,17 +96,18 @@ export async function cutAtTime(
       if (!COORDINATOR_TOPICS.has(topic)) differences.push(describe(facts, growth));
       pushAll(differences, partitionDifferences(facts, growth, { endOffset }));
     } else if (isRestored(growth)) {
-      const { saved, missing } = await cutPartition(reader, sources, range);
+      const { saved, missing = erasedRange(nextOffset, endOffset) } = await cutPartition(
+        reader,
+        sources,
+        range,
+      );
       partitions.push(saved);
       const isCompared =
         !isPlanned && wantedMs > earlier.point.timeMs && !COORDINATOR_TOPICS.has(topic);
       const compacted = isCompared
         ? await findCompacted(reader, sources, saved.logStartOffset)
         : undefined;
-      pushAll(
-        differences,
-        partitionDifferences(facts, growth, { endOffset: nextOffset, missing, compacted }),
-      );
+      pushAll(differences, partitionDifferences(facts, growth, { endOffset, missing, compacted }));
       isUnchanged &&= saved === sources.earlier && earlier.has(growth);
     } else {
       const isTiered = sources.earlier.tiered.length + sources.later.tiered.length > 0;
@@ -145,6 +146,11 @@ function mayLackMarkers(partitions: readonly PartitionGrowth[], timeMs: number):
   const hasCommit = (growth: PartitionGrowth): boolean =>
     (growth.commits[0]?.offset ?? Infinity) < highestEnd(growth, timeMs);
   return partitions.some(hasGap) && partitions.some(hasCommit);
+}
+
+/** The timeline knows more offsets than the two points have only if the topic was erased from the later one. */
+function erasedRange(startOffset: number, nextOffset: number): CutPartition["missing"] {
+  return startOffset < nextOffset ? { startOffset, nextOffset, cause: "An erasure" } : undefined;
 }
 
 function named({ point }: SavedPoint): CutFacts["earlier"] {

@@ -103,7 +103,7 @@ export class BackupRequests {
       };
     const requestedFor = reason.slice(0, REASON_LENGTH_MAX) || MANUAL_REQUEST;
     const { point, damagedTopics } = await makeCheckedPoint(bucket, this.#maker, {
-      topics,
+      topics: requestedFor === MANUAL_REQUEST ? [...metadata.image.topicsByName.keys()] : topics,
       requestedFor,
     });
     const reasons = [requestReason(requestedFor), "newest"];

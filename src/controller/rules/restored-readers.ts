@@ -1,7 +1,7 @@
 /** Decides the ACLs with which a restored topic has the readers of its source, and no others. */
 import { MoldauError } from "../../core/errors.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
-import { sourcesOf } from "../../metadata/topic-notes.ts";
+import { sourcesOf, suspendedOf } from "../../metadata/topic-notes.ts";
 import { AclOperation, AclPermissionType } from "../../protocol/constants.ts";
 import { differenceOf, type RestoreDifference } from "../../protocol/restore-difference.ts";
 import { concerns, EVERYBODY, nameOf, WILDCARD } from "../../security/authorizer/acl.ts";
@@ -46,22 +46,30 @@ export function decideReaders(facts: ReaderFacts): RestoredReaders {
   };
 }
 
-/** The principals that can read a restored topic, although a source of it is denied to them by now. */
+/**
+ * The principals that can read a restored topic, although a source of it is denied to them by now. Until the operator has resumed its
+ * cleanup, the topic counts as a temporary copy, and a missing grant for the source counts too.
+ */
 export function deniedAtSource(
   image: MetadataImage,
-  { id, name }: TopicImage,
+  topic: TopicImage,
   isOpenByDefault: boolean,
 ): string[] {
+  const { id, name } = topic;
   const names = new Set(sourcesOf(image, id).map((source) => source.name));
   names.delete(name);
   if (names.size === 0) return [];
   const sources = new TopicAccess(
     [...names].flatMap((source) => rulesFor(image, source)),
-    false,
+    isOpenByDefault,
   );
+  const needsGrant =
+    suspendedOf(image, topic).length > 0 &&
+    [...names].some((source) => image.topic(source) !== undefined);
   const copy = new TopicAccess(rulesFor(image, name), isOpenByDefault);
   const readers = readersOf(sources, copy).filter(
-    (reader) => sources.denies(reader) && copy.allows(reader),
+    (reader) =>
+      (needsGrant ? !sources.allows(reader) : sources.denies(reader)) && copy.allows(reader),
   );
   return [...new Set(readers.map(({ principal }) => principal))];
 }

@@ -285,3 +285,37 @@ for (const keptMs of [86_400_000, 0]) {
       assert.equal((await work("e")).join(""), keptMs > 0 ? "cde" : "bcde");
     }));
 }
+
+test("a time whose objects are lost is refused, and after their erasure the plan names the whole gap", () =>
+  withOperator({}, async (operator, tiered, backup) => {
+    await backup.next();
+    await tiered.writeSegments(1);
+    const atMs = await moment(tiered);
+    await tiered.offloaded();
+    await backup.next(2);
+    const beforeEnd = tiered.leader().log.logEndOffset;
+    for (const key of backup.keys(".log")) operator.damage(key, () => undefined);
+    await operator.fails("backup now", /MLD1021 .*cannot restore orders/);
+    await operator.fails(`topic restore orders --at s@${atMs} --replace --yes`, /MLD1021/);
+    await operator.ok(`record delete orders:0 --before ${beforeEnd} --yes`);
+    await operator.ok("backup forget --damaged --yes");
+    assert.deepEqual(await restoreAt(operator, atMs, /erased from the backup/), []);
+  }));
+
+test("a lost pack never leads to an older point, and backup now writes it again", () =>
+  withOperator({ configs: COMPACTED }, async (operator, tiered, backup) => {
+    await backup.next();
+    await backup.write("good");
+    const atMs = await moment(tiered);
+    await backup.write("bad");
+    await backup.next(2);
+    for (const key of backup.keys(".pack")) operator.damage(key, () => undefined);
+    await operator.fails(
+      `topic restore orders --at s@${atMs} --replace --yes`,
+      /MLD1021.*--repair/s,
+    );
+    await assert.rejects(planRestore(backup.store, { atMs }), { code: "BACKUP_DAMAGED" });
+    await operator.ok("backup now");
+    await operator.ok("topic restore orders --as copy --yes");
+    assert.deepEqual(await operator.values("copy"), ["good", "bad"]);
+  }));

@@ -115,8 +115,10 @@ test("ACLs and erasures follow the records through several restores", () =>
       ],
     );
     assert.doesNotMatch(String(await appliedChanges(kafka, 'acls: { "User:ada": [] }')), /scratch/);
+    await operator.ok("acl delete topic:orders --principal bob --yes");
+    await untilHealth(tiered, "backup", /orders-old has more readers.*User:bob can read it/s);
     await operator.ok("acl create bob read topic:orders --deny");
-    await untilHealth(tiered, "backup", /scratch lacks a deny rule.*User:bob can read it/s);
+    await untilHealth(tiered, "backup", /scratch has more readers.*User:bob can read it/s);
 
     await backup.next();
     for (const name of ["orders", "orders-old"]) await kafka.admin.deleteTopic(name);

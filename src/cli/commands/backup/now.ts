@@ -1,4 +1,5 @@
 import { requestBackup } from "../../../client/admin/backup.ts";
+import { MoldauError } from "../../../core/errors.ts";
 import { BackupAction } from "../../../protocol/backup-request.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { backupNow } from "../../specs/backup.ts";
@@ -18,13 +19,23 @@ export function run(
     const { bucket } = await requestBackup(cluster, { ...request, isDryRun: true });
     return carryOut(terminal, options, {
       changes: [{ kind: "backup", name: bucket, action: "create", differences: [] }],
-      apply: async () =>
-        (await requestBackup(cluster, request)).points.map(({ name, timeMs }) => ({
+      apply: async () => {
+        const { points, damagedTopics } = await requestBackup(cluster, request);
+        if (damagedTopics.length > 0)
+          throw new MoldauError(
+            `the new recovery point ${points[0]?.name} cannot restore ${damagedTopics.join(", ")} in full, because the bucket has lost objects`,
+            {
+              code: "BACKUP_DAMAGED",
+              remedy: 'Follow "moldau cluster health", and run this command again.',
+            },
+          );
+        return points.map(({ name, timeMs }) => ({
           differences: [
             difference("point", null, name),
             difference("time", null, new Date(timeMs).toISOString()),
           ],
-        })),
+        }));
+      },
     });
   });
 }

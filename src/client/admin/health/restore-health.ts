@@ -32,7 +32,7 @@ function reminders(reports: readonly BucketReport[]): HealthProblem[] {
     .filter(({ deniedReaders }) => deniedReaders.length > 0)
     .map(({ name, deniedReaders }): HealthProblem => ({
       severity: "warning",
-      title: `The restored topic ${name} lacks a deny rule of its source`,
+      title: `The restored topic ${name} has more readers than its source`,
       why: `${named(deniedReaders)} can read it, but must not read the topic from which it was restored.`,
       remedy: `Deny reading ${name} too, or delete that topic.`,
     }));
