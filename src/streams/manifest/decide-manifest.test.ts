@@ -392,3 +392,17 @@ test("the remedy for a table of a source is not to rename it or to repartition i
     { remedy: /load the table again/ },
   );
 });
+
+test("a source that only shares its tasks with a store may grow up to their number", () => {
+  const merged = plan((app) => {
+    const stream = app.stream(payments);
+    stream.count("sales");
+    stream.merge(app.stream(orders)).to(refunds);
+  });
+  const before = start(merged);
+  const tasks = before.topics[0]!.partitions;
+  assert.deepEqual(start(merged, before, { orders: { partitions: tasks } }).topics, before.topics);
+  assert.throws(() => start(merged, before, { orders: { partitions: tasks + 1 } }), {
+    code: "PARTITIONS_CHANGED",
+  });
+});

@@ -299,7 +299,9 @@ function decideInput(
   // A topic never loses partitions, but a broker may not know the new ones yet.
   if (found.partitions <= old.partitions) return old;
   const store = kept.find(({ stage }) => stage?.inputs.some((input) => input.topic === topic));
-  if (store === undefined) return found;
+  // A source may share its tasks with a store that its keys never reach.
+  if (store === undefined || !plan.keyGroups.some(({ topics }) => topics.includes(topic)))
+    return found;
   const keeping =
     keepsKeyBytes(store) && store.step !== topic
       ? `To keep the state, pass the stream through \`repartition\`, or \`keyBy\` with its own key, and set \`partitions: ${old.partitions}\`. `
