@@ -1,3 +1,4 @@
+import { renamedSorters } from "../placement/stored-plan.ts";
 import type { StepSettings } from "../topology/description.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { changeOfSides, withSides } from "./join-sides.ts";
@@ -45,7 +46,7 @@ export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
   const { previous, topics: found } = situation;
   const wanted = wantedTopics(plan);
   const before = [...(previous?.topics ?? []), ...(previous?.suspended ?? [])];
-  const kept = matchExistingTopics(plan, wanted, before);
+  const kept = matchExistingTopics(plan, wanted, before, renamedSorters(plan, previous));
   const added = wanted.filter((topic) => !kept.has(topic));
   const { retired, suspended } = decideUnused(plan, situation, { used: [...kept.values()], added });
   const keptStores = [...kept.keys()].filter(({ role }) => role === "changelog");
@@ -144,6 +145,7 @@ function matchExistingTopics(
   plan: Plan,
   wanted: readonly WantedTopic[],
   before: readonly InternalTopic[],
+  sorterNames: ReadonlyMap<string, string>,
 ): Map<WantedTopic, InternalTopic> {
   const renamed = new Map(Object.entries(plan.options.renamed ?? {}));
   const has = (list: readonly WantedTopic[], step: string): boolean =>
@@ -163,7 +165,9 @@ function matchExistingTopics(
     for (let hops = renamed.size; hops > 0 && !has(wanted, step); hops--)
       step = renamed.get(step) ?? step;
     const name =
-      has(wanted, step) && !has(before, step) ? step + old.name.slice(old.step.length) : old.name;
+      has(wanted, step) && !has(before, step)
+        ? step + old.name.slice(old.step.length)
+        : (sorterNames.get(old.name) ?? old.name);
     const next = wanted.find((planned) => planned.role === old.role && planned.name === name);
     if (next !== undefined && !kept.has(next)) kept.set(next, old);
   }

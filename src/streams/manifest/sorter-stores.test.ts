@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { withMoves } from "../topology/moved-sources.ts";
 import type { StreamsOptions } from "../topology/options.ts";
 import type { Plan } from "../topology/plan.ts";
 import { refunds, start } from "./manifests.fixture.ts";
@@ -79,3 +80,23 @@ test("a rollback suspends a sorter together with its step", () => {
   const { suspended, retired } = start(first, start(version("t", 0), start(first)));
   assert.deepEqual([suspended.map(({ step }) => step), retired], [["t", "t"], []]);
 });
+
+for (const topic of ["orders", "refunds"]) {
+  test(`a move of ${topic} keeps the topic in which the records of a lookup wait`, () => {
+    const timed = { onRecord() {}, onTimer() {} };
+    const declared = plan(
+      (app) => app.stream(refunds).process("p", timed).lookup(app.table(orders)),
+      { idleMs: 1_000 },
+    );
+    const previous = start(declared);
+    const next = start(
+      withMoves(declared, [{ topic, partitions: 2, isCanonical: false }]),
+      previous,
+    );
+    const [before, after] = [previous, next].map(({ topics }) =>
+      topics.find(({ name }) => name.includes("-lookup-"))!,
+    );
+    assert.notEqual(after!.name, before!.name);
+    assert.deepEqual([after!.topic, next.retired], [before!.topic, []]);
+  });
+}

@@ -91,10 +91,3 @@ export async function confirmMoves(
   if (layoutOf(await placeSources(preparation, previous, topics)) !== layoutOf(preparation.plan))
     throw overtaken(name);
 }
-
-/** Whether a manifest is that of the same program, apart from its moves. */
-export function isSameProgram(plan: Plan, manifest: Manifest): boolean {
-  const declared = plan.moved?.declared ?? plan;
-  const moved = withMoves(declared, storedMoves(declared, manifest));
-  return layoutOf(withRebuilds(moved, manifest)) === manifest.layout;
-}
