@@ -14,6 +14,7 @@ import {
 } from "../timeline/cut-choice.ts";
 import { formatTime, pointIsOlder, unsavedRecords } from "../timeline/cut-differences.ts";
 import { isClusterTopic } from "./deleted-topics.ts";
+import { incompleteDifferences } from "./incomplete-point.ts";
 import { choosePoint, earlierEvents, type TopicLookup } from "./point-choice.ts";
 import { readImage, SavedPoint, savedSize, type BucketReader } from "./saved-point.ts";
 
@@ -60,7 +61,13 @@ export async function findSource(
   const differences = isTimed ? pointIsOlder(topic, point, timeMs) : [];
   if (choice.point === "" && !isTimed) differences.push(unsavedRecords(topic, point));
   const saved = await SavedPoint.read(reader, point);
-  return { point, sourceKey: point.key, saved, warnings, differences };
+  return {
+    point,
+    sourceKey: point.key,
+    saved,
+    warnings,
+    differences: [...differences, ...incompleteDifferences(saved, topic)],
+  };
 }
 
 /** A cut needs complete points. A point that lacks only other topics may be closer to the time. */
