@@ -19,7 +19,7 @@ export interface Row {
   readonly load: Load;
   readonly valueBytes: number;
   readonly measures: readonly Measure[];
-  /** Whether the row is in the second table of the page, which can be measured alone. */
+  /** Whether the row has a table of its own on the page, and needs a warm broker. */
   readonly isBrokerBound?: boolean;
 }
 

@@ -36,7 +36,7 @@ export class ComparisonTable {
     printTable([[...titles, "goal", ""], ...measured]);
     if (!save) return;
     for (const [name, some] of Map.groupBy(rows, (row) =>
-      row.isBrokerBound === true ? "client-sending" : "client",
+      row.isBrokerBound === true ? `client-${row.load}` : "client",
     )) {
       const lines = some
         .flatMap((row) => row.measures)

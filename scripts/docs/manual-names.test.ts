@@ -10,7 +10,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   "Apache Kafka":
     "num.stream.threads org.apache.kafka.producer kafka.authorizer.logger min.isr replication.factor",
   "AWS's login module": "awsProfileName awsRoleArn awsRoleSessionName",
-  benchmarks: "--save --segments",
+  benchmarks: "--save --segments --rounds",
   "Confluent's registry": "findTags validateRules metadata.sensitive",
   Debezium:
     "plugin.name topic.prefix heartbeat.action.query topic.creation.default.partitions topic.creation.default.replication.factor topic.creation.default.cleanup.policy",
