@@ -20,7 +20,8 @@ interface Given {
 const ROWS: [string, Given, string | RegExp][] = [
   ["the newest point is the default", {}, "1.3"],
   ["a point is found by its name", { wanted: "1.2" }, "1.2"],
-  ["a point is found by a time", { wanted: { atMs: 29 } }, "1.2"],
+  ["a point is found by a time", { wanted: { atMs: 31 } }, "1.3"],
+  ["a time between points with lost metadata is refused", { wanted: { atMs: 29 } }, /1.2 and 1.3/],
   ["a time before all kept points is refused", { wanted: { atMs: 19 } }, /before that time/],
   ["a point that is being deleted is refused", { wanted: "1.1" }, /no recovery point 1.1/],
   ["a newer incomplete point needs a choice", { newest: { areTransactionsWhole: false } }, "1.2?"],
