@@ -27,7 +27,7 @@ export interface RestoreOrder {
   readonly leaderEpoch: number;
   readonly sizeBytes: number;
   readonly withGroups: boolean;
-  /** They ascend within each partition. */
+  /** The gaps, in ascending order within each partition. */
   readonly gaps?: readonly RestoreGap[];
 }
 

@@ -67,7 +67,7 @@ export class Log implements TopicPartition {
   readonly savedStart: SavedStart;
   /** Called when its offsets or settings change, or it is closed. The change may be under way, so the listener only takes note. */
   onChange: (() => void) | undefined;
-  /** Is told when the high watermark has risen. */
+  /** The recorder that notes each rise of the high watermark for the backup. */
   watermarks: { note(): void } | undefined;
   /** Whether all replicas of the partition are in sync, and so have the records below the high watermark. */
   areReplicasInSync = true;

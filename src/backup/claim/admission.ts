@@ -65,7 +65,7 @@ export function decideAdmission(facts: AdmissionFacts): Admission {
 
 /**
  * Prevents that a clone takes the bucket while its original is stopped or cut off. Only the operator knows
- * whether the disk was moved or copied. A disk that comes with its own copy of the bucket displaces nobody.
+ * whether the disk was moved or copied. A disk that comes with its own copy of the bucket displaces no other cluster.
  */
 function findOtherPlace({
   brokerId,

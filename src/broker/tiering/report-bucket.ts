@@ -35,7 +35,7 @@ interface BucketState {
   readonly backup: BackupState | undefined;
   readonly isReadOnly: boolean;
   readonly claimGeneration?: number | undefined;
-  /** Those of a broker without backups. */
+  /** The refills of a broker without backups. */
   readonly refills?: BucketReport["restore"]["refills"] | undefined;
   readonly losses?: BucketReport["losses"];
   readonly nowMs: number;

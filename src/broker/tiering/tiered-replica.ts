@@ -50,7 +50,7 @@ export class TieredReplica {
   readonly #retainedFrom: TieredReplicaOptions["retainedFrom"];
   readonly #copyTask: RepeatedTask;
   readonly #copyCheck: CopyCheck;
-  /** It starts when local retention first wants to delete a segment. */
+  /** This task starts when local retention first wants to delete a segment. */
   #checkTask: RepeatedTask | undefined;
   #isStopped = false;
   readonly #copier: SegmentCopier | undefined;

@@ -29,7 +29,7 @@ export interface UndoObstacle {
 }
 
 export interface PreparedUndo {
-  /** It is missing in a dry run, and if no point could be made. */
+  /** The new recovery point, which is missing in a dry run, and if no point could be made. */
   readonly point?: DescribedPoint | undefined;
   /** The topics that the point cannot restore. */
   readonly unsaved: readonly string[];

@@ -97,20 +97,20 @@ function neededRules(
   const inherited = new TopicAccess(present, false);
   const copied = [...denials, ...grants.filter((rule) => !inherited.allows(rule))];
   const copy = new TopicAccess([...present, ...copied], false);
-  // The ACLs of a deleted topic are often removed with it, which revokes nobody's permission.
+  // The ACLs of a deleted topic are often removed with it, which is not meant to revoke a permission.
   const isEntitled = (reader: Reader): boolean =>
     granted.allows(reader) || (current.topic(source) === undefined && before.allows(reader));
-  const strangers = readersOf(before, now, copy).filter(
+  const unentitled = readersOf(before, now, copy).filter(
     (reader) => copy.allows(reader) && !isEntitled(reader),
   );
-  if (strangers.some(({ principal }) => principal === EVERYBODY)) {
+  if (unentitled.some(({ principal }) => principal === EVERYBODY)) {
     throw new MoldauError(`an ACL lets every user read ${target}, but not ${source}`, {
       code: "TOPIC_RESTORE_REFUSED",
       remedy: `Choose a name with --as to which no ACL of ${EVERYBODY} applies.`,
     });
   }
   const denial = { operation: READ, permissionType: AclPermissionType.DENY };
-  return [...copied, ...strangers.map((reader) => ({ ...reader, ...denial }))];
+  return [...copied, ...unentitled.map((reader) => ({ ...reader, ...denial }))];
 }
 
 function readersOf(...topics: readonly TopicAccess[]): Reader[] {

@@ -19,7 +19,7 @@ export interface RestoredOffset extends TopicPartition {
 }
 
 export interface GroupRestorePlan {
-  /** It has the name and the time of the point that was found. */
+  /** The choice, with the name and the time of the point that was found. */
   readonly choice: GroupChoice;
   readonly isShareGroup: boolean;
   readonly offsets: readonly RestoredOffset[];
