@@ -75,6 +75,11 @@ export interface ListOptions extends CallOptions {
   readonly shallow?: boolean | undefined;
   /** Lets the store report sizes and times as `NaN`. Use it through {@link listKeys}. */
   readonly keysOnly?: boolean | undefined;
+  /**
+   * Lets the store leave out all objects but these few, whose keys start with the prefix. A folder then need not
+   * read the names of all its files.
+   */
+  readonly wanted?: readonly string[] | undefined;
 }
 
 export interface ListedObject {
@@ -125,7 +130,7 @@ export interface ObjectStores {
 export async function* listObjects(
   store: ObjectStore,
   prefix: string,
-  options: Pick<ListOptions, "signal" | "keysOnly"> = {},
+  options: Pick<ListOptions, "signal" | "keysOnly" | "wanted"> = {},
 ): AsyncGenerator<ListedObject> {
   let page: string | undefined;
   do {

@@ -1,4 +1,4 @@
-import { listObjects, type ListedObject } from "../../platform/object-store.ts";
+import { listObjects, type ListedObject, type ListOptions } from "../../platform/object-store.ts";
 import { parseObjectKey, segmentPrefix } from "../../tiering/objects/object-keys.ts";
 import { itemKeys, type BucketAccess, type Item } from "./item.ts";
 
@@ -9,18 +9,22 @@ interface Listed {
   problem?: string | undefined;
 }
 
+interface Scope extends Pick<ListOptions, "wanted"> {
+  readonly prefix?: string;
+}
+
 /** The state of some items according to one listing of a bucket. It costs one request per 1,000 objects. */
 export class ItemListing {
   readonly #listed = new Map<Item, Listed>();
 
   /** `onOther` gets the objects that belong to none of the items. */
   static async read(
-    { store, signal, prefix = "" }: BucketAccess & { readonly prefix?: string },
+    { store, signal, prefix = "", wanted }: BucketAccess & Scope,
     items: ReadonlyMap<string, Item>,
     onOther?: (object: ListedObject) => void,
   ): Promise<ItemListing> {
     const listing = new ItemListing();
-    for await (const object of listObjects(store, prefix, { signal })) {
+    for await (const object of listObjects(store, prefix, { signal, wanted })) {
       const item = items.get(parseObjectKey(object.key)?.segment.id ?? object.key);
       if (item === undefined || !listing.#add(item, object)) onOther?.(object);
     }
@@ -53,7 +57,10 @@ export class ItemListing {
 /** Lists the objects of one item, in one request. */
 export async function isListed(bucket: BucketAccess, item: Item): Promise<boolean> {
   const prefix = item.kind === "segment" ? segmentPrefix(item) : item.id;
-  const listing = await ItemListing.read({ ...bucket, prefix }, new Map([[item.id, item]]));
+  const listing = await ItemListing.read(
+    { ...bucket, prefix, wanted: itemKeys(item) },
+    new Map([[item.id, item]]),
+  );
   return listing.findProblem(item) === undefined;
 }
 

@@ -226,7 +226,11 @@ class SimBucket implements ObjectStore {
     checkPrefix(prefix);
     return this.#call("list", prefix, options, (start) => {
       const names = new Set<string>();
-      for (const url of this.#store.objects.keys()) {
+      const stored = this.#store.objects;
+      const wanted = options.wanted
+        ?.map((key) => this.#base + key)
+        .filter((url) => stored.has(url));
+      for (const url of wanted ?? stored.keys()) {
         if (!url.startsWith(start)) continue;
         const slash = options.shallow === true ? url.indexOf("/", start.length) : -1;
         const name = url.slice(this.#base.length, slash === -1 ? undefined : slash + 1);

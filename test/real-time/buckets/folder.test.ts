@@ -18,6 +18,7 @@ import { Calls } from "../../../src/platform/node/buckets/calls.ts";
 import { MARKER, UPLOADS } from "../../../src/platform/node/buckets/folder-files.ts";
 import { FolderThread, STEP_TIMEOUT_MS } from "../../../src/platform/node/buckets/folder-thread.ts";
 import { nodeObjectStores } from "../../../src/platform/node/buckets/object-stores.ts";
+import { OpenFile } from "../../../src/platform/node/buckets/open-file.ts";
 import { listKeys, type ObjectStore } from "../../../src/platform/object-store.ts";
 import {
   keysIn,
@@ -128,6 +129,43 @@ test("a listing of keys does not read the sizes of the files", async (t) => {
   assert.deepEqual(keys, ["a/0/1", "a/1"]);
   const { objects } = await store.list("b", { keysOnly: true });
   assert.deepEqual(objects, [{ key: "b", sizeBytes: NaN, modifiedMs: NaN }]);
+});
+
+test("a listing of wanted keys looks only at their files", async (t) => {
+  const store = newFolder(t).open({ prefix: "p/" });
+  for (const key of ["a/1", "a/2", "a/folder/3"]) await store.put(key, BYTES);
+  const wanted = ["a/1", "a/missing", "a/folder", "a/../a/2"];
+  assert.deepEqual(await store.list("a/", { wanted }), await store.list("a/1"));
+});
+
+test("closing a file again does not close the next file with its descriptor", async () => {
+  const first = await OpenFile.open(import.meta.filename, "r");
+  await first.close();
+  const second = await OpenFile.open(import.meta.filename, "r");
+  await first.close();
+  assert.equal(await second.sizeBytes(), statSync(import.meta.filename).size);
+  await second.close();
+});
+
+test("a shared step waits for calls that will need it, but only for a limited time", async () => {
+  const delayMs = 20;
+  const syncsOf = async (stepMs: number): Promise<number> => {
+    const clock = new SimClock();
+    const thread = new FolderThread(clock, delayMs);
+    const step = (): Promise<void> =>
+      new Promise((resolve) => void clock.setTimer(stepMs, resolve));
+    let syncs = 0;
+    const uploads = [1, 4, 4, 4].map((steps) =>
+      new Calls().run("write", {}, async (call) => {
+        for (let done = 0; done < steps; done++) await thread.run(call, step);
+        await thread.share(call, "folder", () => (syncs++, step()));
+      }),
+    );
+    await Promise.all([...uploads, clock.advance(20 * stepMs)]);
+    return syncs;
+  };
+  assert.equal(await syncsOf(1), 1);
+  assert.ok((await syncsOf(delayMs)) > 1);
 });
 
 test("a volume that hangs takes one thread, and its calls fail until it answers", async () => {

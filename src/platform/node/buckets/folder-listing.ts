@@ -1,4 +1,4 @@
-import { readdir, stat } from "node:fs/promises";
+import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { isPlainKey } from "../../../core/bucket-location.ts";
 import {
@@ -11,7 +11,6 @@ import { MARKER, unlessMissing, UPLOADS } from "./folder-files.ts";
 
 /** Unfinished listings that keep their place, so that a large folder is not read again for each page. */
 const WALKS_MAX = 8;
-const UNKNOWN_STATS = { size: NaN, mtimeMs: NaN };
 
 interface Selection {
   readonly start: string;
@@ -33,8 +32,9 @@ export class FolderListing {
 
   async page(
     prefix: string,
-    { page = "", limit = LIST_PAGE_MAX, shallow = false, keysOnly = false }: ListOptions,
+    { page = "", limit = LIST_PAGE_MAX, shallow = false, keysOnly = false, wanted }: ListOptions,
   ): Promise<ObjectPage> {
+    if (wanted !== undefined) return this.#lookUp(wanted);
     const start = this.#base + prefix;
     let after = page.slice(page.indexOf(" ") + 1);
     const walk =
@@ -50,15 +50,31 @@ export class FolderListing {
       const key = after.slice(this.#base.length);
       if (key.endsWith("/")) folders.push(key);
       else if (isPlainKey(key)) {
-        const file = keysOnly ? UNKNOWN_STATS : await unlessMissing(stat(join(this.#root, after)));
-        if (file !== undefined)
-          objects.push({ key, sizeBytes: file.size, modifiedMs: Math.floor(file.mtimeMs) });
+        const object = keysOnly
+          ? { key, sizeBytes: NaN, modifiedMs: NaN }
+          : await this.#describe(key);
+        if (object !== undefined) objects.push(object);
       }
     }
     const next = `${this.#pages++} ${after}`;
     this.#walks.set(next, walk);
     if (this.#walks.size > WALKS_MAX) this.#walks.delete(this.#walks.keys().next().value!);
     return { objects, folders, next };
+  }
+
+  async #lookUp(keys: readonly string[]): Promise<ObjectPage> {
+    const objects: ListedObject[] = [];
+    for (const key of keys.filter(isPlainKey)) {
+      const object = await this.#describe(key);
+      if (object !== undefined) objects.push(object);
+    }
+    return { objects, folders: [], next: undefined };
+  }
+
+  async #describe(key: string): Promise<ListedObject | undefined> {
+    const file = await unlessMissing(lstat(join(this.#root, this.#base + key)));
+    if (file?.isFile() !== true) return undefined;
+    return { key, sizeBytes: file.size, modifiedMs: Math.floor(file.mtimeMs) };
   }
 
   /** Paths from the root in ascending order. Those of folders end in a slash. */

@@ -1,14 +1,5 @@
 import { randomUUID } from "node:crypto";
-import {
-  type FileHandle,
-  mkdir,
-  open,
-  readdir,
-  rename,
-  rmdir,
-  stat,
-  unlink,
-} from "node:fs/promises";
+import { mkdir, readdir, rename, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { bucketUrl, type FolderLocation } from "../../../core/bucket-location.ts";
 import type { Clock } from "../../clock.ts";
@@ -39,6 +30,7 @@ import {
 import { FolderListing } from "./folder-listing.ts";
 import { FolderMount } from "./folder-mount.ts";
 import { FolderThread } from "./folder-thread.ts";
+import { OpenFile } from "./open-file.ts";
 
 const PIECE_BYTES = 1024 * 1024;
 /** The buffer of such a range is allocated without asking for the size of the file. */
@@ -48,6 +40,8 @@ const UNSYNCED_BYTES_MAX = 32 * PIECE_BYTES;
 /** An unfinished upload that was not written to for this long belongs to a process that has ended. */
 const UPLOAD_IDLE_MS_MAX = 3_600_000;
 const RENAME_ATTEMPTS_MAX = 10;
+/** How long the sync of a folder waits for other uploads that are under way. */
+const SYNC_DELAY_MS_MAX = 20;
 
 /** Objects as files, laid out as by the folder backend of Aiven's plugin. Several processes may share the folder. */
 export class FolderStore implements ObjectStore {
@@ -71,7 +65,7 @@ export class FolderStore implements ObjectStore {
     this.#mount = new FolderMount(folder);
     this.#listing = new FolderListing(folder);
     this.#reads = new FolderThread(clock);
-    this.#writes = new FolderThread(clock);
+    this.#writes = new FolderThread(clock, SYNC_DELAY_MS_MAX);
   }
 
   async put(
@@ -82,10 +76,13 @@ export class FolderStore implements ObjectStore {
     const path = this.#pathOf(key);
     const upload = join(this.#root, UPLOADS, randomUUID());
     await this.#calls.run(`write ${path}`, options, async (call) => {
-      let opening: Promise<FileHandle> | undefined;
+      let opening: Promise<OpenFile> | undefined;
       try {
         await this.#writes.share(call, UPLOADS, () => this.#prepareUploads(call));
-        const file = await this.#writes.run(call, () => (opening = open(upload, "wx", FILE_MODE)));
+        const file = await this.#writes.run(
+          call,
+          () => (opening = OpenFile.open(upload, "wx", FILE_MODE)),
+        );
         await this.#fill(call, file, sourceOf(content));
         await this.#writes.run(call, async () => {
           await file.datasync();
@@ -177,13 +174,13 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  async #fill(call: Call, file: FileHandle, source: ObjectSource): Promise<void> {
+  async #fill(call: Call, file: OpenFile, source: ObjectSource): Promise<void> {
     const buffer = Buffer.allocUnsafe(Math.min(PIECE_BYTES, source.sizeBytes));
     for (let position = 0; position < source.sizeBytes; position += PIECE_BYTES) {
       const piece = buffer.subarray(0, source.sizeBytes - position);
       await source.read(piece, position);
       await this.#writes.run(call, async () => {
-        for (let at = 0; at < piece.length;) at += (await file.write(piece, at)).bytesWritten;
+        await file.append(piece);
         if ((position + piece.length) % UNSYNCED_BYTES_MAX === 0) await file.datasync();
       });
     }
@@ -218,21 +215,17 @@ export class FolderStore implements ObjectStore {
 
 async function readRange(call: Call, path: string, { range, into }: GetOptions): Promise<Buffer> {
   const { position, length } = range ?? { position: 0, length: Infinity };
-  const file = await open(path, "r");
+  const file = await OpenFile.open(path, "r");
   try {
     // Each call waits for a turn of the event loop, and so would one for the size.
     const hasRoom = length <= (into?.length ?? SMALL_READ_BYTES);
     const sizeBytes = hasRoom
       ? length
-      : Math.max(0, Math.min(length, (await file.stat()).size - position));
+      : Math.max(0, Math.min(length, (await file.sizeBytes()) - position));
     checkGetSize(call.what, sizeBytes);
-    const bytes = bufferFor(sizeBytes, into);
-    for (let at = 0; at < sizeBytes;) {
-      const { bytesRead } = await file.read(bytes, at, sizeBytes - at, position + at);
-      if (bytesRead === 0 && hasRoom) return bytes.subarray(0, at);
-      if (bytesRead === 0) throw new Error("the file became shorter while it was read");
-      at += bytesRead;
-    }
+    const bytes = await file.read(bufferFor(sizeBytes, into), position);
+    if (bytes.length < sizeBytes && !hasRoom)
+      throw new Error("the file became shorter while it was read");
     return bytes;
   } finally {
     await file.close();
