@@ -98,6 +98,23 @@ test("a program with the least ACLs and Avro goes on through the loss of a broke
   for await (const { offset } of left) assert.fail(`the processed record ${offset} is still there`);
 });
 
+test("a program that may not add partitions to its changelog names them, and starts once they exist", async () => {
+  await using scene = await open(needed, 1);
+  const { admin } = await scene.logIn("admin");
+  const source = (name: string) => topic(name, { key: "string", value: "string", partitions: 1 });
+  const [counted, merged] = [source("orders"), source("shop-merged")];
+  for (const input of [counted, merged]) await admin.ensure(input);
+  const app = streams("shop");
+  app.stream(counted).count("n");
+  app.stream(counted).merge(app.stream(merged));
+  const run = async () => (await app.start(await scene.logIn("shop"))).close();
+  await run();
+  await admin.createPartitions(merged.name, 2);
+  await assert.rejects(run(), { remedy: /Alter.*"shop-n-changelog" 2 partitions/ });
+  await admin.createPartitions("shop-n-changelog", 2);
+  await run();
+});
+
 for (const acl of needed) {
   test(`without ${acl.operation} on the ${acl.resourceType} ${acl.resourceName} the program stops and names the cause`, async () => {
     await using scene = await open(

@@ -19,4 +19,6 @@ export interface KeyContext {
   encodeFor(route: KeyRoute, key: unknown): ByteString;
   /** Like `encodeFor`, but starts from the bytes of a key, because decoding could round or transform it. */
   recodeFor(route: KeyRoute, key: ByteString): ByteString;
+  /** The bytes that send a stored key back to the task that has its row. */
+  returnKey(route: KeyRoute, key: ByteString): ByteString;
 }

@@ -72,6 +72,10 @@ export class TaskKeys implements KeyContext {
     return this.#settle("recode", key, () => routing.recode(key));
   }
 
+  returnKey({ topic, key: codec }: KeyRoute, key: ByteString): ByteString {
+    return this.#group(topic)?.sources.length === 0 ? this.identity(codec, key) : key;
+  }
+
   /** Wraps a store of the task or of a global table if its keys have several encodings. */
   indexed(name: string, store: Store): Store {
     let indexed = this.#stores.get(store);

@@ -393,7 +393,7 @@ test("the remedy for a table of a source is not to rename it or to repartition i
   );
 });
 
-test("a source that only shares its tasks with a store may grow up to their number", () => {
+test("a source that only shares its tasks with a store may grow", () => {
   const merged = plan((app) => {
     const stream = app.stream(payments);
     stream.count("sales");
@@ -402,7 +402,7 @@ test("a source that only shares its tasks with a store may grow up to their numb
   const before = start(merged);
   const tasks = before.topics[0]!.partitions;
   assert.deepEqual(start(merged, before, { orders: { partitions: tasks } }).topics, before.topics);
-  assert.throws(() => start(merged, before, { orders: { partitions: tasks + 1 } }), {
-    code: "PARTITIONS_CHANGED",
-  });
+  assert.deepEqual(start(merged, before, { orders: { partitions: tasks + 1 } }).topics, [
+    { ...before.topics[0], partitions: tasks + 1 },
+  ]);
 });

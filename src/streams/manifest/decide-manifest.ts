@@ -77,6 +77,10 @@ export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
     return { ...next, topic: old.topic, topicId: old.topicId, feeds: old.feeds };
   });
   const topics = named.map((topic) => withLineage(plan, withSides(plan, topic, named), named));
+  refuseChangedCounts(plan, {
+    old: [...(previous?.inputs ?? []), ...before],
+    next: [...inputs, ...topics],
+  });
   refuseChangedInputs(plan, before, topics);
   const layout = layoutOf(plan);
   const layouts = previous === undefined ? [] : [...previous.formerLayouts, previous.layout];
@@ -225,7 +229,12 @@ function refuseOrphans(
 }
 
 function refuseMisreading(plan: Plan, { old, next }: Record<"old" | "next", InternalTopic>): void {
-  const changes = differences(old.format, next.format);
+  // The mark on each record lets a move take over the branches without state.
+  const isWidened = next.format["allBranches"] === "marked";
+  const changes = differences(
+    isWidened ? { ...old.format, allBranches: "marked" } : old.format,
+    next.format,
+  );
   const remedy = `Undo the change, or ${startOverRemedy(plan, old.step)}`;
   if (changes.length > 0)
     throw refusal(
@@ -233,11 +242,26 @@ function refuseMisreading(plan: Plan, { old, next }: Record<"old" | "next", Inte
       `the step "${next.step}" would misread its state: ${changes.join(", and ")}`,
       remedy,
     );
-  if (old.partitions !== next.partitions) {
+}
+
+type CountedTopic = KnownTopic & Partial<Pick<InternalTopic, "inputs" | "step">>;
+
+/** The inputs of a store place its keys. A source that only shares its tasks may change the number of those. */
+function refuseChangedCounts(
+  plan: Plan,
+  all: Record<"old" | "next", readonly CountedTopic[]>,
+): void {
+  const countOf = (topics: readonly CountedTopic[], own: CountedTopic): number =>
+    (topics.find(({ topic }) => own.inputs?.includes(topic)) ?? own).partitions;
+  for (const next of all.next) {
+    const old = all.old.find(({ topic }) => topic === next.topic);
+    if (old?.step === undefined || old.partitions === next.partitions) continue;
+    const [from, to] = [countOf(all.old, old), countOf(all.next, next)];
+    if (from === to) continue;
     throw refusal(
       "PARTITIONS_CHANGED",
-      `the step "${next.step}" has its keys in ${old.partitions} partitions, and would look for them in ${next.partitions}`,
-      remedy,
+      `the step "${next.step}" has its keys in ${from} partitions, and would look for them in ${to}`,
+      `Undo the change, or ${startOverRemedy(plan, old.step)}`,
     );
   }
 }

@@ -25,6 +25,7 @@ import {
   createMissingTopics,
   findExpectedTopics,
   findTopics,
+  growChangelogs,
   refuseTaken,
 } from "./program-topics.ts";
 import { ProgramRefused, refusal } from "./refusal.ts";
@@ -349,6 +350,7 @@ async function recordPlan(
   // Verify before the write too, so that a refused instance in a restart loop does not fill the topic with
   // aborted manifests.
   const warnings = new Set(await verify?.());
+  await growChangelogs(preparation, next.topics, topics);
   await writeManifest(preparation, next, async () => {
     if (previous !== undefined) await confirmMoves(preparation, previous, named);
     await verify?.();

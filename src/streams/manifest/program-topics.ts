@@ -91,6 +91,40 @@ export async function createInternalTopics(
   }));
 }
 
+/**
+ * Gives each task a partition in the changelogs of its stage.
+ *
+ * @throws KafkaError that is retriable, until the broker knows the new partitions
+ */
+export async function growChangelogs(
+  { kafka, deadline }: Preparation,
+  topics: readonly InternalTopic[],
+  found: ReadonlyMap<string, KnownTopic>,
+): Promise<void> {
+  const wanted = topics
+    .filter(
+      ({ topic, topicId, partitions }) =>
+        topicId !== undefined && found.get(topic)!.partitions < partitions,
+    )
+    .map(({ topic, partitions: count }) => ({ topic, count }));
+  if (wanted.length === 0) return;
+  for (const { name, error } of await kafka.admin.createPartitionsOf(
+    wanted,
+    callOptions(deadline),
+  )) {
+    if (error instanceof AuthorizationError) {
+      throw refusal(
+        "PARTITIONS_CHANGED",
+        `a source has more partitions than "${name}", and the program may not add any`,
+        `Grant the permission Alter on the program's topics, or give ${wanted.map(({ topic, count }) => `"${topic}" ${count}`).join(" and ")} partitions.`,
+      );
+    }
+    // Another instance may have been faster.
+    if (error !== undefined && error.code !== "INVALID_PARTITIONS") throw error;
+  }
+  throw notYetKnown(wanted[0]!.topic);
+}
+
 async function create(
   preparation: Preparation,
   topics: readonly NewTopic[],

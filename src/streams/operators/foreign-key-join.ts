@@ -64,6 +64,12 @@ export class Subscriber extends Sender {
 export class Subscriptions extends Sender implements DueWork {
   readonly #right = tableAt(this.place, 0);
   readonly #store = this.task.store(this.place.id);
+  readonly #responses: Route;
+
+  constructor(place: Place, responses: Route) {
+    super(place, responses);
+    this.#responses = responses;
+  }
 
   override receive(item: Item, side: number): void {
     if (!this.requireKey(item)) return;
@@ -99,6 +105,10 @@ export class Subscriptions extends Sender implements DueWork {
       this.#sendPage(change, row.key, row.slot);
     };
     return { operator: this, item: decodeItem(row, null, rawCodec).at(row.due), run };
+  }
+
+  protected override send(item: Item, leftKey: ByteString, response: unknown): void {
+    super.send(item, this.task.keys.returnKey(this.#responses, leftKey), response);
   }
 
   #sendPage(change: Item, key: ByteString, from: ByteString): void {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { json, topic } from "../../client/index.ts";
-import { streams, testStreams, tumbling, type Stream, type Table } from "../index.ts";
+import { streams, testStreams, tumbling, type App, type Stream, type Table } from "../index.ts";
 
 type Numbers = Stream<string | null, number>;
 
@@ -28,6 +28,18 @@ const FAILING: Record<string, (stream: Numbers, table: Table<string, number>) =>
       .lookup(table)
       .map(([value]) => check(value))
       .count("x"),
+  "a lookup in the results of timers": (stream, table) => {
+    const rows = table
+      .updates()
+      .process("timers", { onRecord() {}, onTimer() {} })
+      .toTable("rows");
+    return stream.lookup(rows, { inOrder: false }).map(([value]) => check(value));
+  },
+  "a lookup after mapAsync": (stream, table) => {
+    const results = stream.mapAsync(async (value) => value);
+    results.to(topic("copies", { key: "string", value: hex }), { key: () => "result" });
+    return results.lookup(table).map(([value]) => check(value));
+  },
   "a branch without state": (stream) =>
     stream.map(check).to(topic("x", { key: "json", value: "json" })),
 };
@@ -90,3 +102,73 @@ for (const failing of Object.keys(FAILING)) {
     }
   });
 }
+
+const numbers = (name: string) => topic(name, { key: "string", value: hex });
+
+/** Sends 1 to 6 to the topic `a`, and returns how many of them count. */
+async function countOf(
+  app: App,
+  stream: Stream<string | null, unknown>,
+): Promise<number | undefined> {
+  const counts = stream.count("counts");
+  const driver = testStreams(app, { partitions: { a: 2, b: 3 } });
+  await driver.backlog(async () => {
+    for (let at = 1; at <= 6; at++)
+      for (const name of ["b", "a"])
+        await driver.send(name, { key: "k", value: name === "a" ? `${at}` : "1", timestamp: at });
+  });
+  await driver.advanceStreamTime(100);
+  return driver.get(counts, "k");
+}
+
+const PARTNERS: Record<string, (stream: Numbers, partner: Numbers) => Numbers> = {
+  "a merge": (stream, partner) => stream.merge(partner),
+  "a lookup in the results of mapAsync": (stream, partner) =>
+    stream.lookup(partner.mapAsync(async (value) => value).toTable("rows")).map(([value]) => value),
+  "a lookup in the results of keyBy": (stream, partner) =>
+    stream
+      .lookup(partner.keyBy("by", () => "k", { partitions: 3 }).toTable("rows"))
+      .map(([value]) => value),
+};
+
+for (const [name, join] of Object.entries(PARTNERS)) {
+  test(`a failure downstream of ${name} is undone in the other branch`, async () => {
+    const app = streams("app", { onError: "skip" });
+    const stream = app.stream(numbers("a"));
+    join(stream, app.stream(numbers("b"))).aggregate("x", sum);
+    assert.equal(await countOf(app, stream), 4);
+  });
+}
+
+test("instances of a class wait at the gate, whatever their codec", async () => {
+  const decode = (bytes: Buffer) => new URL(`n:${String(bytes)}`);
+  const { schemaHeader: _, ...plain } = hex;
+  for (const base of [hex, plain]) {
+    for (const own of [decode, async (bytes: Buffer) => decode(bytes)]) {
+      const app = streams("app", { onError: "skip" });
+      const stream = app.stream(topic("a", { key: "string", value: { ...base, decode: own } }));
+      stream
+        .map(({ pathname }) => Number(pathname))
+        .lookup(app.table(numbers("b")))
+        .map(([value]) => check(value));
+      assert.equal(await countOf(app, stream), 4);
+    }
+  }
+});
+
+test("a failure that cannot be undone in another branch stops the program", async () => {
+  const app = streams("app", { onError: "skip" });
+  const stream = app.stream(numbers("a"));
+  const rows = app
+    .stream(numbers("b"))
+    .window(tumbling({ sizeMs: 2, graceMs: 20 }))
+    .count("w")
+    .final()
+    .keyBy("by", () => "k", { partitions: 3 })
+    .toTable("rows");
+  stream.lookup(rows, { inOrder: true }).map(([value]) => check(value));
+  await assert.rejects(countOf(app, stream), {
+    code: "STEP_FAILED",
+    remedy: /still count in "counts"/,
+  });
+});

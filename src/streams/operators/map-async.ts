@@ -116,6 +116,11 @@ export class MapAsync extends Operator {
     this.#added.length = 0;
   }
 
+  /** The clock of the next result, or `Infinity`. */
+  get oldestClock(): number {
+    return this.#inOrder.first?.item.clock ?? Infinity;
+  }
+
   override updateTime(): void {
     super.updateTime();
     Object.assign(this.#inputBounds, this.bounds);

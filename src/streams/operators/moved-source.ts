@@ -4,18 +4,37 @@ import { andThen } from "../keys/byte-keys.ts";
 import { RegistryKeys } from "../keys/registry-keys.ts";
 import { byteString, bytesOf } from "../state/byte-string.ts";
 import type { Output } from "../task/contract.ts";
+import type { SourceMove } from "../topology/plan.ts";
 import {
   isMissing,
+  isUnstorable,
   SOURCE_HEADER,
   SOURCE_KEY_HEADER,
   SOURCE_VALUE_HEADER,
   type Item,
 } from "./item.ts";
-import { Operator, type Place } from "./operator.ts";
+import { Operator, type Place, type TaskContext } from "./operator.ts";
 import { Sender, type Route } from "./repartition.ts";
 import { plainCodec, rawCodec, type AnyCodec, type RowCodec } from "./row-codec.ts";
 import { SCHEMA_HEADERS } from "./sink.ts";
 import { Receiver } from "./source.ts";
+
+/** Ends the source header of a record that the branches without state have not read directly. */
+const MARK = " all";
+
+/** Plain data is never empty, so no bytes stand for a value that has to be decoded again. */
+const plainOrEmpty: RowCodec = {
+  name: plainCodec.name,
+  encode(value) {
+    try {
+      return plainCodec.encode(value);
+    } catch (thrown) {
+      if (isUnstorable(thrown)) return "";
+      throw thrown;
+    }
+  },
+  decode: (bytes) => (bytes === "" ? undefined : plainCodec.decode(bytes)),
+};
 
 /**
  * Values keep their bytes, because a codec may return instances that the program cannot store. Values with a
@@ -24,17 +43,32 @@ import { Receiver } from "./source.ts";
 export function movedCodecOf(source: AnyCodec): RowCodec {
   return source.forClient === undefined && source.schemaHeader === undefined
     ? rawCodec
-    : plainCodec;
+    : plainOrEmpty;
+}
+
+/** Decodes the bytes that the value of a moved record has in its source. The result may be a promise. */
+export function decodeSourceValue(
+  task: TaskContext,
+  codec: AnyCodec,
+  { headers, origin }: Item,
+): unknown {
+  const bytes = headers.get(SOURCE_VALUE_HEADER) ?? origin!.valueBytes!;
+  const bound = task.codecAt(codec);
+  return codec.schemaHeader === undefined
+    ? bound.decode(bytes)
+    : bound.decode(bytes, headers.get(codec.schemaHeader));
 }
 
 export class MovedSender extends Sender {
   readonly #isCanonical: boolean;
   readonly #keepsValueBytes: boolean;
+  readonly #mark: string;
   /** Whether the key of the current record gets other bytes. */
   #recodesKey = false;
 
-  constructor(place: Place, route: Route, isCanonical: boolean) {
+  constructor(place: Place, route: Route, { isCanonical, allBranches }: SourceMove) {
     super(place, route);
+    this.#mark = allBranches === "marked" ? MARK : "";
     // A key with a schema may depend on a header, which a repartition drops.
     this.#isCanonical = isCanonical || this.task.keys.form(place.keyCodec) instanceof RegistryKeys;
     this.#keepsValueBytes = route.codec === rawCodec;
@@ -42,7 +76,9 @@ export class MovedSender extends Sender {
 
   protected override headersOf(item: Item): Output["headers"] {
     const origin = item.origin!;
-    const value = Buffer.from(`${item.topic} ${item.partition} ${item.offset} ${origin.timestamp}`);
+    const value = Buffer.from(
+      `${item.topic} ${item.partition} ${item.offset} ${origin.timestamp}${this.#mark}`,
+    );
     const headers = [...super.headersOf(item), { key: SOURCE_HEADER, value }];
     for (const header of item.headers) if (SCHEMA_HEADERS.has(header.key)) headers.push(header);
     if (this.#recodesKey) headers.push({ key: SOURCE_KEY_HEADER, value: bytesOf(item.rawKey!) });
@@ -63,15 +99,32 @@ export class MovedSender extends Sender {
   }
 }
 
-/** Gives a branch without state the key as the source has it. */
-export class SourceKey extends Operator {
+interface BranchSettings {
+  readonly hasState: boolean;
+  /** Whether the branch has already read the records without the mark from the source. */
+  readonly needsMark: boolean;
+}
+
+/** Gives a branch the key as the source has it. */
+export class MovedBranch extends Operator {
+  readonly #settings: BranchSettings;
+
+  constructor(place: Place, settings: BranchSettings) {
+    super(place);
+    this.#settings = settings;
+  }
+
   override receive(item: Item): void {
+    const { hasState, needsMark } = this.#settings;
+    if (needsMark && item.headers.text(SOURCE_HEADER)?.endsWith(MARK) !== true) return;
     const bytes = item.headers.get(SOURCE_KEY_HEADER);
     if (isMissing(bytes)) return this.forward(item);
     const { keyCodec } = this.place;
     const rawKey = byteString(bytes);
     const schema =
       keyCodec.schemaHeader === undefined ? null : item.headers.get(keyCodec.schemaHeader);
+    // A store does not keep the header, and could not decode the key without it.
+    if (!isMissing(schema) && hasState) return this.forward(item);
     if (!isMissing(schema)) this.task.keys.noteSchemaHeader(keyCodec, rawKey, schema);
     this.forward(item.withKey(rawKey, this.task.decodeKey(keyCodec, rawKey)));
   }
@@ -87,10 +140,11 @@ export class MovedReceiver extends Receiver {
 
   override decode(record: ConsumerRecord): Item | Promise<Item> {
     const decoded = super.decode(record);
-    const bytes = movedCodecOf(this.#source) === rawCodec ? record.valueBytes : null;
-    if (bytes === null) return decoded;
+    if (record.isTombstone) return decoded;
     return andThen(decoded, (item) =>
-      andThen(this.#source.decode(bytes), (value) => item.with(value)),
+      movedCodecOf(this.#source) === rawCodec || item.value === undefined
+        ? andThen(decodeSourceValue(this.task, this.#source, item), (value) => item.with(value))
+        : item,
     );
   }
 }

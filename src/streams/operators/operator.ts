@@ -49,6 +49,8 @@ export interface TaskContext {
    */
   encodeKey(codec: AnyCodec, key: unknown): ByteString;
   decodeKey(codec: AnyCodec, bytes: ByteString): unknown;
+  /** The result of another call of a codec, which waits in the same way. */
+  settle<T>(name: string, argument: unknown, call: () => T | Promise<T>): T;
   /** Sends an output. It replaces an earlier output of the same commit that has the same `row`. */
   send(output: Output, row?: UpdatedRow): void;
   /**

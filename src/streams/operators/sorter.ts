@@ -3,7 +3,9 @@ import type { Row } from "../state/state.ts";
 import type { SortedSide, SorterPlan } from "../topology/step-order.ts";
 import { Subscriptions } from "./foreign-key-join.ts";
 import { decodeItem, encodeItem, isUnstorable, Item } from "./item.ts";
+import type { MapAsync } from "./map-async.ts";
 import { Operator, type Place } from "./operator.ts";
+import type { RowCodec } from "./row-codec.ts";
 import { sortTimeOf } from "./sort-time.ts";
 import { holdBefore } from "./stream-time.ts";
 import { tableAt, type HistoryReader, type TableReader, type TableRow } from "./table.ts";
@@ -30,19 +32,21 @@ const timeOfDue = (due: number): number => Math.floor(due / 2);
 export class Sorter extends TimedOperator {
   /** The outputs that the step reads instead of its inputs. */
   readonly outputs: readonly SortedStream[];
+  /** The gates that put its records in order, and the other operators that can deliver an earlier record. */
+  gates: readonly Sorter[] = [];
+  delays: readonly Operator[] = [];
+  /** The steps `mapAsync` between those gates and the sorter. */
+  calls: readonly Pick<MapAsync, "oldestClock">[] = [];
   readonly #sides: readonly SortedSide[];
   readonly #isStrict: boolean;
-  /** The gates that have already put all its records in order. */
-  readonly #gates: readonly Sorter[] | undefined;
   /** For each side, the largest time that has waited since the store was last empty. */
   readonly #newest: number[];
   #sequence: number;
   #savedSequence: number;
 
-  constructor(place: Place, { store, sides, isStrict }: SorterPlan, gates?: readonly Sorter[]) {
+  constructor(place: Place, { store, sides, isStrict }: SorterPlan) {
     super(place, { graceMs: 0, slotBytes: 1, store });
     this.#sides = sides;
-    this.#gates = gates;
     this.#isStrict = isStrict;
     const saved = this.store.get("", PROGRESS_SLOT)?.value.split(",").map(Number) ?? [];
     this.#sequence = this.#savedSequence = saved[0] ?? 0;
@@ -76,10 +80,13 @@ export class Sorter extends TimedOperator {
    */
   protected get completeUpTo(): number {
     let complete = Math.max(this.bounds.limit - 1, this.bounds.drained);
-    if (this.#gates !== undefined) {
+    if (this.gates.length > 0) {
       let passed = Infinity;
-      for (const gate of this.#gates)
+      for (const gate of this.gates)
         passed = Math.min(passed, gate.completeUpTo, gate.oldestWaiting);
+      for (const { bounds } of this.delays)
+        passed = Math.min(passed, Math.max(bounds.limit - 1, bounds.drained));
+      for (const { oldestClock } of this.calls) passed = Math.min(passed, oldestClock);
       complete = Math.max(complete, passed);
     }
     for (let side = 0; side < this.#sides.length; side++) {
@@ -121,6 +128,10 @@ export class Sorter extends TimedOperator {
   firstChange(key: ByteString, side: number): Item | undefined {
     const row = this.#changeAt(key, side, "first");
     return row && decodeItem(row, null, this.#sides[side]!.codec);
+  }
+
+  protected encodeRecord(item: Item, codec: RowCodec): ByteString {
+    return encodeItem(item, codec, this.task.writesDeadLetters);
   }
 
   protected countUnsorted(item: Item, reason: string): void {
@@ -172,7 +183,7 @@ export class Sorter extends TimedOperator {
       this.store.put(rawKey!, `${side}${sequence}`, former, item.time, changeDue(time));
     } else {
       const slot = rawKey === null ? `${side}` : `${side}k${rawKey}`;
-      const value = encodeItem(item, codec, this.task.writesDeadLetters);
+      const value = this.encodeRecord(item, codec);
       this.store.put(RECORD_PREFIX + sequence, slot, value, item.time, recordDue(time));
     }
     this.#newest[side] = Math.max(this.#newest[side]!, time);

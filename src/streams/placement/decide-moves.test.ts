@@ -34,14 +34,6 @@ const rekeyed = plan((app) => app.stream(a).keyBy("k", String).lookup(app.table(
 const json = plan((app) => app.table(withJsonKeys("a")).join("j", app.table(withJsonKeys("b"))));
 const moved = withMoves(lookup, [{ topic: "b", partitions: 3, isCanonical: false }]);
 const sixIn = (wide: string) => ({ partitionsOf: (name: string) => (name === wide ? 6 : 3) });
-const sampled = (length: number, other: string) => ({
-  sampledKeys: new Map(
-    Object.entries({ a: '{"id": 2}', b: other }).map(([name, key]) => [
-      name,
-      Array.from({ length }, () => key),
-    ]),
-  ),
-});
 const RECODED = "a.moved-canonical 3, b.moved-canonical 3";
 
 const cases: [
@@ -90,7 +82,7 @@ const cases: [
     "",
   ],
   ["an empty table", table, "unknown", "unknown", {}, "watch b"],
-  ["an empty stream", count, "unknown", "unknown", {}, ""],
+  ["an empty stream", count, "unknown", "unknown", {}, "watch b"],
   [
     "rows that CRC-32 has placed",
     lookup,
@@ -99,24 +91,8 @@ const cases: [
     { ...after(lookup, ["b"]), notCrc32: [] },
     "b.moved 3 by crc32, watch a by crc32",
   ],
-  [
-    "JSON keys of one style",
-    json,
-    "murmur2",
-    "murmur2",
-    sampled(100, '{"id": 1}'),
-    "watch a, watch b",
-  ],
-  ["JSON keys of two styles", json, "murmur2", "murmur2", sampled(100, '{"id":1}'), RECODED],
-  ["few JSON keys", json, "murmur2", "murmur2", sampled(99, '{"id": 1}'), RECODED],
-  [
-    "few JSON keys with state",
-    json,
-    "murmur2",
-    "murmur2",
-    { ...after(json), ...sampled(0, "") },
-    "watch a, watch b",
-  ],
+  ["JSON keys", json, "murmur2", "murmur2", {}, RECODED],
+  ["JSON keys with state", json, "murmur2", "murmur2", after(json), "watch a, watch b"],
   ["rows that producers have placed", lookup, "unknown", "crc32", after(lookup, ["b"]), ""],
   ["an earlier move", lookup, "murmur2", "murmur2", after(moved), "b.moved 3, watch a"],
   ["an earlier move without its join", table, "unknown", "unknown", after(moved), "b.moved 3"],
@@ -143,6 +119,14 @@ for (const [name, declared, first, second, facts, decision] of cases) {
     assert.equal(parts.sort().join(", "), decision);
   });
 }
+
+test("the partner of a moved source moves too once onError gives it a gate", () => {
+  const app = streams("app", { onError: "skip" });
+  app.stream(a).count("n");
+  app.stream(a).lookup(app.table(b));
+  const { moves } = decideMoves(planOf(app), { partitionsOf: () => 3, ...after(moved) });
+  assert.deepEqual(moves.map(moveName), ["b.moved", "a.moved"]);
+});
 
 test("a new keyBy may not meet the rows that CRC-32 has placed", () => {
   const earlier = withMoves(table, [

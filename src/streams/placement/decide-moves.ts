@@ -3,23 +3,20 @@ import { createKeyForm } from "../keys/key-form.ts";
 import { RegistryKeys } from "../keys/registry-keys.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { refusal, resetRemedy } from "../manifest/refusal.ts";
-import type { ByteString } from "../state/byte-string.ts";
-import { needsGate } from "../topology/joint-effects.ts";
-import { isTableSource, moveName } from "../topology/moved-sources.ts";
+import { needsAllBranches, needsGate } from "../topology/joint-effects.ts";
+import { moveName } from "../topology/moved-sources.ts";
 import type { KeyGroup, Plan, SourceMove, WatchedSource } from "../topology/plan.ts";
-import { mayDifferInEncoding } from "./key-encodings.ts";
 import { deviates, type Partitioner } from "./partitioner-sample.ts";
 import type { KeyHash } from "./partitioners.ts";
 
 export interface SourceFacts {
   readonly partitionsOf: (source: string) => number;
-  readonly previous?: Pick<Manifest, "inputs" | "topics"> | undefined;
+  readonly previous?: Pick<Manifest, "inputs" | "topics" | "rebuilds"> | undefined;
   readonly partitioners?: ReadonlyMap<string, Partitioner>;
   /** The sources of which the program has committed keys that murmur2 puts into other partitions. */
   readonly misplaced?: readonly string[];
   /** The sources with a commit that does not say that CRC-32 has placed all its keys. */
   readonly notCrc32?: readonly string[];
-  readonly sampledKeys?: ReadonlyMap<string, readonly ByteString[]>;
 }
 
 export interface Placement {
@@ -29,7 +26,13 @@ export interface Placement {
 
 /** Decides which sources of a declared plan pass a repartition, so that equal keys reach the same task. */
 export function decideMoves(plan: Plan, facts: SourceFacts): Placement {
-  const stored = storedMoves(plan, facts.previous);
+  // A branch that changed its input during a rebuild would get old records again.
+  const isRebuilding = facts.previous?.rebuilds?.generations.some(({ from }) => from.length > 0);
+  const stored = storedMoves(plan, facts.previous).map((move): SourceMove =>
+    move.allBranches === false && isRebuilding !== true && needsAllBranches(plan, move.topic)
+      ? { ...move, allBranches: "marked" }
+      : move,
+  );
   const groups = plan.keyGroups
     .filter(({ sources }) => sources.length > 0)
     .map((group) => decideGroup(plan, group, facts, stored));
@@ -47,11 +50,13 @@ export function storedMoves(plan: Plan, manifest: SourceFacts["previous"]): Sour
       const found = manifest?.topics.find(({ format }) => format["moves"] === topic);
       if (found === undefined) return [];
       const isCanonical = found.name.startsWith(moveName({ topic, isCanonical: true }));
+      const { allBranches, sourceKeys } = found.format;
       return {
         topic,
         isCanonical,
         partitions: found.partitions,
-        hasAllBranches: found.format["allBranches"] === true,
+        allBranches: allBranches === "marked" ? allBranches : allBranches === true,
+        restoresKeys: sourceKeys === true,
         hash: found.format["hash"] === "crc32" ? "crc32" : "murmur2",
       };
     });
@@ -65,7 +70,7 @@ function decideGroup(
   facts: SourceFacts,
   stored: readonly SourceMove[],
 ): Placement {
-  const { partitionsOf, partitioners, sampledKeys, misplaced = [] } = facts;
+  const { partitionsOf, partitioners, misplaced = [] } = facts;
   const members = findMembers(plan, group, facts, stored);
   const { kept, direct, repartitions, existing, known, stateful } = members;
   const hash = chooseHash(plan, members, facts);
@@ -82,26 +87,22 @@ function decideGroup(
   // Canonical keys meet however their producers have encoded them, but existing rows are placed by their bytes.
   const mayRecode =
     kept.length + existing.length + stateful.length === 0 && form.hasSeveralEncodings;
-  const samples = direct
-    .map((topic) => sampledKeys?.get(topic))
-    .filter((keys) => keys !== undefined);
-  const mustRecode = mayRecode && mayDifferInEncoding(form, samples, repartitions.length > 0);
+  // No sample shows how a producer will encode its next key. Only a cluster has such producers.
+  const mustRecode = mayRecode && direct.some((topic) => partitioners?.has(topic));
   if (!mustRecode && direct.every((topic) => partitionsOf(topic) === partitions)) {
     const isNew = kept.length + existing.length + known.length < group.topics.length;
     const allUse = (shared: Partitioner | undefined): boolean =>
       group.topics.every((topic) => direct.includes(topic) && partitioners?.get(topic) === shared);
     const doProducersAgree =
       allUse("custom") || (isPlacedByProducers && (!isNew || allUse("crc32")));
-    // A producer may spread the keys of a single stream on purpose, for an aggregation in two stages.
-    const mayBeSpread =
-      group.topics.length === 1 &&
-      (allUse(undefined) || (allUse("unknown") && !isTableSource(plan, direct[0]!)));
-    if (partitions === 1 || doProducersAgree || mayBeSpread) return UNCHANGED;
+    const lacksGate = kept.length > 0 && direct.some((topic) => needsGate(plan, topic));
+    const isUnsampled = group.topics.length === 1 && allUse(undefined);
+    if (doProducersAgree || isUnsampled || (partitions === 1 && !lacksGate)) return UNCHANGED;
   }
   const placed = fitting.filter((topic) => partitionsOf(topic) === partitions);
   // A source waits for its moved partner, and has a gate only if it moves too.
-  const hasNewMove = placed.length < direct.length && !isPlacedByProducers;
-  const staying = placed.filter((topic) => !hasNewMove || !needsGate(plan, topic));
+  const hasMove = (kept.length > 0 || placed.length < direct.length) && !isPlacedByProducers;
+  const staying = placed.filter((topic) => !hasMove || !needsGate(plan, topic));
   if (
     mustRecode ||
     (mayRecode && staying.length < direct.length) ||

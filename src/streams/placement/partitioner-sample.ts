@@ -22,11 +22,6 @@ export function deviates(partitioner: Partitioner | undefined, from: KeyHash): b
   return partitioner !== undefined && partitioner !== "unknown" && partitioner !== from;
 }
 
-export interface KeySample {
-  readonly partitioner: Partitioner;
-  readonly keys: readonly ByteString[];
-}
-
 interface SampledKey {
   readonly key: ByteString;
   readonly partition: number;
@@ -44,7 +39,7 @@ export async function samplePartitioner(
   { topic, partitions }: SampledTopic,
   ends: "newest" | "both",
   deadline: Deadline,
-): Promise<KeySample> {
+): Promise<Partitioner> {
   const sample = new Map<string, SampledKey>();
   const read = async (start: {
     from: "earliest" | { last: number };
@@ -80,8 +75,7 @@ export async function samplePartitioner(
     // Only the first partition is certain to have records from before the topic grew.
     await read({ from: "earliest", partitions: [0] });
   }
-  const keys = [...sample.values()];
-  return { partitioner: explain(keys, partitions), keys: keys.map(({ key }) => key) };
+  return explain([...sample.values()], partitions);
 }
 
 function explain(keys: readonly SampledKey[], partitions: number): Partitioner {

@@ -1,3 +1,4 @@
+import { callOptions } from "../../client/admin/requests/routes.ts";
 import { TimeoutError } from "../../client/errors.ts";
 import { overtaken } from "../manifest/manifest-topic.ts";
 import { layoutOf, type KnownTopic, type Manifest } from "../manifest/manifest.ts";
@@ -6,7 +7,7 @@ import { readGroup } from "../manifest/program-group.ts";
 import { withMoves } from "../topology/moved-sources.ts";
 import type { Plan } from "../topology/plan.ts";
 import { decideMoves, storedMoves } from "./decide-moves.ts";
-import { deviates, samplePartitioner, type KeySample } from "./partitioner-sample.ts";
+import { deviates, samplePartitioner, type Partitioner } from "./partitioner-sample.ts";
 import { withRebuilds } from "../rebuild/rebuilt-plan.ts";
 
 /** An unavailable partition must not fail the start. `SourceWatch` takes the sample later. */
@@ -27,25 +28,24 @@ export async function placeSources(
     );
   const offsets = sampled.length === 0 ? [] : (await readGroup(preparation)).offsets;
   // Without the metadata of its offsets, nothing says where the rows of a source without a join are.
-  const mustStay = ({ topic }: KnownTopic): boolean =>
+  const lacksMetadata = ({ topic }: KnownTopic): boolean =>
     !declared.copartitions.flat().includes(topic) &&
     previous?.inputs.some((input) => input.topic === topic) === true &&
     !offsets.some((committed) => committed.topic === topic && committed.metadata);
+  const hasRows = sampled.some(lacksMetadata) && (await mayHaveRows(preparation, previous!));
   const samples = sampled
-    .filter((source) => !mustStay(source))
+    .filter((source) => !hasRows || !lacksMetadata(source))
     .map(async (source) => {
       const isRead = offsets.some(
         ({ topic, offset, metadata }) => topic === source.topic && offset > 0 && metadata,
       );
       return [source.topic, await sample(preparation, source, isRead ? "newest" : "both")] as const;
     });
-  const found = await Promise.all(samples);
-  const partitioners = new Map(found.map(([topic, { partitioner }]) => [topic, partitioner]));
+  const partitioners = new Map(await Promise.all(samples));
   const { moves, watched } = decideMoves(declared, {
     previous,
     partitioners,
     partitionsOf: (topic) => topics.get(topic)!.partitions,
-    sampledKeys: new Map(found.map(([topic, { keys }]) => [topic, keys])),
     notCrc32: offsets.flatMap(({ topic, metadata }) => (metadata && !metadata.crc32 ? topic : [])),
     misplaced: offsets.flatMap(({ topic, metadata }) => (metadata?.misplaced ? topic : [])),
   });
@@ -59,21 +59,38 @@ export async function placeSources(
   };
 }
 
+async function mayHaveRows(
+  { kafka, deadline }: Preparation,
+  { topics }: Manifest,
+): Promise<boolean> {
+  const places = topics
+    .filter(({ role, topicId }) => role === "changelog" && topicId !== undefined)
+    .flatMap(({ topic, partitions: length }) =>
+      Array.from({ length }, (_, partition) => ({ topic, partition, at: "latest" as const })),
+    );
+  if (places.length === 0) return false;
+  const ends = await kafka.admin.listOffsets(places, {
+    ...callOptions(deadline),
+    readCommitted: false,
+  });
+  return ends.some(({ value }) => value?.offset !== 0);
+}
+
 async function sample(
   { kafka: { cluster }, deadline: { signal }, misplacedSource }: Preparation,
   source: KnownTopic,
   ends: "newest" | "both",
-): Promise<KeySample> {
+): Promise<Partitioner> {
   const deadline = cluster.deadline({ timeoutMs: SAMPLE_MS_MAX, signal });
   const found = await samplePartitioner(cluster, source, ends, deadline).catch(
     (thrown: unknown) => {
-      if (thrown instanceof TimeoutError) return { partitioner: "unknown", keys: [] } as const;
+      if (thrown instanceof TimeoutError) return "unknown" as const;
       throw thrown;
     },
   );
   const isContradicted =
-    source.topic === misplacedSource?.topic && !deviates(found.partitioner, misplacedSource.hash);
-  return isContradicted ? { ...found, partitioner: "mixed" } : found;
+    source.topic === misplacedSource?.topic && !deviates(found, misplacedSource.hash);
+  return isContradicted ? "mixed" : found;
 }
 
 /**

@@ -84,12 +84,7 @@ export class SourceWatch {
     const endOf = await highWatermarks(cluster, partitions, signal);
     const ends = partitions.reduce((sum, partition) => sum + endOf(partition), 0);
     if (ends === source.sampledEnds) return;
-    const { partitioner: found } = await samplePartitioner(
-      cluster,
-      source,
-      "newest",
-      cluster.deadline({ signal }),
-    );
+    const found = await samplePartitioner(cluster, source, "newest", cluster.deadline({ signal }));
     if (deviates(found, source.hash)) throw new PlanOutdated(source);
     source.sampledEnds = ends;
     if (found === source.hash || ++source.samples === SAMPLES_MAX) this.#unconfirmed.delete(source);

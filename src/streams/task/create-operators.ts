@@ -1,7 +1,15 @@
 import { Gate } from "../operators/gate.ts";
+import { MapAsync } from "../operators/map-async.ts";
 import type { Operator, Place, TaskContext } from "../operators/operator.ts";
 import { Sorter } from "../operators/sorter.ts";
-import { reachable, recordInputsOf, upstreamOf, type Step } from "../topology/graph.ts";
+import {
+  allInputsOf,
+  reachable,
+  recordInputsOf,
+  upstreamOf,
+  type Step,
+} from "../topology/graph.ts";
+import { receivesMove } from "../topology/joint-effects.ts";
 import type { SorterPlan } from "../topology/step-order.ts";
 
 interface StepOperators {
@@ -16,16 +24,6 @@ export function createOperators(
   steps: readonly Step[],
 ): Map<Step, StepOperators> {
   const created = new Map<Step, StepOperators>();
-  const moved: { receivers: Operator[]; gates: Gate[] } = { receivers: [], gates: [] };
-  const createSorter = (step: Step, place: Place, plan: SorterPlan): Sorter => {
-    if (step.gate !== undefined) return new Gate(place, plan, moved, step.gate === "table");
-    const ids = gatesBefore(step)?.map(({ id }) => id);
-    return new Sorter(
-      place,
-      plan,
-      ids && moved.gates.filter((gate) => ids.includes(gate.place.id)),
-    );
-  };
   for (const step of steps) {
     const { id, key: keyCodec, feedsTime, order, topic, skips } = step;
     const inputs = step.inputs.flatMap((input) => created.get(input)?.operator ?? []);
@@ -35,27 +33,55 @@ export function createOperators(
       step.create({ ...place, inputs: sorter?.outputs ?? inputs }),
       sorter ? undefined : skips,
     );
-    if (sorter instanceof Gate) moved.gates.push(sorter);
-    if (receivesMove(step)) moved.receivers.push(operator);
     created.set(step, { operator, sorting: sorter ? [sorter, ...sorter.outputs] : [] });
   }
+  connectGates(created);
   return created;
 }
 
-function receivesMove({ format }: Step): boolean {
-  return format?.["moves"] !== undefined;
+function createSorter({ gate }: Step, place: Place, plan: SorterPlan): Sorter {
+  return gate === undefined ? new Sorter(place, plan) : new Gate(place, plan, gate);
 }
 
-/** The gates that all records of a step have passed, unless something other than a move delays an input. */
-function gatesBefore(step: Step): Step[] | undefined {
-  const delays = ({ traits }: Step): boolean =>
-    traits.defers !== "never" || traits.emits === "lagging" || traits.emits === "mixed";
-  if (upstreamOf(step.inputs).some((input) => delays(input) && !receivesMove(input)))
-    return undefined;
-  const path = [...reachable([step], (next) => (next.gate ? [] : recordInputsOf(next)))];
-  return path.some(({ inputs }) => inputs.length === 0)
-    ? undefined
-    : path.filter(({ gate }) => gate);
+/** Lets each gate wait instead of the sorters downstream of it. */
+function connectGates(created: ReadonlyMap<Step, StepOperators>): void {
+  const steps = [...created.keys()];
+  const operatorsOf = (some: readonly Step[]): Operator[] =>
+    some.map((step) => created.get(step)!.operator);
+  for (const [step, { sorting }] of created) {
+    const [sorter] = sorting;
+    if (!(sorter instanceof Sorter)) continue;
+    const path = [
+      ...reachable([step], (next) => (next.inputs.length > 0 ? recordInputsOf(next) : [])),
+    ];
+    const tables = step.traits.passes === "first" ? upstreamOf(step.inputs.slice(1)) : [];
+    sorter.gates = (step.gate ? steps : path)
+      .flatMap((other) => created.get(other)!.sorting)
+      .filter((other) => other instanceof Gate);
+    const delays = (input: Step): boolean =>
+      input.traits.emits === "lagging"
+        ? tables.includes(input) || !path.includes(input)
+        : input.inputs.length === 0 && !receivesMove(input);
+    sorter.delays = operatorsOf(
+      step.gate
+        ? steps.filter((other) => mayAwait(step, other))
+        : upstreamOf([step]).filter(delays),
+    );
+    sorter.calls = operatorsOf(path).filter((other) => other instanceof MapAsync);
+  }
+}
+
+/** A gate must not wait for a step whose progress may depend on the records that the gate holds. */
+function mayAwait({ gate }: Step, other: Step): boolean {
+  if (receivesMove(other)) return true;
+  const { emits } = other.traits;
+  if (!other.order.feedsSorter || (emits !== "mixed" && emits !== "lagging")) return false;
+  const local = upstreamOf([other]);
+  const comesFirst = (step: Step): boolean =>
+    step.gate!.isTable && !gate!.isTable && local.includes(step);
+  return [...reachable([other], allInputsOf)].every(
+    (step) => step.traits.defers === "never" && (step.gate === undefined || comesFirst(step)),
+  );
 }
 
 function connected<T extends Operator>(operator: T, skips: Step["skips"]): T {

@@ -29,6 +29,8 @@ export interface Failure {
   readonly policy: "onError" | "onDecodeError";
   /** Whether the record is a committed change of a table, which no policy may skip. */
   readonly isTableChange?: boolean;
+  /** A step in which the record cannot be undone, so that no policy may skip it. */
+  readonly keptStep?: string | undefined;
 }
 
 /** A step failed on a record, and the program has stopped. `cause` is the error that the step threw. */
@@ -49,7 +51,8 @@ export class StepError extends MoldauError {
   }
 }
 
-export function createStepError({ step, item, cause, policy, isTableChange }: Failure): StepError {
+export function createStepError(failure: Failure): StepError {
+  const { step, item, cause, policy } = failure;
   const own =
     cause instanceof MoldauError && !(cause instanceof RecordDecodeError)
       ? cause.remedy
@@ -59,12 +62,16 @@ export function createStepError({ step, item, cause, policy, isTableChange }: Fa
     recordId: item.id,
     code: policy === "onError" ? "STEP_FAILED" : "DECODE_FAILED",
     cause,
-    remedy:
-      own ??
-      (isTableChange === true
-        ? "Correct the callback so that it accepts this row, and start the program again. onError does not apply, because the result would no longer match its tables."
-        : `Correct the program, or set ${policy} to "skip" or { deadLetter: "topic" } to continue after the record.`),
+    remedy: own ?? remedyOf(failure),
   });
+}
+
+function remedyOf({ policy, isTableChange, keptStep }: Failure): string {
+  if (isTableChange === true)
+    return "Correct the callback so that it accepts this row, and start the program again. onError does not apply, because the result would no longer match its tables.";
+  if (keptStep !== undefined)
+    return `Correct the callback or catch the error in it, and start the program again. onError does not apply, because the record would still count in "${keptStep}".`;
+  return `Correct the program, or set ${policy} to "skip" or { deadLetter: "topic" } to continue after the record.`;
 }
 
 /** Whether the error is the runtime's to handle, because no record caused it. */

@@ -2,13 +2,15 @@ import { codecAt } from "../../client/topics/codec.ts";
 import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import { TaskKeys } from "../keys/task-keys.ts";
-import { sourceOf, type Item } from "../operators/item.ts";
+import { isMoved, sourceOf, type Item } from "../operators/item.ts";
 import { MapAsync } from "../operators/map-async.ts";
 import type { Job, Operator, TaskContext } from "../operators/operator.ts";
 import { encodePlainData } from "../operators/plain-data.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
+import { rebuildEndOf } from "../rebuild/skipped-input.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { Store, WorkingState } from "../state/state.ts";
+import { findKeptEffect } from "../topology/joint-effects.ts";
 import { FUTURE_MS_MAX } from "../topology/options.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { CodecWaits, unwrapSettled } from "./codec-waits.ts";
@@ -109,7 +111,7 @@ export class JobRunner implements TaskContext {
     this.outputs = new Outputs(host);
     this.codecWaits = new CodecWaits(host);
     this.warn = host.warn;
-    this.keys = new TaskKeys(options, (name, argument, call) => this.#settle(name, argument, call));
+    this.keys = new TaskKeys(options, (name, argument, call) => this.settle(name, argument, call));
     const { steps } = options.stage;
     this.#changeCarriers = new Set(steps.filter(carriesCommittedChanges).map(({ id }) => id));
     this.#tableSteps = new Set(Array.from(stepsThatDeriveTables(steps), ({ id }) => id));
@@ -185,15 +187,22 @@ export class JobRunner implements TaskContext {
     item: Item,
     cause: unknown,
     option: Failure["policy"],
-    start = operator,
+    start?: Operator,
   ): void {
     if (isTaskError(cause)) throw cause;
     const { plan, stage } = this.#options;
     const step = operator.place.id;
-    const isTableChange = this.#changeCarriers.has(start.place.id) && this.#tableSteps.has(step);
-    const failure = { step, item, cause, policy: option, isTableChange };
+    const isTableChange =
+      this.#changeCarriers.has((start ?? operator).place.id) && this.#tableSteps.has(step);
     const policy = plan.options[option] ?? plan.options.onError ?? "throw";
-    if (policy === "throw" || isTableChange || concernsAllRecords(cause)) {
+    const keptStep = policy === "throw" ? undefined : start && this.#keptStep(start, item);
+    const failure = { step, item, cause, policy: option, isTableChange, keptStep };
+    if (
+      policy === "throw" ||
+      isTableChange ||
+      keptStep !== undefined ||
+      concernsAllRecords(cause)
+    ) {
       operator.counters.failed++;
       throw createStepError(failure);
     }
@@ -243,11 +252,11 @@ export class JobRunner implements TaskContext {
   }
 
   encodeKey(codec: AnyCodec, key: unknown): ByteString {
-    return this.#settle("encode", key, () => this.keys.form(codec).encode(key));
+    return this.settle("encode", key, () => this.keys.form(codec).encode(key));
   }
 
   decodeKey(codec: AnyCodec, bytes: ByteString): unknown {
-    return this.#settle("decode", bytes, () => this.keys.form(codec).decode(bytes));
+    return this.settle("decode", bytes, () => this.keys.form(codec).decode(bytes));
   }
 
   send(output: Output, row?: UpdatedRow): void {
@@ -281,8 +290,8 @@ export class JobRunner implements TaskContext {
     if (!this.#isClosed) this.#options.host.wake();
   }
 
-  /** The result of a key's codec. If the codec has to wait, the job is retried with its result. */
-  #settle<T>(name: string, argument: unknown, call: () => T | Promise<T>): T {
+  /** The result of a codec. If the codec has to wait, the job is retried with its result. */
+  settle<T>(name: string, argument: unknown, call: () => T | Promise<T>): T {
     const promise = call();
     if (!(promise instanceof Promise)) return promise;
     const id = `${this.current?.place.id} ${name} ${encodePlainData(argument)}`;
@@ -295,6 +304,19 @@ export class JobRunner implements TaskContext {
     promise.catch(() => undefined);
     // The cast is safe, because the same call of the same codec has produced the result.
     return unwrapSettled(known) as T;
+  }
+
+  /** A step in which a failed record would still count, because a move has split its job. */
+  #keptStep({ place }: Operator, { origin }: Item): string | undefined {
+    if (!isMoved(origin)) return undefined;
+    const { plan, stage } = this.#options;
+    const source = sourceOf(origin)!;
+    // The steps that a reset has kept do not get this record again.
+    if (source.offset < rebuildEndOf(plan, source)) return undefined;
+    const start = stage.steps.find(({ id }) => id === place.id)!;
+    // The unmatched record of an outer join is a later result, also without a move.
+    if (start.traits.defers === "outOfOrder") return undefined;
+    return findKeptEffect(plan, start, source.topic)?.id;
   }
 
   #awaitOutputs(job: Job): void {

@@ -1,4 +1,5 @@
 import { checkTopicName, type AnyTopic } from "../../client/topics/topic.ts";
+import type { GatedSource } from "../operators/gate.ts";
 import type { Edge, Operator, Place } from "../operators/operator.ts";
 import type { Route } from "../operators/repartition.ts";
 import type { AnyCodec, RowCodec } from "../operators/row-codec.ts";
@@ -54,7 +55,7 @@ export interface NewStep {
   /** How the values of each input are stored while they wait in a sorter. */
   readonly inputCodecs?: readonly RowCodec[];
   /** Present if the step is the `Gate` of a moved source. */
-  readonly gate?: "stream" | "table";
+  readonly gate?: GatedSource;
   /** The option of a lookup. */
   readonly inOrder?: boolean | undefined;
   readonly create: (place: Place) => Operator;

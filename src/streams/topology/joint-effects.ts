@@ -1,9 +1,21 @@
 /** Finds the sources whose records a move could leave half processed after a failure. */
-import { reachable, recordInputsOf, type Step } from "./graph.ts";
+import { isKeyed } from "./compile.ts";
+import { reachable, recordInputsOf, upstreamOf, type Step } from "./graph.ts";
 import type { Plan } from "./plan.ts";
 
-export function continuesAfterFailure({ options }: Plan): boolean {
+function continuesAfterFailure({ options }: Plan): boolean {
   return (options.onError ?? "throw") !== "throw";
+}
+
+/** Whether the source has a branch without state that a failure in another branch must be able to undo. */
+export function needsAllBranches(declared: Plan, source: string): boolean {
+  if (!continuesAfterFailure(declared)) return false;
+  const keyed = upstreamOf(declared.steps.filter(isKeyed));
+  return declared.steps.some(
+    (step) =>
+      !keyed.includes(step) &&
+      step.inputs.some((input) => input.topic === source && keyed.includes(input)),
+  );
 }
 
 /** Whether a record of the source has several effects, of which one would wait for time order after a move. */
@@ -15,9 +27,33 @@ export function needsGate(declared: Plan, source: string): boolean {
     steps.filter((step) => step.inputs.includes(input) && recordInputsOf(step).includes(input));
   const passed = [...reachable(first, readersOf)];
   return (
-    passed.filter(hasEffect).length > 1 &&
+    passed.filter((step) => hasEffect(step) || !steps.some(({ inputs }) => inputs.includes(step)))
+      .length > 1 &&
     passed.some(({ traits }) => traits.needs === "results" || traits.needs === "history")
   );
+}
+
+/**
+ * Finds a step that keeps its effect if a job fails that has begun at `start` with a record of a moved source.
+ * A declared repartition, a call, and a step that defers all its results end the effects that belong together.
+ */
+export function findKeptEffect({ steps }: Plan, start: Step, source: string): Step | undefined {
+  const inputsOf = (step: Step): readonly Step[] =>
+    step.kind === "receive" && !receivesMove(step) ? [] : recordInputsOf(step);
+  const isBoundary = ({ kind }: Step): boolean => ["mapAsync", "final", "hold"].includes(kind);
+  const readersOf = (input: Step): Step[] => steps.filter((step) => inputsOf(step).includes(input));
+  const after = (first: readonly Step[]): Set<Step> =>
+    reachable(first.flatMap(readersOf), (step) => (isBoundary(step) ? [] : readersOf(step)));
+  const before = [...reachable([start], (step) => (isBoundary(step) ? [] : inputsOf(step)))];
+  const roots = before.filter(({ kind, topic }) => kind === "mapAsync" || topic === source);
+  const undone = after([start]).add(start);
+  return [...after(roots)].find(
+    (step) => hasEffect(step) && !undone.has(step) && !readersOf(step).some(receivesMove),
+  );
+}
+
+export function receivesMove({ format }: Step): boolean {
+  return format?.["moves"] !== undefined;
 }
 
 function hasEffect({ kind, stores }: Step): boolean {

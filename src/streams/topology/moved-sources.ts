@@ -1,19 +1,24 @@
 /** Adds the repartitions that a program needs because of the way in which its sources are partitioned. */
-import { MovedReceiver, MovedSender, movedCodecOf, SourceKey } from "../operators/moved-source.ts";
+import {
+  MovedBranch,
+  MovedReceiver,
+  MovedSender,
+  movedCodecOf,
+} from "../operators/moved-source.ts";
 import { Operator } from "../operators/operator.ts";
 import { rowCodecOfSource } from "../operators/row-codec.ts";
 import { WithTombstones } from "../operators/source.ts";
 import { Filter } from "../operators/stateless.ts";
 import { compile, isKeyed } from "./compile.ts";
 import { Graph, upstreamOf, type Step } from "./graph.ts";
-import { continuesAfterFailure, needsGate } from "./joint-effects.ts";
+import { needsAllBranches, needsGate } from "./joint-effects.ts";
 import type { Plan, SourceMove } from "./plan.ts";
 
 export function moveName({ topic, isCanonical }: Omit<SourceMove, "partitions">): string {
   return `${topic}.moved${isCanonical ? "-canonical" : ""}`;
 }
 
-export function isTableSource({ stages }: Plan, source: string): boolean {
+function isTableSource({ stages }: Plan, source: string): boolean {
   return stages.some(({ inputs }) =>
     inputs.some((input) => input.topic === source && input.isTable),
   );
@@ -46,24 +51,26 @@ export function withMoves(declared: Plan, moves: readonly SourceMove[]): Plan {
     if (move === undefined || !keyed.includes(step)) continue;
     const all = declared.steps.filter((other) => other.inputs.includes(step));
     const stateful = all.filter((reader) => keyed.includes(reader));
-    const { hasAllBranches = continuesAfterFailure(declared) && stateful.length < all.length } =
-      move;
-    const readers = hasAllBranches ? all : stateful;
-    const inputOf = addMove(graph, copy, { ...move, hasAllBranches, declared }, readers);
-    const replace = (reader: Step): Step =>
-      stateful.includes(reader) ? inputOf(reader) : addSourceKey(graph, inputOf(reader));
+    const {
+      allBranches = needsAllBranches(declared, move.topic),
+      restoresKeys = move.isCanonical,
+    } = move;
+    const readers = allBranches === false ? stateful : all;
+    const inputOf = addMove(graph, copy, { ...move, allBranches, restoresKeys, declared }, readers);
+    const replace = (reader: Step): Step => {
+      const hasState = stateful.includes(reader);
+      if (hasState && !restoresKeys) return inputOf(reader);
+      const needsMark = !hasState && allBranches === "marked";
+      return graph.add({
+        kind: "map",
+        inputs: [inputOf(reader)],
+        key: step.key,
+        create: (place) => new MovedBranch(place, { hasState, needsMark }),
+      });
+    };
     moved.set(step, new Map(readers.map((reader) => [reader, replace(reader)])));
   }
   return compile(graph, declared.options, { declared, moves });
-}
-
-function addSourceKey(graph: Graph, input: Step): Step {
-  return graph.add({
-    kind: "map",
-    inputs: [input],
-    key: input.key,
-    create: (place) => new SourceKey(place),
-  });
 }
 
 function takesTombstones({ kind }: Step): boolean {
@@ -97,7 +104,7 @@ function addMove(
     key,
     topic: route.topic,
     partitions: move.partitions,
-    create: (place) => new MovedSender(place, { ...route, topic: place.topic! }, move.isCanonical),
+    create: (place) => new MovedSender(place, { ...route, topic: place.topic! }, move),
   });
   const receiver = graph.add({
     kind: "receive",
@@ -109,7 +116,8 @@ function addMove(
       value: route.codec.name,
       moves: move.topic,
       ...(move.hash === "crc32" && { hash: move.hash }),
-      ...(move.hasAllBranches === true && { allBranches: true }),
+      ...(move.allBranches && { allBranches: move.allBranches }),
+      ...(move.restoresKeys === true && { sourceKeys: true }),
     },
     create: (place) => new MovedReceiver(place, value),
   });
@@ -120,7 +128,7 @@ function addMove(
         suffix: "-gate",
         inputs: [receiver],
         key,
-        gate: isTableSource(declared, move.topic) ? "table" : "stream",
+        gate: { isTable: isTableSource(declared, move.topic), value },
         inputCodecs: [rowCodecOfSource(value)],
         create: (place) => new Operator(place),
       })

@@ -89,8 +89,13 @@ export interface SourceMove {
   readonly isCanonical: boolean;
   /** The hash that has placed the existing rows. Default: murmur2. */
   readonly hash?: KeyHash;
-  /** Whether the branches without state pass it too. A new move decides that by `onError`. */
-  readonly hasAllBranches?: boolean;
+  /**
+   * Whether the branches without state pass it too. A new move decides that by `onError`. With `marked`, they once
+   * read the source directly, and take only the records that were sent since.
+   */
+  readonly allBranches?: boolean | "marked";
+  /** Whether steps with state see the bytes that a key has in the source. Default: `isCanonical`. */
+  readonly restoresKeys?: boolean;
 }
 
 /** A source that is read directly, on the condition that one hash places all its keys. */

@@ -6,7 +6,7 @@ import { resetProgram } from "../../../src/client/admin/stream-programs/reset-pr
 import { avro, json, protobuf, topic } from "../../../src/client/index.ts";
 import { streams, type App, type Queryable, type Running } from "../../../src/streams/index.ts";
 import { numbers } from "../../client/kit-scene.fixture.ts";
-import { input, output, rowsIn, Scene } from "./scene.fixture.ts";
+import { deployWithoutMoves, input, output, rowsIn, Scene } from "./scene.fixture.ts";
 
 const registry = "http://registry.invalid";
 const IDS = numbers(8);
@@ -113,23 +113,26 @@ for (const partitions of [1, 2]) {
   });
 }
 
-test("a new schema id in a table that was read directly stops the program until a reset", async () => {
-  await using scene = await openShop(2);
-  await write(
-    scene,
-    "customers",
-    "1",
-    numbers(104).map((id) => id % IDS.length),
-  );
-  const app = streams("app");
-  const table = app.table(captured("customers", undefined));
-  const first = await scene.start("first", app);
-  await untilKeys(scene, first, table, IDS);
-  await first.close();
-  await write(scene, "customers", "2", IDS.slice(0, 5), null);
-  await stopAndReset(scene, app, 2);
-  await untilKeys(scene, await scene.start("again", app), table, [5, 6, 7]);
-});
+for (const isUpgraded of [false, true]) {
+  test(`a new schema id in a large table ${isUpgraded ? "that is read directly stops the program until a reset" : "finds its rows"}`, async () => {
+    await using scene = await openShop(2);
+    await write(
+      scene,
+      "customers",
+      "1",
+      numbers(104).map((id) => id % IDS.length),
+    );
+    const app = streams("app");
+    const table = app.table(captured("customers", undefined));
+    if (isUpgraded) await deployWithoutMoves(scene.kafka, app);
+    const first = await scene.start("first", app);
+    await untilKeys(scene, first, table, IDS);
+    await first.close();
+    await write(scene, "customers", "2", IDS.slice(0, 5), null);
+    if (isUpgraded) await stopAndReset(scene, app, 2);
+    await untilKeys(scene, await scene.start("again", app), table, [5, 6, 7]);
+  });
+}
 
 for (const isEstablished of [true, false]) {
   test(`new keys meet the Avro keys of ${isEstablished ? "an established" : "an empty"} table`, async () => {
@@ -143,6 +146,7 @@ for (const isEstablished of [true, false]) {
       .keyBy("by-customer", (id) => ({ id }), { key: source.key })
       .toTable("moved")
       .join("joined", app.table(source));
+    if (isEstablished) await deployWithoutMoves(scene.kafka, app);
     await using running = await scene.start("first", app);
     await write(scene, "customers", "1", IDS);
     await untilKeys(scene, running, joined, IDS);
@@ -167,6 +171,7 @@ test("a query finds keys whose schema id is an old one, or is in a header", asyn
     app.table(captured("customers", undefined)),
     app.table(captured("profiles", undefined), { repartition: true }),
   ];
+  await deployWithoutMoves(scene.kafka, app);
   await using running = await scene.start("first", app);
   await write(scene, "customers", "2", [100], null);
   for (const table of tables) await untilKeys(scene, running, table, IDS);
@@ -328,4 +333,24 @@ test("rows that librdkafka has placed meet the keys of another client without a 
       for (const id of IDS) assert.equal(await running.get(table, `k${id}`), 2);
     return true;
   });
+});
+
+test("JSON keys of two encodings share a row, and reach a sink with the bytes of the first", async () => {
+  await using scene = await Scene.open(2);
+  const key = json();
+  const app = streams("app");
+  app
+    .stream(topic(input.name, { key, value: "json" }))
+    .count("n")
+    .to(topic(output.name, { key, value: "json", tombstones: true }));
+  const keys = ['{"z": 1, "a": 2}', '{"a":2,"z":1}'];
+  await scene.start("first", app);
+  for (const [at, text] of keys.entries()) {
+    await scene.kafka.producer().send(input, { key: text, value: 1 });
+    await scene.until("it is counted", async () => (await scene.results()).length > at);
+  }
+  assert.deepEqual(
+    await scene.results(),
+    [1, 2].map((value) => ({ key: keys[0], value })),
+  );
 });

@@ -6,7 +6,7 @@ import { partitionOfKey } from "../../../src/client/producer/batches/partitioner
 import { codecOf } from "../../../src/client/topics/codec.ts";
 import { streams, type Running, type Table } from "../../../src/streams/index.ts";
 import { numbers } from "../../client/kit-scene.fixture.ts";
-import { Scene } from "./scene.fixture.ts";
+import { deployWithoutMoves, Scene } from "./scene.fixture.ts";
 
 const PARTITIONERS = {
   java: partitionOfKey,
@@ -27,6 +27,7 @@ export interface JoinCase {
   readonly startsEmpty?: boolean;
   /** Whether both topics get twice as many partitions after the first round. */
   readonly grows?: boolean;
+  readonly isUpgraded?: boolean;
   readonly instances?: number;
   readonly hasJsonKeys?: boolean;
 }
@@ -90,6 +91,7 @@ export async function checkJoin(given: JoinCase): Promise<string[]> {
   const { admin } = scene.kafka;
   for (const name of ["left", "right"] as const)
     await admin.createTopic({ name, partitions: given[name][0] });
+  if (given.isUpgraded === true) await deployWithoutMoves(scene.kafka, app);
   const write = async (round: number): Promise<void> => {
     for (const name of ["right", "left"] as const) {
       const [initial, first, later = first] = given[name];
@@ -102,12 +104,7 @@ export async function checkJoin(given: JoinCase): Promise<string[]> {
         timestamp: 1_000 * round + Number(name === "left"),
         partition: place(Buffer.from(given.hasJsonKeys ? `"k${id}"` : `k${id}`), count),
       }));
-      // Repeated rows make a table with JSON keys large enough to be read directly.
-      const copies = numbers(given.hasJsonKeys && given.join === "tables" ? 9 : 1);
-      await (await scene.kit.connect()).producer().sendAll(
-        topics[name],
-        copies.flatMap(() => records),
-      );
+      await (await scene.kit.connect()).producer().sendAll(topics[name], records);
     }
   };
   const secret = "0123456789abcdef";

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { json, topic, type ConnectOptions, type Kafka } from "../../../src/client/index.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { planOf } from "../../../src/streams/app.ts";
+import { prepareProgram } from "../../../src/streams/manifest/prepare.ts";
 import { streams, type App, type Running, type StartOptions } from "../../../src/streams/index.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
 import { KitScene, numbers } from "../../client/kit-scene.fixture.ts";
@@ -31,6 +33,11 @@ export function counting(): App {
     })
     .to(output);
   return app;
+}
+
+/** Records a program as a build did that read all sources directly. */
+export async function deployWithoutMoves(kafka: Kafka, app: App): Promise<void> {
+  await prepareProgram(kafka, { ...planOf(app), keyGroups: [] });
 }
 
 export function rolesOf(running: Running): string[] {

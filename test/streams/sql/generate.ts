@@ -93,7 +93,24 @@ export function generateScenario(seed: number): Scenario {
   }
   const scenario = withOutputs({ seed, topics, events, steps, outputs, deployment }, outputs);
   const troubled = withTrouble(random, scenario);
-  return expectedResults(troubled) === undefined ? scenario : troubled;
+  return withHistory(random, expectedResults(troubled) === undefined ? scenario : troubled);
+}
+
+/** Draws the facts on which automatic repartitions could depend. */
+function withHistory(random: SimRandom, scenario: Scenario): Scenario {
+  const { keyFormat, partitions } = scenario.topics[0]!;
+  const skipsFailures = random.chance(0.4);
+  const hasLongHistory = (keyFormat === "json" || keyFormat === "avro") && random.chance(0.5);
+  // Earlier builds needed one encoding and one count, and each topic has its own schema id.
+  const hasOneEncoding =
+    keyFormat === "json" || scenario.steps.every(({ inputs }) => inputs.length < 2);
+  const isUpgraded = hasLongHistory && hasOneEncoding && random.chance(0.5);
+  const uniform = { partitions, partitioner: "murmur2", encoding: "first", grows: false } as const;
+  return {
+    ...scenario,
+    topics: scenario.topics.map((input) => (isUpgraded ? { ...input, ...uniform } : input)),
+    deployment: { ...scenario.deployment, skipsFailures, hasLongHistory, isUpgraded },
+  };
 }
 
 /** Adds records with a wrong clock, late records, partitions, and a change of the global table. */

@@ -1,10 +1,11 @@
 /** Writes the events of a scenario as the clients of other teams would. */
 import { crc32 } from "node:zlib";
 import type { Kafka } from "../../../src/client/index.ts";
-import type { KitScene } from "../../client/kit-scene.fixture.ts";
+import { numbers, type KitScene } from "../../client/kit-scene.fixture.ts";
 import { keyEncoder } from "./keys.ts";
 import {
   GLOBAL_CHANGE,
+  KEY_COUNT,
   NOISE,
   START_MS,
   TICK_MS,
@@ -18,6 +19,8 @@ type Writer = (event: InputEvent) => Promise<unknown>;
 /** Live events are written in bursts, each after the time of its last event. */
 const BURST_MS = 25 * TICK_MS;
 const BACKLOG_AGE_MS = 30 * 86_400_000;
+const HISTORY_RECORDS = 110;
+const HISTORY_MS = START_MS - 4_000;
 const GLOBAL_ROWS_AGE_MS = 10_000;
 
 /** A global table has no history, so all but one of its rows are complete before the start. */
@@ -67,6 +70,16 @@ export async function writeBacklog(
     if (partitions < input.partitions) growths.set(own[own.length >> 1], input);
     await kafka.admin.createTopic({ name, partitions });
     writers.set(name, await createWriter(kit, kafka, { ...input, partitions }));
+    const past = {
+      topic: name,
+      value: input.role === "stream" ? NOISE : null,
+      time: HISTORY_MS,
+      writtenMs: HISTORY_MS,
+    };
+    if (scenario.deployment.hasLongHistory === true)
+      await Promise.all(
+        numbers(HISTORY_RECORDS).map((at) => write({ ...past, key: at % KEY_COUNT })),
+      );
     const backlog = own.filter((event) => !live.includes(event));
     const early = backlog.splice(
       0,

@@ -35,7 +35,10 @@ export function declareProgram(
   clock: BlockingClock,
 ): App {
   const waitsForTime = steps.some(({ operation }) => operation?.waitsForTime);
-  const app = streams(PROGRAM, waitsForTime ? { idleMs: IDLE_MS } : {});
+  const app = streams(PROGRAM, {
+    ...(waitsForTime && { idleMs: IDLE_MS }),
+    ...(deployment.skipsFailures === true && { onError: "skip" }),
+  });
   const handles = new Map(topics.map((input) => [input.name, declareSource(app, input)]));
   const slowly: BuildContext["slowly"] = (value) => {
     clock.block(deployment.callbackMs);

@@ -121,6 +121,12 @@ export interface Deployment {
   readonly restartAfterMs: number | undefined;
   /** Whether records that a filter drops keep arriving after the last event. */
   readonly staysBusy: boolean;
+  /** Whether the program has `onError`, which adds gates to its automatic repartitions. */
+  readonly skipsFailures?: boolean;
+  /** Whether each topic begins with over 100 records in one encoding, which change no result. */
+  readonly hasLongHistory?: boolean;
+  /** Whether an earlier build has deployed the program, so that it reads keys in JSON and Avro directly. */
+  readonly isUpgraded?: boolean;
 }
 
 export interface Scenario {

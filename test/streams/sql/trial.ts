@@ -3,6 +3,7 @@ import type { Kafka } from "../../../src/client/index.ts";
 import { messageOf } from "../../../src/core/errors.ts";
 import type { Running } from "../../../src/streams/index.ts";
 import { KitScene, numbers } from "../../client/kit-scene.fixture.ts";
+import { deployWithoutMoves } from "../runtime/scene.fixture.ts";
 import { BlockingClock } from "./blocking-clock.ts";
 import { startTime, writeBacklog, type LiveInput } from "./input.ts";
 import { expectedResults, type Results } from "./oracle.ts";
@@ -34,6 +35,11 @@ export async function runScenario(scenario: Scenario): Promise<Verdict> {
   const kafka = await kit.connect();
   await kafka.admin.ensure(resultTopic);
   const input = await writeBacklog(kit, kafka, scenario);
+  if (scenario.deployment.isUpgraded === true)
+    await deployWithoutMoves(
+      kafka,
+      declareProgram(scenario, new BlockingClock(kit.broker.platform("earlier").clock)),
+    );
   return await new Trial(kit, kafka, scenario, input).run(expected, input.writeEvents());
 }
 

@@ -7,18 +7,47 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json, topic } from "../../../src/client/index.ts";
-import { streams } from "../../../src/streams/index.ts";
+import { streams, type App, type Stream, type StreamsOptions } from "../../../src/streams/index.ts";
 import { MOVE_SAMPLES } from "./move-sample.fixture.ts";
 import { openBroker, pack, START_MS } from "./sample-files.fixture.ts";
 
 const amounts = (name: string) =>
   topic(name, { key: json(), value: json<number>(), partitions: 2 });
 
+/** A codec with a header, whose values are instances of a class. */
+const boxed = {
+  name: "boxed",
+  schemaHeader: "__value_schema_id",
+  encode: (value: number) => Buffer.from(`${value}`),
+  decode: (bytes: Buffer) => new URL(`n:${String(bytes)}`),
+};
+
+function declare(format: string, options: StreamsOptions): App {
+  const app = streams("sample", options);
+  const source: Stream<unknown, unknown> =
+    format === "format-2"
+      ? app.stream(amounts("in"))
+      : app.stream(topic("in", { key: amounts("in").key, value: boxed }));
+  const amountOf = (value: unknown): number =>
+    Number(value instanceof URL ? value.pathname : value);
+  source.map(amountOf).to(amounts("out"));
+  source.map(amountOf).aggregate("last", {
+    start: () => 0,
+    add: (_, value) => (value < 0 ? assert.fail() : value),
+  });
+  return app;
+}
+
 /** In the first half, an open transaction holds two records back. Returns the copies and the dead letters. */
-export async function runGateSample(folder: string, half: 0 | 1): Promise<string[]> {
+export async function runGateSample(
+  folder: string,
+  format: string,
+  half: 0 | 1,
+): Promise<string[]> {
   await using broker = await openBroker(folder, START_MS + half * 10_000);
   const kafka = await broker.connect();
   for (const name of ["in", "out"]) await kafka.admin.ensure(amounts(name));
+  if (half === 0) await (await declare(format, {}).start(kafka)).close();
   const other = await broker.connect();
   const producer = other.transactionalProducer("open");
   const transaction = await producer.begin();
@@ -29,13 +58,7 @@ export async function runGateSample(folder: string, half: 0 | 1): Promise<string
   }
   other.cluster.close();
   await other.close();
-  const app = streams("sample", { onError: { deadLetter: "dead" } });
-  const stream = app.stream(amounts("in"));
-  stream.to(amounts("out"));
-  stream.aggregate("last", {
-    start: () => 0,
-    add: (_, value) => (value < 0 ? assert.fail() : value),
-  });
+  const app = declare(format, { onError: { deadLetter: "dead" } });
   await using _running = await app.start(kafka);
   await broker.clock.advance(3_000);
   const written: string[] = [];
@@ -47,7 +70,7 @@ export async function runGateSample(folder: string, half: 0 | 1): Promise<string
 
 if (import.meta.main) {
   const folder = mkdtempSync(join(tmpdir(), "moldau-gate-"));
-  assert.deepEqual(await runGateSample(folder, 0), []);
+  assert.deepEqual(await runGateSample(folder, process.argv[2]!, 0), []);
   pack(folder, join(MOVE_SAMPLES, process.argv[2]!));
   rmSync(folder, { recursive: true });
 }

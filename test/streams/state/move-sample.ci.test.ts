@@ -36,11 +36,13 @@ test("a program continues with the move by CRC-32, the times and the mark of a l
   assert.equal(running.status().steps.find(({ kind }) => kind === "lookup")?.figures.late, 1);
 });
 
-test("the records that wait at a gate in format-2 reach all branches or none, with their own keys", async (t) => {
-  const folder = temporaryFolder(t);
-  unpack(join(MOVE_SAMPLES, "format-2"), folder, /./);
-  assert.deepEqual(await runGateSample(folder, 1), [
-    'out {"z":1,"a":2} 1',
-    'dead {"z":1,"a":2} -1',
-  ]);
-});
+for (const format of ["format-2", "format-3"]) {
+  test(`the records that wait at a gate in ${format} reach all branches or none, with their own keys`, async (t) => {
+    const folder = temporaryFolder(t);
+    unpack(join(MOVE_SAMPLES, format), folder, /./);
+    assert.deepEqual(await runGateSample(folder, format, 1), [
+      'out {"z":1,"a":2} 1',
+      'dead {"z":1,"a":2} -1',
+    ]);
+  });
+}

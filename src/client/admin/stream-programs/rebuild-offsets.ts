@@ -14,7 +14,17 @@ import { offsetCopy, offsetCopyKey, type StoredManifest } from "./stored-manifes
 export const METADATA_PREFIX = "moldau-streams-1 ";
 
 /** The fields of an offset's metadata that say nothing about the time at that offset. */
-const TIMELESS = ["commit", "topic", "misplaced", "complete", "ends", "inexact", "awaited", "sent"];
+const TIMELESS = [
+  "commit",
+  "topic",
+  "misplaced",
+  "crc32",
+  "complete",
+  "ends",
+  "inexact",
+  "awaited",
+  "sent",
+];
 
 export function shortKey(name: string): string {
   return (murmur2OfText(name) >>> 0).toString(36);
@@ -90,7 +100,10 @@ export function rewindOffsets(
     return { ...old, fields: { ...fields, sent: pick(fields.sent, keptKeys), changed: undefined } };
   });
   const moved = rewound.map((place) => {
-    const old = cleaned.find((other) => offsetIn([other], place) !== undefined)?.fields ?? {};
+    // A partition that was never read contradicts no partitioner.
+    const old = cleaned.find((other) => offsetIn([other], place) !== undefined)?.fields ?? {
+      crc32: true,
+    };
     const topic = shortKey(topicIdOf(manifest, place.topic));
     const fields = { commit: 0, topic, time: -1, idle: false, sent: {}, ends: {} };
     return { ...place, fields: { ...fields, ...pick(old, TIMELESS) } };
