@@ -270,6 +270,7 @@ export class Broker implements BrokerParts {
     }
     this.replicas.onMetadata(image, delta);
     this.tiering?.onMetadata(delta);
+    this.backup?.settings.note(image, delta);
     this.groups.onMetadata(image, delta);
     this.transactions.onMetadata(image, delta);
     this.shareCoordinator.onMetadata(image, delta);

@@ -28,6 +28,24 @@ import {
 } from "./image.ts";
 import { TopicsDelta, type TopicDelta } from "./topics-delta.ts";
 
+const SETTING_KINDS: ReadonlySet<ClusterRecord["kind"]> = new Set([
+  "TopicRecord",
+  "RemoveTopicRecord",
+  "ConfigRecord",
+  "ClientQuotaRecord",
+  "AccessControlEntryRecord",
+  "RemoveAccessControlEntryRecord",
+  "UserScramCredentialRecord",
+  "RemoveUserScramCredentialRecord",
+  "DelegationTokenRecord",
+  "RemoveDelegationTokenRecord",
+]);
+
+/** Whether a record changes settings, quotas, ACLs or logins, or the topics to which settings belong. */
+export function isSettingRecord({ kind }: ClusterRecord): boolean {
+  return SETTING_KINDS.has(kind);
+}
+
 /**
  * The changes that records make to an image. Listeners read which resources changed; `apply` makes the new
  * image, and its cost depends on the changes alone. A record that does not fit the image is fatal
@@ -56,6 +74,8 @@ export class MetadataDelta {
   #metadataVersion: number | undefined;
   #nextProducerId: number;
   #isEmpty = true;
+  #recordCount = 0;
+  readonly #settingRecords: ClusterRecord[] = [];
 
   constructor(base: MetadataImage) {
     this.base = base;
@@ -73,6 +93,15 @@ export class MetadataDelta {
   /** Whether no record was applied, except NoOpRecords. */
   get isEmpty(): boolean {
     return this.#isEmpty;
+  }
+
+  get recordCount(): number {
+    return this.#recordCount;
+  }
+
+  /** See {@link isSettingRecord}. The replay of a whole log, which begins with an empty image, keeps none. */
+  get settingRecords(): readonly ClusterRecord[] {
+    return this.#settingRecords;
   }
 
   /** Topics that are new or have new or changed partitions, by id. */
@@ -114,6 +143,8 @@ export class MetadataDelta {
   }
 
   applyRecord(record: ClusterRecord): void {
+    this.#recordCount++;
+    if (!this.base.isEmpty && isSettingRecord(record)) this.#settingRecords.push(record);
     if (record.kind !== "NoOpRecord") this.#isEmpty = false;
     switch (record.kind) {
       case "TopicRecord":

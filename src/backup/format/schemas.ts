@@ -252,6 +252,13 @@ export const partitionTimes = struct("PartitionTimes", {
 });
 export type PartitionTimes = ValueOf<typeof partitionTimes>;
 
+/** Metadata records that took effect together, at some moment between the two times. */
+const settingChange = struct("SettingChange", {
+  earliestMs: int64("0+"),
+  latestMs: int64("0+"),
+  records: array("0+", "bytes"),
+});
+
 /** The offsets of a complete point, and the times at which the partitions reached them. */
 export const timesSchema = message("BackupTimes", traits(20), {
   partitions: array("0+", partitionTimes),
@@ -263,6 +270,13 @@ export const timesSchema = message("BackupTimes", traits(20), {
   previousKey: string("0+"),
   /** The time of the last point that had the state of the previous object. */
   unchangedUntilMs: int64("0+"),
+  /** The last object that has `settings`, which may be this one. */
+  settingsKey: string("0+", { tag: 0, taggedVersions: "0+" }),
+  /** Metadata records with the topic names, settings, ACLs, users and quotas before `settingChanges`. */
+  settings: array("0+", "bytes", { tag: 1, taggedVersions: "0+" }),
+  /** The time from which all changes are listed. */
+  settingsFromMs: int64("0+", { tag: 2, taggedVersions: "0+" }),
+  settingChanges: array("0+", settingChange, { tag: 3, taggedVersions: "0+" }),
 });
 export type Times = ValueOf<typeof timesSchema>;
 

@@ -84,7 +84,7 @@ function* revertedAcls(images: Images): Generator<RestoreDifference> {
   }
 }
 
-function formatAcl(acl: AclImage): string {
+export function formatAcl(acl: AclImage): string {
   return [
     nameOf(AclPermissionType, acl.permissionType),
     acl.principal,
@@ -117,6 +117,13 @@ function* revertedTopics(images: Images): Generator<RestoreDifference> {
 
 /** The values are not shown, because they may be passwords. */
 function* revertedSettings(images: Images): Generator<RestoreDifference> {
+  for (const [subject, names] of differingSettings(images)) {
+    const message = `Later changes to the settings of ${subject} are undone: ${names.join(", ")}.`;
+    yield differenceOf("setting-changed", { subject, message });
+  }
+}
+
+export function* differingSettings(images: Images): Generator<[subject: string, names: string[]]> {
   const isInBoth = (topic: string): boolean =>
     images.restored.topic(topic)?.id === images.latest.topic(topic)?.id;
   const changes = compare<ReadonlyMap<string, unknown>>(
@@ -138,7 +145,6 @@ function* revertedSettings(images: Images): Generator<RestoreDifference> {
         name !== BINDING_SETTING &&
         !name.startsWith(NOTE_PREFIX),
     );
-    const message = `Later changes to the settings of ${subject} are undone: ${names.sort().join(", ")}.`;
-    if (names.length > 0) yield differenceOf("setting-changed", { subject, message });
+    if (names.length > 0) yield [subject, names.sort()];
   }
 }

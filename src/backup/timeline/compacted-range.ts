@@ -1,8 +1,10 @@
+import type { MetadataImage } from "../../metadata/image.ts";
+import { sourcesOf, suspendedOf } from "../../metadata/topic-notes.ts";
 import type { OffsetRange } from "../copying/pinned-records.ts";
 import { unlessLost } from "../format/framing.ts";
-import type { RecordCopy } from "../format/schemas.ts";
+import type { PartitionId, RecordCopy } from "../format/schemas.ts";
 import type { PointReader } from "../topic-restore/saved-point.ts";
-import type { Sources } from "./cut-partition.ts";
+import type { RestoredHoles, Sources } from "./cut-partition.ts";
 import { batchesOfRange, type NamedBackup } from "./saved-ranges.ts";
 
 /**
@@ -28,6 +30,18 @@ export async function findCompacted(
   const before = await unlessLost(countRecords(reader, earlier, range));
   const after = await unlessLost(countRecords(reader, later, range));
   return before !== undefined && before === after ? undefined : range;
+}
+
+export function restoredHoles(
+  later: MetadataImage,
+  { topicId, partition }: PartitionId,
+): RestoredHoles {
+  const topic = later.topicById(topicId);
+  const suspended = topic === undefined ? [] : suspendedOf(later, topic);
+  return {
+    endOffset: sourcesOf(later, topicId)[0]?.endOffsets[partition] ?? 0,
+    areOnlyHoles: suspended.some(({ name }) => name === "min.compaction.lag.ms"),
+  };
 }
 
 async function countRecords(

@@ -12,7 +12,8 @@ import { notInBackup, pointAt, type HistoryPoint } from "../history/history.ts";
 import { SavedPoint, type PointReader } from "../topic-restore/saved-point.ts";
 import { cutAtTime, type CutRequest, type TimeCut } from "./time-cut.ts";
 
-const CUT_NAME = /^(\d+\.\d+)-(\d+\.\d+)@(\d{1,15})$/;
+/** The two points, the time of the records, and how much later the time of the settings is. */
+const CUT_NAME = /^(\d+\.\d+)-(\d+\.\d+)@(\d{1,15})(?:\+(\d{1,15}))?$/;
 /**
  * The key of the earlier point, with the distance to the later one and the time. No object has this key, so a
  * broker that does not know cuts stalls, and does not restore other records.
@@ -48,8 +49,8 @@ export async function chooseCut(
   history: readonly HistoryPoint[],
   { wanted, topic }: { readonly wanted: number | string; readonly topic?: string },
 ): Promise<ChosenCut | undefined> {
-  const [, from, to, time = wanted] = CUT_NAME.exec(String(wanted)) ?? [];
-  const timeMs = Number(time);
+  const [, from, to, time = wanted, delayMs = 0] = CUT_NAME.exec(String(wanted)) ?? [];
+  const timeMs = Number(time) + Number(delayMs);
   const usable = history.filter(({ name }) => from === undefined || name === from || name === to);
   const earlier = pointAt(usable, timeMs);
   const later =
@@ -62,7 +63,8 @@ export async function chooseCut(
     earlier && later && continues(history, { earlier, later })
       ? await cutOrRefuse(reader, { earlier, later, timeMs, topic })
       : undefined;
-  if (from !== undefined && cut?.saved.point.timeMs !== timeMs) throw noSuchCut(String(wanted));
+  if (from !== undefined && cut?.saved.point.timeMs !== Number(time))
+    throw noSuchCut(String(wanted));
   if (earlier === undefined || later === undefined || cut === undefined) return undefined;
   if (cut.isUnchanged)
     return {
@@ -76,7 +78,8 @@ export async function chooseCut(
     /\.point$/,
     `_${later.sequence - earlier.sequence}_${cutMs}.point`,
   );
-  return { ...cut, sourceKey, point: { ...earlier, name: sourceName(sourceKey), timeMs: cutMs } };
+  const name = sourceName(sourceKey) + (cut.settingsDelayMs > 0 ? `+${cut.settingsDelayMs}` : "");
+  return { ...cut, sourceKey, point: { ...earlier, name, timeMs: cutMs } };
 }
 
 /** Damage must not turn the restore into one of an older point, because a repair may bring the wanted records back. */
@@ -106,11 +109,11 @@ export async function replaceThinned(
     topic,
   }: { readonly point: string; readonly timeMs: number; readonly topic: string },
 ): Promise<ChosenCut | undefined> {
-  const [, from = point, to = point, time = timeMs] = CUT_NAME.exec(point) ?? [];
+  const [, from = point, to = point, time = timeMs, delayMs = 0] = CUT_NAME.exec(point) ?? [];
   const wanted = Number(time);
   const kept = new Set(history.flatMap(({ name, isExpiring }) => (isExpiring ? [] : name)));
   if (point === "" || wanted < 0 || (kept.has(from) && kept.has(to))) return undefined;
-  const cut = await chooseCut(reader, history, { wanted, topic });
+  const cut = await chooseCut(reader, history, { wanted: wanted + Number(delayMs), topic });
   // At the same instant, a difference with times comes from the skew of clocks, which the plan has named.
   const lacksRecords = cut?.differences.some(
     ({ kind, fromMs }) => kind === "records-missing" && (fromMs < 0 || cut.point.timeMs !== wanted),

@@ -101,7 +101,7 @@ export function partitionDifferences(
       [missing.startOffset, missing.nextOffset],
       missing.cause === "An erasure"
         ? `The records written to ${subject} after ${formatTime(earlier.timeMs)} do not return, because they were erased from the backup.`
-        : `${missing.cause} removed records of ${subject} between the recovery points ${earlier.name} and ${later.name}, so some records of the requested time, or parts of transactions, may not return. For a consistent state, restore one of these points with --point.`,
+        : `${missing.cause} ${missing.mayBeOlder === true ? "may have " : ""}removed records of ${subject} between the recovery points ${earlier.name} and ${later.name}, so some records of the requested time, or parts of transactions, may not return. For a consistent state, restore one of these points with --point.`,
     );
   return [...differences, ...abortedTransactions(facts, growth, { endOffset, highest, missing })];
 }
@@ -144,7 +144,7 @@ export function pointIsOlder(
   wantedMs: number,
 ): RestoreDifference[] {
   if (timeMs >= wantedMs) return [];
-  const message = `The backup has no usable state of ${subject} between recovery point ${name} of ${formatTime(timeMs)} and the requested time. Records and offsets that were written in between do not return.`;
+  const message = `The backup has no usable state of ${subject} between recovery point ${name} of ${formatTime(timeMs)} and the requested time. Records and offsets that were written in between do not return, and neither do changes of settings, ACLs and users.`;
   return [differenceOf("time-inexact", { subject, message, fromMs: timeMs, toMs: wantedMs })];
 }
 
@@ -155,22 +155,6 @@ export function unsavedRecords(
 ): RestoreDifference {
   const message = `If records were written to ${subject} after ${formatTime(fromMs)}, they do not return.`;
   return differenceOf("records-missing", { subject, message, fromMs });
-}
-
-export function uncertainSetting(
-  { earlier, later }: CutFacts,
-  subject: string,
-  { name }: CutFacts["earlier"],
-): RestoreDifference {
-  return differenceOf(
-    subject === "ACLs" || subject === "users" ? "more-readers" : "setting-changed",
-    {
-      subject,
-      message: `The ${subject} changed between the recovery points ${earlier.name} and ${later.name}, and may have been different at the requested time. The restore uses those of ${name}.`,
-      fromMs: earlier.timeMs,
-      toMs: later.timeMs,
-    },
-  );
 }
 
 export function uncertainPartition(

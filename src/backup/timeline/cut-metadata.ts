@@ -9,13 +9,13 @@ import { encodeClusterRecord } from "../../metadata/record-codec.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { inSlices } from "../slices.ts";
 
-const SETTINGS: Partial<Record<ClusterRecord["kind"], string>> = {
-  ConfigRecord: "settings",
-  AccessControlEntryRecord: "ACLs",
-  UserScramCredentialRecord: "users",
-  DelegationTokenRecord: "delegation tokens",
-  ClientQuotaRecord: "quotas",
-};
+const SETTINGS: ReadonlySet<ClusterRecord["kind"]> = new Set([
+  "ConfigRecord",
+  "AccessControlEntryRecord",
+  "UserScramCredentialRecord",
+  "DelegationTokenRecord",
+  "ClientQuotaRecord",
+]);
 
 type Images = Readonly<Record<"earlier" | "later", MetadataImage>>;
 
@@ -26,7 +26,7 @@ export async function digestSettings(
 ): Promise<string> {
   let digest = 0n;
   for await (const record of inSlices(clock, recordsOfImage(image)))
-    if (record.kind in SETTINGS) digest ^= hashRecord(record);
+    if (SETTINGS.has(record.kind)) digest ^= hashRecord(record);
   return digest.toString(16);
 }
 
@@ -42,41 +42,43 @@ export async function mergeImages(
 ): Promise<MetadataImage> {
   const delta = new MetadataDelta(MetadataImage.empty);
   const isTaken = (record: ClusterRecord, image: MetadataImage): boolean => {
-    const preferred = record.kind in SETTINGS ? settings : later;
+    const sources = SETTINGS.has(record.kind) ? [settings, earlier, later] : [later, earlier];
     const topicId = topicIdOf(record, image);
-    if (topicId === undefined) return image === preferred;
+    if (topicId === undefined) return image === sources[0];
     const partition = record.kind === "PartitionRecord" ? record.value.partitionId : 0;
     if (partition >= (partitionCounts.get(topicId) ?? 0)) return false;
-    return image === preferred || preferred.topicById(topicId) === undefined;
+    return image === sources.find((source) => source.topicById(topicId) !== undefined);
   };
-  for (const image of [later, earlier]) {
+  for (const image of new Set([later, earlier, settings])) {
     for await (const record of inSlices(clock, recordsOfImage(image)))
       if (isTaken(record, image)) delta.applyRecord(record);
   }
   return delta.apply(later.provenance);
 }
 
-/** Names the kinds of settings that differ between two points. For a topic, only ACLs and its own count. */
-export async function changedSettings(
+/** Whether two images differ in their settings. For a topic, only ACLs and its own count. */
+export async function haveOtherSettings(
   clock: Clock | undefined,
   { earlier, later }: Images,
   wantedId: Uuid | undefined,
-): Promise<string[]> {
-  const changed = new Map<bigint, string>();
+): Promise<boolean> {
+  const changed = new Set<bigint>();
   for (const image of [earlier, later]) {
     for await (const record of inSlices(clock, recordsOfImage(image))) {
-      const name = SETTINGS[record.kind];
       const topicId = topicIdOf(record, image);
-      const isWanted = wantedId === undefined || topicId === wantedId || name === "ACLs";
+      const isWanted =
+        wantedId === undefined ||
+        topicId === wantedId ||
+        record.kind === "AccessControlEntryRecord";
       const isInBoth =
         topicId === undefined ||
         [earlier, later].every((each) => each.topicById(topicId) !== undefined);
-      if (name === undefined || !isWanted || !isInBoth) continue;
+      if (!SETTINGS.has(record.kind) || !isWanted || !isInBoth) continue;
       const hash = hashRecord(record);
-      if (!changed.delete(hash)) changed.set(hash, name);
+      if (!changed.delete(hash)) changed.add(hash);
     }
   }
-  return [...new Set(changed.values())];
+  return changed.size > 0;
 }
 
 function hashRecord(record: ClusterRecord): bigint {

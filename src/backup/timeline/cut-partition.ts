@@ -26,13 +26,23 @@ export interface CutPartition {
   /** The wanted offsets of which some or all records do not return. */
   readonly missing?: OffsetRange & {
     readonly cause: "Retention or a deletion" | "Compaction" | "An erasure";
+    /** The records may have been missing at the requested time too. */
+    readonly mayBeOlder?: boolean;
   };
+}
+
+/** A restored topic begins with the holes that compaction has left in its source. */
+export interface RestoredHoles {
+  readonly endOffset: number;
+  /** Whether its own compaction has been suspended ever since. */
+  readonly areOnlyHoles: boolean;
 }
 
 export async function cutPartition(
   reader: PointReader,
   sources: Sources,
   wanted: OffsetRange,
+  restored: RestoredHoles,
 ): Promise<CutPartition> {
   const { store } = reader;
   const { earlier, later } = sources;
@@ -53,13 +63,16 @@ export async function cutPartition(
     return { saved: await joinRecords(store, onlyLater, rest), missing };
   }
   const isCompacted = [earlier, later].some(({ cleanup }) => cleanup.compactionLagMs >= 0);
-  if (!isCompacted || !(await hasHoles(reader, later, tail)))
+  if (!isCompacted || restored.areOnlyHoles || !(await hasHoles(reader, later, tail)))
     return { saved: await joinRecords(store, sources, wanted) };
   // The records of coordinators depend on each other, and an open transaction may have lost its marker.
   const staysBehind =
     isClusterTopic(earlier.topic) || (await endsInTransaction(reader, earlier, head));
   const saved = await joinRecords(store, sources, staysBehind ? head : wanted);
-  return { saved, missing: { ...tail, cause: "Compaction" } };
+  return {
+    saved,
+    missing: { ...tail, cause: "Compaction", mayBeOlder: tail.startOffset < restored.endOffset },
+  };
 }
 
 /** Uses whole tiered segments as far as they reach, then the earlier point, and then the later one. */

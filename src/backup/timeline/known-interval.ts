@@ -14,7 +14,7 @@ import { batchesOfRange, type NamedBackup } from "./saved-ranges.ts";
 import { listTimeline, readTimes } from "./timeline-objects.ts";
 
 /** If the clocks may differ by more, the times of the leaders are not used. */
-const CLOCK_ERROR_MS_MAX = 5000;
+export const CLOCK_ERROR_MS_MAX = 5000;
 
 export type PointPair = Readonly<Record<"earlier" | "later", SavedPoint>>;
 
@@ -154,6 +154,10 @@ async function firstReadable(
     clockErrorMs: 0,
     previousKey: "",
     unchangedUntilMs: 0,
+    settingsKey: "",
+    settings: [],
+    settingsFromMs: 0,
+    settingChanges: [],
   };
 }
 

@@ -6,16 +6,15 @@ import { pointName } from "../format/keys.ts";
 import type { PartitionBackup, RecoveryPoint } from "../format/schemas.ts";
 import { inSlices } from "../slices.ts";
 import { SavedPoint, type PointReader } from "../topic-restore/saved-point.ts";
-import { findCompacted } from "./compacted-range.ts";
+import { findCompacted, restoredHoles } from "./compacted-range.ts";
 import {
   partitionDifferences,
   uncertainPartition,
-  uncertainSetting,
   uncertainTopic,
   type CutFacts,
 } from "./cut-differences.ts";
 import { COORDINATOR_TOPICS, endAt, highestEnd, lastSafeInstant } from "./cut-instant.ts";
-import { changedSettings, digestSettings, mergeImages } from "./cut-metadata.ts";
+import { haveOtherSettings, mergeImages } from "./cut-metadata.ts";
 import { cutPartition, joinRecords, type CutPartition } from "./cut-partition.ts";
 import {
   hasDiverged,
@@ -25,6 +24,8 @@ import {
   type PointPair,
 } from "./known-interval.ts";
 import { withoutReplacedTopics } from "./replaced-topics.ts";
+import { readPossibleSettings } from "./possible-settings.ts";
+import { decideSettings } from "./safe-settings.ts";
 
 export interface CutRequest {
   readonly earlier: RecoveryPoint;
@@ -42,6 +43,8 @@ export interface TimeCut {
   readonly differences: readonly RestoreDifference[];
   /** Whether the earlier point alone gives the same result. */
   readonly isUnchanged: boolean;
+  /** The settings and ACLs are those of the requested time, even if the records are from this much earlier. */
+  readonly settingsDelayMs: number;
 }
 
 /**
@@ -100,6 +103,7 @@ export async function cutAtTime(
         reader,
         sources,
         range,
+        restoredHoles(later.image, growth),
       );
       partitions.push(saved);
       const isCompared =
@@ -115,7 +119,7 @@ export async function cutAtTime(
     }
   }
   const saved = SavedPoint.of({ ...earlier.point, timeMs: cutMs }, image, partitions);
-  return { saved, differences, isUnchanged };
+  return { saved, differences, isUnchanged, settingsDelayMs: settingsDelay(facts) };
 }
 
 function chooseInstant(
@@ -184,7 +188,7 @@ function countPartitions(
 }
 
 async function cutMetadata(
-  { clock }: PointReader,
+  reader: PointReader,
   pair: PointPair,
   {
     facts,
@@ -197,21 +201,30 @@ async function cutMetadata(
   },
 ): Promise<{ image: MetadataImage; differences: RestoreDifference[]; hasOtherSettings: boolean }> {
   const images = { earlier: pair.earlier.image, later: pair.later.image };
-  const digests = {
-    earlier: await digestSettings(clock, images.earlier),
-    later: await digestSettings(clock, images.later),
-  };
-  const { before, after } = facts.interval;
-  const side = before.settingsDigest === digests.later ? "later" : "earlier";
-  const image = await mergeImages(clock, { ...images, settings: images[side] }, counts);
-  const changed = await changedSettings(clock, images, only && (image.topic(only)?.id ?? only));
-  const isCertain = [before, after].every(({ settingsDigest }) => settingsDigest === digests[side]);
-  const uncertain = digests.earlier === digests.later ? ["settings, ACLs or users"] : changed;
-  return {
-    image,
-    differences: isCertain
-      ? []
-      : uncertain.map((name) => uncertainSetting(facts, name, facts[side])),
-    hasOtherSettings: side === "later" && changed.length > 0,
-  };
+  const { interval, wantedMs: timeMs } = facts;
+  let possible = await readPossibleSettings(reader, pair, interval, { timeMs });
+  // A topic that returns although it was deleted by then needs the deny rules that were removed with it.
+  const includesStart = interval.partitions.some(
+    ({ topic, topicId, after }) =>
+      after === undefined &&
+      topic === (only ?? topic) &&
+      possible.first.topicById(topicId) === undefined,
+  );
+  if (includesStart)
+    possible = await readPossibleSettings(reader, pair, interval, { timeMs, includesStart });
+  const { settings, differences } = decideSettings(possible, only);
+  const image = await mergeImages(reader.clock, { ...images, settings }, counts);
+  const wantedId = only && (image.topic(only)?.id ?? only);
+  const hasOtherSettings = await haveOtherSettings(
+    reader.clock,
+    { ...images, later: image },
+    wantedId,
+  );
+  return { image, differences, hasOtherSettings };
+}
+
+function settingsDelay({ interval: { before, after }, wantedMs, cutMs }: CutFacts): number {
+  const mayDiffer =
+    before.settingsDigest !== after.settingsDigest || after.settingChanges.length > 0;
+  return mayDiffer ? wantedMs - cutMs : 0;
 }

@@ -9,26 +9,41 @@ import { DAY_MS } from "../history/thinning.ts";
 import { inSlices } from "../slices.ts";
 import { digestSettings } from "./cut-metadata.ts";
 import { afterGaps, listTimeline, OBJECTS_MAX, readTimes } from "./timeline-objects.ts";
+import { encodeSettings, SettingsRecorder, type NotedSettings } from "./settings-recorder.ts";
 
 const POINTS_PER_REMOVAL = 24;
 
 export type ReportedTimes = Pick<Times, "partitions" | "clockErrorMs">;
 type Context = Pick<TaskContext, "store" | "clock" | "policy">;
 
+interface Cut {
+  readonly image: MetadataImage;
+  readonly times: ReportedTimes | undefined;
+  readonly settings: NotedSettings;
+}
+
+interface LastObject extends Pick<Times, "settingsKey" | "settingsDigest"> {
+  readonly key: string;
+  readonly state: string;
+  /** The last point that still had its state. */
+  point: RecoveryPoint;
+}
+
 /** Adds the points that this broker coordinates to the timeline, and removes its old objects. */
 export class TimelineWriter {
+  readonly settings: SettingsRecorder;
   readonly #context: Context;
-  /** The last object, and the last point that still had its state. */
-  #last: { key: string; state: string; point: RecoveryPoint } | undefined;
+  #last: LastObject | undefined;
   #removedAt = -Infinity;
 
   constructor(context: Context) {
     this.#context = context;
+    this.settings = new SettingsRecorder(context.clock);
   }
 
   async add(
     point: RecoveryPoint,
-    { image, times }: { readonly image: MetadataImage; readonly times: ReportedTimes | undefined },
+    { image, times, settings }: Cut,
     signal: AbortSignal,
   ): Promise<void> {
     const { store, clock, policy } = this.#context;
@@ -39,14 +54,23 @@ export class TimelineWriter {
       hash.update(`${topicId} ${logStartOffset} ${endOffset} `);
     const state = hash.digest("base64");
     const last = this.#last?.point.sequence === point.sequence - 1 ? this.#last : undefined;
-    if (last?.state === state) return void (last.point = point);
+    const hasSameSettings =
+      last?.settingsDigest === settingsDigest && settings.changes.length === 0;
+    if (hasSameSettings && last.state === state) return void (last.point = point);
     const key = timesKey(point);
     const previous = { previousKey: last?.key ?? "", unchangedUntilMs: last?.point.timeMs ?? 0 };
+    const settingsKey = hasSameSettings ? last.settingsKey : key;
+    const content = {
+      ...times,
+      ...previous,
+      settingsDigest,
+      settingsKey,
+      settingsFromMs: settings.fromMs,
+      ...(!hasSameSettings && (await encodeSettings(clock, settings))),
+    };
     await policy.checkWritable();
-    await store.put(key, encodeObject(timesSchema, { ...times, ...previous, settingsDigest }), {
-      signal,
-    });
-    this.#last = { key, state, point };
+    await store.put(key, encodeObject(timesSchema, content), { signal });
+    this.#last = { key, state, point, settingsKey, settingsDigest };
   }
 
   /** Removes the references to lost objects, so that these are no longer reported. */

@@ -1,6 +1,7 @@
 import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
 import { protectionInMetadata } from "../../metadata/protection.ts";
 import { KnownPoint } from "../../backup/points/known-point.ts";
+import type { SettingsRecorder } from "../../backup/timeline/settings-recorder.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
@@ -79,6 +80,7 @@ export class BrokerBackup {
   readonly requests: BackupRequests;
   readonly restores: TopicRestores;
   readonly replicaHistory: ReplicaHistory;
+  readonly settings: SettingsRecorder;
   readonly #options: BrokerBackupOptions;
   readonly #context: BackupContext;
   readonly #maker: PointMaker;
@@ -125,6 +127,7 @@ export class BrokerBackup {
       onListing: (newest, listedAtMs) => this.replicaHistory.noteListing(newest, listedAtMs),
       onPoint: () => this.#removal?.wake(),
     });
+    this.settings = this.#maker.timeline.settings;
     this.#peers = new BrokerPeers({
       ...options,
       purpose: "backup",

@@ -132,6 +132,7 @@ export class PointMaker {
       this.neededSegments.update({ newest, round: sequence, listedAtMs });
     if (newest?.key === lastKey && !isBroken) this.#options.onListing?.(newest?.point, listedAtMs);
     await this.#setNewest(newest, signal);
+    if (newest?.point.generation === generation) this.timeline.settings.dropUpTo(newest.point);
     if (newest !== undefined && !isBroken) await this.#options.known.advance(claim, newest);
     // The parts of a point still name the copies of its forgotten topics, which are erased.
     const isBase =
@@ -225,6 +226,8 @@ export class PointMaker {
           requestedFor,
           forgottenKeys,
         };
+        // Any listing that shows the new point drops these changes.
+        const settings = this.timeline.settings.upTo(cut.image);
         const stored = await writePoint(this.#context, { ...plan, ...history }, cut, signal);
         const kept = new Set(keptKeys(stored));
         this.#obsoleteHolds = holds.filter(({ pointKey }) => !kept.has(pointKey));
@@ -233,13 +236,15 @@ export class PointMaker {
         this.#warnOfUndoneErasure(plan);
         this.#log(stored, cut, plan.previous);
         logEvents(this.#context.logger, stored.point);
-        await this.timeline.add(stored.point, cut, signal).catch((error: unknown) => {
-          // The point is complete without its times.
-          if (!(error instanceof MoldauError)) throw error;
-          this.#context.logger.info(
-            `the timeline lacks recovery point ${plan.sequence}: ${error.message}`,
-          );
-        });
+        await this.timeline
+          .add(stored.point, { ...cut, settings }, signal)
+          .catch((error: unknown) => {
+            // The point is complete without its times.
+            if (!(error instanceof MoldauError)) throw error;
+            this.#context.logger.info(
+              `the timeline lacks recovery point ${plan.sequence}: ${error.message}`,
+            );
+          });
         onPoint();
         return stored;
       },

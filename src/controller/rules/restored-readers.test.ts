@@ -17,6 +17,7 @@ import {
   type Requester,
 } from "../../security/authorizer/standard-authorizer.ts";
 import { decideReaders, type RestoredReaders } from "./restored-readers.ts";
+import { isDenial, rulesFor, TopicAccess } from "./topic-access.ts";
 
 const { READ, ALL, WRITE } = AclOperation;
 const LITERAL = { resourceType: ResourceType.TOPIC, patternType: PatternType.LITERAL };
@@ -100,7 +101,12 @@ test("only a later grant on its source gives a restored topic a further reader, 
     }
     const added = plan.added.map((rule) => ({ ...rule, ...LITERAL, resourceName: target }));
     const after = readers([...current, ...added], target, isOpenByDefault);
-    const granted = readers(current, SOURCE, false);
+    // A copy follows only the later grants to everybody.
+    const later = current.filter(({ principal }) => target === SOURCE || principal === "User:*");
+    const granted = readers(later, SOURCE, false);
+    const access = new TopicAccess(rulesFor(imageWith([...current, ...added]), target), false);
+    for (const rule of added.filter((each) => !isDenial(each) && each.operation === READ))
+      assert.ok(!access.denies(rule), `seed ${seed} must not both allow and deny a reader`);
     const named = plan.differences
       .filter(({ kind }) => kind !== "acl-added")
       .map(({ kind, subject }) => `${kind} ${subject}`);

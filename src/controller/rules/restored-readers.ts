@@ -32,7 +32,9 @@ export function decideReaders(facts: ReaderFacts): RestoredReaders {
   const { saved, current, sources, target, hasAuthorizer, isOpenByDefault } = facts;
   const before = new TopicAccess(rulesFor(saved, sources[0]), isOpenByDefault || !hasAuthorizer);
   const present = hasAuthorizer ? rulesFor(current, target) : [];
-  const added = hasAuthorizer ? without(neededRules(facts, before, present), present) : [];
+  const added = hasAuthorizer
+    ? without(effective(neededRules(facts, before, present), present), present)
+    : [];
   const after = new TopicAccess([...present, ...added], isOpenByDefault || !hasAuthorizer);
   const changed = readersOf(before, after).filter(
     (reader) => before.allows(reader) !== after.allows(reader),
@@ -89,17 +91,21 @@ function neededRules(
   // A grant that was revoked stays revoked, unless its removal has opened the name to everybody.
   const granted = now.isOpen ? before : now;
   // The first ACL closes an open name for all operations, so such a name needs all rules.
-  if (isOpenByDefault && present.length === 0) return [...denials, ...granted.rules];
-  if (source === target) return denials;
+  const isOpen = isOpenByDefault && present.length === 0;
+  if (source === target) return isOpen ? [...denials, ...granted.rules] : denials;
+  const inherited = new TopicAccess(present, false);
   const grants = granted.rules
     .filter((rule) => !isDenial(rule) && concerns(rule, READ))
+    .filter((rule) => before.allows(rule) && !inherited.allows(rule))
     .map((rule) => ({ ...rule, operation: READ }));
-  const inherited = new TopicAccess(present, false);
-  const copied = [...denials, ...grants.filter((rule) => !inherited.allows(rule))];
+  const copied = [...denials, ...(isOpen ? granted.rules : grants)];
   const copy = new TopicAccess([...present, ...copied], false);
   // The ACLs of a deleted topic are often removed with it, which is not meant to revoke a permission.
+  // No deny rule can take back a later grant to everybody without excluding the former readers too.
   const isEntitled = (reader: Reader): boolean =>
-    granted.allows(reader) || (current.topic(source) === undefined && before.allows(reader));
+    before.allows(reader)
+      ? granted.allows(reader) || current.topic(source) === undefined
+      : granted.allows({ ...reader, principal: EVERYBODY });
   const unentitled = readersOf(before, now, copy).filter(
     (reader) => copy.allows(reader) && !isEntitled(reader),
   );
@@ -111,6 +117,12 @@ function neededRules(
   }
   const denial = { operation: READ, permissionType: AclPermissionType.DENY };
   return [...copied, ...unentitled.map((reader) => ({ ...reader, ...denial }))];
+}
+
+/** Leaves out the grants that a deny rule overrides. */
+function effective(rules: readonly TopicRule[], present: readonly TopicRule[]): TopicRule[] {
+  const access = new TopicAccess([...present, ...rules], false);
+  return rules.filter((rule) => isDenial(rule) || rule.operation !== READ || !access.denies(rule));
 }
 
 function readersOf(...topics: readonly TopicAccess[]): Reader[] {

@@ -19,13 +19,17 @@ export type TopicRule = Reader & Pick<Acl, "operation" | "permissionType">;
 
 /** The literal, prefixed and wildcard ACLs that apply to a topic name. */
 export function rulesFor(image: MetadataImage, topic: string): TopicRule[] {
-  return [...image.acls.values()].filter(
-    ({ resourceType, patternType, resourceName }) =>
-      resourceType === ResourceType.TOPIC &&
-      (patternType === PatternType.PREFIXED
-        ? topic.startsWith(resourceName)
-        : resourceName === topic || resourceName === WILDCARD),
-  );
+  return [...image.acls.values()].filter((acl) => appliesToTopic(acl, topic));
+}
+
+export function appliesToTopic(
+  { resourceType, patternType, resourceName }: Acl,
+  topic: string,
+): boolean {
+  if (resourceType !== ResourceType.TOPIC) return false;
+  return patternType === PatternType.PREFIXED
+    ? topic.startsWith(resourceName)
+    : resourceName === topic || resourceName === WILDCARD;
 }
 
 export function isDenial({ permissionType }: TopicRule): boolean {
