@@ -105,3 +105,10 @@ export function isCleanupSetting(name: string): boolean {
  * later epochs than the point has, and ignore lower ones. The epochs of any other new topic begin at 0.
  */
 export const TOPIC_EPOCH_GAP = 10_000;
+
+const HOLD_NAME_LENGTH_MAX = 100;
+
+/** The hold that keeps the points from which a topic is being restored. */
+export function restoreHoldName(topic: string): string {
+  return `topic-restore-${topic}`.slice(0, HOLD_NAME_LENGTH_MAX);
+}

@@ -58,9 +58,13 @@ export function warnOfAcceptedLoss(affected: readonly AffectedPoint[]): string[]
     const events = listed.events.map((event) => [event.reason, ...event.topics].join(" "));
     const reasons = [point?.requestedFor ?? "", ...events].filter((reason) => reason !== "");
     if (!isDropped || reasons.length === 0) return [];
-    return `recovery point ${listed.name} is dropped for all topics, because it lacks an object that they share; it was kept for: ${reasons.join(", ")}`;
+    return `the dropped recovery point ${listed.name} was kept for: ${reasons.join(", ")}`;
   });
-  return [...topics, ...undos];
+  const dropped = affected.flatMap(({ isDropped, listed }) => (isDropped ? listed.name : []));
+  if (dropped.length === 0) return topics;
+  const range = [...new Set([dropped.at(-1), dropped[0]])].join(" to ");
+  const whole = `this drops ${countText(dropped.length, "whole recovery point")} (${range}), because the metadata or the state of groups and transactions are lost there`;
+  return [...topics, whole, ...undos];
 }
 
 /** The ids of the lost segments and copies. A damaged pack may still have the copies of other topics. */

@@ -13,6 +13,7 @@ import { SavedPoint, type BucketReader } from "./saved-point.ts";
 import { isComplete } from "../format/schemas.ts";
 import { chooseCut, isCutName } from "../timeline/cut-choice.ts";
 import { formatTime } from "../timeline/cut-differences.ts";
+import { explainMissing } from "./missing-source.ts";
 
 /**
  * Finds the saved offsets of a group that fit the cluster whose metadata are `current`. They fit the topic of the
@@ -94,8 +95,13 @@ async function findState(
   }
   const point = isTimed ? pointAt(history, timeMs) : history.find((kept) => kept.name === name);
   if (point === undefined)
-    throw notInBackup(
-      `the backup has no ${isTimed ? `complete recovery point up to that time${earliestTimeNote(history, timeMs)}` : `recovery point ${name}`}`,
+    throw await explainMissing(
+      reader,
+      history,
+      { point: name },
+      notInBackup(
+        `the backup has no ${isTimed ? `complete recovery point up to that time${earliestTimeNote(history, timeMs)}` : `recovery point ${name}`}`,
+      ),
     );
   const warnings: string[] = [];
   if (!isComplete(point))

@@ -51,6 +51,8 @@ export async function skippingReplaced<Chosen>(
   }
   return choose(replaced.id).catch((cause: unknown) => {
     if (!(cause instanceof MoldauError) || cause.code !== "BACKUP_NOT_FOUND") throw cause;
+    // An erasure or a loss is the better explanation.
+    if (cause.cause !== undefined) throw cause;
     throw new MoldauError(
       `no complete recovery point has an earlier topic with the name ${topic}`,
       { code, remedy, cause },

@@ -17,6 +17,7 @@ import { isClusterTopic } from "./deleted-topics.ts";
 import { incompleteDifferences } from "./incomplete-point.ts";
 import { choosePoint, earlierEvents, type TopicLookup } from "./point-choice.ts";
 import { readImage, SavedPoint, savedSize, type BucketReader } from "./saved-point.ts";
+import { explainMissing } from "./missing-source.ts";
 
 /** The clock of a client may be ahead by this much. */
 const CLIENT_CLOCK_MS_MAX = 60_000;
@@ -57,7 +58,11 @@ export async function findSource(
       return { ...cut, warnings, differences };
     }
   }
-  const { point, warnings } = await choosePoint(history, choice, lookup);
+  const { point, warnings } = await choosePoint(history, choice, lookup).catch(
+    async (error: unknown) => {
+      throw await explainMissing(reader, history, choice, error);
+    },
+  );
   const differences = isTimed ? pointIsOlder(topic, point, timeMs) : [];
   if (choice.point === "" && !isTimed) differences.push(unsavedRecords(topic, point));
   const saved = await SavedPoint.read(reader, point);

@@ -164,11 +164,13 @@ interface Prepared {
 }
 
 function describeLoss(planned: readonly AffectedPoint[]): BackupAnswer {
-  const names = new Set(planned.flatMap(({ topics }) => [...topics.values()]));
+  const names = new Set(
+    planned.flatMap(({ topics, isDropped }) => (isDropped ? [] : [...topics.values()])),
+  );
   return {
     points: planned.map(({ listed }) => listed),
     warnings: warnOfAcceptedLoss(planned),
-    damagedTopics: planned.some(({ isDropped }) => isDropped) ? [] : [...names],
+    damagedTopics: [...names],
   };
 }
 

@@ -11,12 +11,12 @@ import { commitSavedOffsets } from "./group-offsets.ts";
 import { sourceTopic } from "./partition-restore.ts";
 import { restoreStalled, type RestoreContext } from "./restore-context.ts";
 import { pointKeysOf } from "../../backup/timeline/cut-choice.ts";
+import { restoreHoldName } from "../../core/restored-topic.ts";
 
 const CHECK_MS = 200;
 /** A hold that no broker renews or releases ends by itself. */
 const HOLD_MS = 24 * 3_600_000;
 const HOLD_RENEWAL_MS = 60_000;
-const HOLD_NAME_LENGTH_MAX = 100;
 
 /** Keeps the recovery points of a restore in the bucket. */
 export async function holdSource(
@@ -27,7 +27,7 @@ export async function holdSource(
 ): Promise<void> {
   await policy.checkWritable();
   for (const key of await pointKeysOf(store, pointKey))
-    await holdPoint(store, key, { name: holdName(topic), durationMs: HOLD_MS, signal });
+    await holdPoint(store, key, { name: restoreHoldName(topic), durationMs: HOLD_MS, signal });
 }
 
 /**
@@ -76,9 +76,9 @@ export class RestoreSupervisor {
     try {
       await policy.checkWritable();
       for (const pointKey of await pointKeysOf(store, this.#order.pointKey))
-        await releaseHold(store, { pointKey, name: holdName(this.#name) });
+        await releaseHold(store, { pointKey, name: restoreHoldName(this.#name) });
     } catch (error) {
-      logger.info(`the hold ${holdName(this.#name)} stays for a day: ${messageOf(error)}`);
+      logger.info(`the hold ${restoreHoldName(this.#name)} stays for a day: ${messageOf(error)}`);
     }
   }
 
@@ -127,8 +127,4 @@ export class RestoreSupervisor {
     }
     logger.info(`topic ${this.#name} is restored from ${this.#order.pointKey}`);
   }
-}
-
-function holdName(topic: string): string {
-  return `topic-restore-${topic}`.slice(0, HOLD_NAME_LENGTH_MAX);
 }

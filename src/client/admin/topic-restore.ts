@@ -1,6 +1,6 @@
 /** Restores one topic from the backup. The brokers do the work, and finish it without the client. */
 import { MoldauError } from "../../core/errors.ts";
-import { CLEANUP_NOTE, resumeCleanupCommand } from "../../core/restored-topic.ts";
+import { restoreHoldName, CLEANUP_NOTE, resumeCleanupCommand } from "../../core/restored-topic.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import { BackupAction } from "../../protocol/backup-request.ts";
 import type { BucketReport } from "../../protocol/bucket-report.ts";
@@ -68,7 +68,12 @@ export async function startRestore(
   planned: TopicRestorePlan,
 ): Promise<string> {
   if (planned.isUnderWay) return planned.undoPoint;
-  const { undoPoint, replacedId } = await begin(cluster, choice, planned);
+  const { undoPoint, replacedId } = await begin(cluster, choice, planned).catch(
+    async (error: unknown) => {
+      await releaseSource(cluster, choice.target);
+      throw error;
+    },
+  );
   // Until a broker knows the topic, the restore would look as if it had finished.
   const deadline = cluster.deadline();
   await deadline.retry(async () => {
@@ -101,6 +106,23 @@ async function begin(
     last = await createRestored(cluster, choice.target, confirmed, () => bucketReports(cluster));
     if (last.error === undefined) return { undoPoint: last.undoPoint, replacedId: plan.replacedId };
     if (!isOvertaken(choice, last.error) || attempt === CREATIONS_MAX) throw last.error;
+  }
+}
+
+/** The hold of a restore that has not begun would block erasures. If this fails too, the hold ends after a day. */
+async function releaseSource(cluster: Cluster, target: string): Promise<void> {
+  const holdName = restoreHoldName(target);
+  try {
+    const { points: all } = await requestBackup(cluster, { action: BackupAction.DESCRIBE });
+    const points = all.flatMap(({ name, holds }) => (holds.includes(holdName) ? name : []));
+    if (points.length === 0) return;
+    // Only the response may have been lost, or another command may have begun the restore.
+    const running = runningRestores((await bucketReports(cluster)).map(({ bucket }) => bucket));
+    if (running.some(({ topic }) => restoreHoldName(topic) === holdName)) return;
+    await requestBackup(cluster, { action: BackupAction.RELEASE, points, holdName });
+  } catch (error) {
+    if (!(error instanceof MoldauError)) throw error;
+    cluster.logger.info(`the hold ${holdName} may stay for a day: ${error.message}`);
   }
 }
 

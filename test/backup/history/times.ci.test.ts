@@ -67,7 +67,7 @@ test("deleted records return from the earlier point, and those in no point are n
     const second = await moment(tiered);
     tiered.leader().log.advanceLogStartOffset(4);
     await backup.next();
-    assert.deepEqual(await restoreAt(operator, first, /The settings changed/), ["a", "b"]);
+    assert.deepEqual(await restoreAt(operator, first), ["a", "b"]);
     assert.deepEqual(await restoreAt(operator, second, /a deletion removed records/), ["b", "c"]);
 
     const { point } = await planRestore(backup.store, { atMs: first });
@@ -318,4 +318,35 @@ test("a lost pack never leads to an older point, and backup now writes it again"
     await operator.ok("backup now");
     await operator.ok("topic restore orders --as copy --yes");
     assert.deepEqual(await operator.values("copy"), ["good", "bad"]);
+  }));
+
+test("the holes that a restored topic has from its source are not reported as a loss", () =>
+  withOperator({ configs: COMPACTED, set: CLEANER }, async (operator, tiered, backup) => {
+    for (const value of ["old", "new"]) await backup.write(value);
+    tiered.roll();
+    await backup.next(7);
+    await operator.ok("topic delete orders --yes");
+    await operator.ok("topic restore orders --yes");
+    await backup.write("later");
+    assert.deepEqual(await restoreAt(operator, await moment(tiered)), ["new", "later"]);
+  }));
+
+test("a restore says why the backup lacks a point or a topic", () =>
+  withOperator({ configs: UNTIERED }, async (operator, _, backup) => {
+    await backup.next(4);
+    await operator.ok("backup forget 1.2 --yes");
+    const undo = operator.damage(backup.keys(".point").sort()[0]!, () => undefined);
+    for (const command of ["topic restore orders --as x", "group restore billing"]) {
+      await operator.fails(`${command} --point 1.1`, /MLD1030.*has lost.*--repair/s);
+      await operator.fails(`${command} --point 1.2`, /has erased it.*--point 1\.3/s);
+      await operator.fails(`${command} --point 9.1`, /the newest point in the bucket is 1\./);
+    }
+    const plan = await operator.ok("backup forget --damaged --dry-run");
+    assert.match(plan, /"damaged history".*drops 1 whole recovery point \(1\.1\)/s);
+    undo();
+    await operator.ok("topic delete orders --yes");
+    await operator.ok("backup forget --topic orders --yes");
+    await operator.ok("topic create orders");
+    for (const flags of ["--replace", "--as x --point 1.3"])
+      await operator.fails(`topic restore orders ${flags}`, /MLD1030.*has erased the topic/);
   }));

@@ -52,6 +52,7 @@ test("a replacement waits for open transactions, and an interrupted one lets pro
     await kafka.transaction("shop", async (transaction) => {
       await transaction.send("orders", { value: "first" });
       await operator.fails(command, /orders cannot be saved whole.*open transactions/s);
+      assert.doesNotMatch(await operator.ok("backup list"), /topic-restore-orders/);
       replacing = operator.ok(command);
       await tiered.until("the topic is sealed", () => tiered.leader().sealToken !== undefined);
       const { sealToken } = tiered.leader();

@@ -26,9 +26,7 @@ export function run(
   return withCluster(terminal, options, async (cluster) => {
     const planned = await requestBackup(cluster, { ...request, isDryRun: true });
     await warn(planned.warnings);
-    const name =
-      options.topic ??
-      (options.unused ? "unused bytes" : planned.damagedTopics.join() || "all topics");
+    const name = nameOfErased(options, planned.damagedTopics);
     const place = options.unused
       ? "the bucket"
       : countText(planned.points.length, "recovery point");
@@ -47,6 +45,14 @@ export function run(
     await warn(remaining.filter((warning) => !planned.warnings.includes(warning)));
     return remaining.length > 0 ? ExitCode.partial : exitCode;
   });
+}
+
+function nameOfErased(
+  { topic, unused, damaged }: ForgetOptions,
+  damagedTopics: readonly string[],
+): string {
+  if (damaged) return damagedTopics.join() || "damaged history";
+  return topic ?? (unused ? "unused bytes" : "all topics");
 }
 
 function readRequest(
