@@ -7,7 +7,7 @@ import { problemAt, refusalAt } from "./apply-problem.ts";
 import type { Difference, TopicChange } from "./change.ts";
 import { placeOf, type DeclaredTopic } from "./declaration.ts";
 import type { ObservedTopic } from "./observe.ts";
-import { inheritedValue, settingRisks } from "./setting-risks.ts";
+import { inheritedValue, settingRisks } from "../client/admin/restore/setting-risks.ts";
 
 /** The change that makes a topic as declared. `program` is the stream program that owns the topic. */
 export function planTopic(

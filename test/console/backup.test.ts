@@ -78,6 +78,7 @@ test("deleted topics are listed once, and only an administrator restores them", 
     ],
     ["DELETE", "groups/mail", undefined, "group restore mail"],
     ["POST", "topics/orders/delete-records", {}, "topic restore orders"],
+    ["PATCH", "topics/kept/config", { changes: { "retention.ms": "1" } }, "topic restore kept"],
     ["POST", "bulk", { action: "delete-topics", names: ["kept"] }, "topic restore kept"],
     ["DELETE", "topics/orders", undefined, "topic restore orders"],
   ] as const)

@@ -33,6 +33,8 @@ import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { oneAction, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
+import { settingSubjects } from "../../client/admin/undo.ts";
+import { withUndo } from "../commands/undo.ts";
 
 /** Types of entities with settings, by their names in this tool. */
 const RESOURCE_TYPES: Readonly<Record<string, ConfigResourceType>> = {
@@ -219,9 +221,11 @@ async function alterResource(
 ): Promise<void> {
   if (name === undefined) throw usageProblem("--alter needs --entity-name or --entity-default");
   const resource = { type, name: name ?? "" };
-  const [outcome] = await alterConfigs(cluster, [{ resource, changes: changesOf(options) }], {
-    validateOnly: options["dry-run"],
-  });
+  const [changes, validateOnly] = [changesOf(options), options["dry-run"]];
+  const subjects = validateOnly ? [] : await settingSubjects(cluster, resource, changes);
+  const [outcome] = await withUndo(terminal, cluster, subjects, () =>
+    alterConfigs(cluster, [{ resource, changes }], { validateOnly }),
+  );
   if (outcome !== undefined) valueOf(outcome);
   if (options["dry-run"]) await reportDryRun(terminal, [`update config for ${inWords(resource)}`]);
   else await write(terminal.stdout, `Completed updating config for ${inWords(resource)}.\n`);

@@ -6,17 +6,32 @@ import {
   type BackupRequest,
   type DescribedPoint,
 } from "../../protocol/backup-request.ts";
+import type { RegistryClient } from "../../schemas/registry-client.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { AuthorizationError } from "../errors.ts";
 import { requestBackup } from "./backup.ts";
 import { describeTopics } from "./describe-topics.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
+import { settingRisks } from "./restore/setting-risks.ts";
+import { describeConfigs, type ConfigChange, type ConfigResource } from "./configs.ts";
+import { ConfigResourceType } from "./config-values.ts";
+import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
 
 /** A bucket that hangs must not keep an operator from deleting a topic that fills the disks. */
 const WAIT_MS_MAX = 20_000;
 
 /** Every undo reads the state of groups. */
 const GROUP_TOPICS = ["__consumer_offsets", "__share_group_state"];
+
+const CLEANUP_SETTINGS = [
+  "cleanup.policy",
+  "retention.ms",
+  "retention.bytes",
+  "delete.retention.ms",
+  "min.compaction.lag.ms",
+  "max.compaction.lag.ms",
+  "remote.storage.enable",
+];
 
 /** A topic that loses records, or a group that loses offsets. Without `topics`, it loses all. */
 export type UndoSubject =
@@ -52,6 +67,39 @@ export function subjectsOf(kind: UndoSubject["kind"], names: readonly string[]):
 export function offsetsSubject(group: string, partitions: readonly TopicPartition[]): UndoSubject {
   return { kind: "group", name: group, topics: partitions.map(({ topic }) => topic) };
 }
+
+/** Returns the topic if the changes can delete its records. An unknown present value counts as such a change. */
+export async function settingSubjects(
+  cluster: Cluster,
+  resource: ConfigResource,
+  changes: readonly ConfigChange[],
+): Promise<UndoSubject[]> {
+  const cleanup = changes.filter(({ name }) => CLEANUP_SETTINGS.includes(name));
+  if (resource.type !== ConfigResourceType.topic || cleanup.length === 0) return [];
+  const [described] = await describeConfigs(cluster, [resource], { names: CLEANUP_SETTINGS });
+  const present = new Map(described?.value?.map((entry) => [entry.name, entry]));
+  const changed = new Map(
+    cleanup.map(({ name, value }) => [name, value === null ? null : String(value)]),
+  );
+  return settingRisks(resource.name, present, changed).length === 0
+    ? []
+    : subjectsOf("topic", [resource.name]);
+}
+
+/** The topic of a registry that keeps its schemas in this cluster. */
+export async function registrySubjects(
+  cluster: Cluster,
+  registry: RegistryClient,
+): Promise<UndoSubject[]> {
+  if ((await clusterIdOf(registry)) !== cluster.clusterId) return [];
+  const [topic] = await describeTopics(cluster, [SCHEMAS_TOPIC]);
+  return topic?.value === undefined ? [] : subjectsOf("topic", [SCHEMAS_TOPIC]);
+}
+
+export const UNSAVED_REGISTRY: UndoObstacle = {
+  kind: "failed",
+  message: `No recovery point is made first, because the registry's topic ${SCHEMAS_TOPIC} is not found on the brokers of this connection.`,
+};
 
 /** Makes a recovery point, or says why that is not possible. A dry run only looks for obstacles. */
 export async function prepareUndo(
@@ -137,6 +185,19 @@ export function undoCommands(
 
 function topicsOf(subjects: readonly UndoSubject[]): string[] {
   return [...new Set(subjects.flatMap(({ kind, name }) => (kind === "topic" ? name : [])))];
+}
+
+/** Not every registry tells its cluster. */
+async function clusterIdOf(registry: RegistryClient): Promise<unknown> {
+  try {
+    let value = await registry.call({ method: "GET", path: "v1/metadata/id" });
+    for (const field of ["scope", "clusters", "kafka-cluster"])
+      value = new Map(Object.entries(value ?? {})).get(field);
+    return value;
+  } catch (error) {
+    if (error instanceof MoldauError) return undefined;
+    throw error;
+  }
 }
 
 function reasonOf(subjects: readonly UndoSubject[]): string {

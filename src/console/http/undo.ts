@@ -1,5 +1,10 @@
 import type { Context } from "hono";
-import { prepareUndo, undoCommands, type UndoSubject } from "../../client/admin/undo.ts";
+import {
+  prepareUndo,
+  undoCommands,
+  type UndoObstacle,
+  type UndoSubject,
+} from "../../client/admin/undo.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { UndoAdvice } from "../shared/backup-api.ts";
 import { isDryRun } from "./dry-run.ts";
@@ -14,9 +19,11 @@ export async function prepareRouteUndo(
   context: Context,
   { cluster }: Kafka,
   subjects: readonly UndoSubject[],
+  known?: UndoObstacle,
 ): Promise<(changed?: readonly UndoSubject[]) => UndoAdvice> {
   const undo = await prepareUndo(cluster, subjects, { isDryRun: isDryRun(context) });
-  const obstacle = undo.obstacle?.kind === "no-backup" ? undefined : undo.obstacle?.message;
+  const obstacle =
+    undo.obstacle?.kind === "no-backup" ? undefined : (undo.obstacle ?? known)?.message;
   if (obstacle !== undefined && context.req.query("undo") === "required")
     throw new BadRequest(
       obstacle,

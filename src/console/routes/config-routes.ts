@@ -3,8 +3,10 @@ import type { ConfigResource } from "../../client/admin/configs.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { readBody } from "../http/request.ts";
 import type { ConfigPatch } from "../shared/api.ts";
-import { configRows, patchConfig } from "./config-rows.ts";
+import { CALL_MAX_MS, checkChanges, configRows } from "./config-rows.ts";
 import { isDryRun, planned } from "../http/dry-run.ts";
+import { settingSubjects } from "../../client/admin/undo.ts";
+import { prepareRouteUndo } from "../http/undo.ts";
 
 export interface ConfigRoutesOptions {
   readonly path: string;
@@ -22,11 +24,17 @@ export function configRoutes(
   app.get(path, async (context) => context.json(await configRows(kafka, resourceOf(context))));
   app.patch(path, async (context) => {
     const resource = resourceOf(context);
-    const { changes } = await readBody<ConfigPatch>(context, "changes");
+    const changes = checkChanges(await readBody<ConfigPatch>(context, "changes"));
     const dryRun = isDryRun(context);
-    await patchConfig(kafka, resource, { changes, dryRun });
+    const list = Object.entries(changes).map(([name, value]) => ({ name, value }));
+    const subjects = dryRun ? [] : await settingSubjects(kafka.cluster, resource, list);
+    const advise = await prepareRouteUndo(context, kafka, subjects);
+    await kafka.admin.alterConfigs(resource, changes, {
+      validateOnly: dryRun,
+      timeoutMs: CALL_MAX_MS,
+    });
     if (dryRun) return planned(context);
     onChanged?.(resource);
-    return context.json({});
+    return context.json(advise());
   });
 }

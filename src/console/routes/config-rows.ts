@@ -4,7 +4,7 @@ import type { Kafka } from "../../client/kafka.ts";
 import type { ConfigPatch, ConfigRow } from "../shared/api.ts";
 import { BadRequest, object } from "../http/request.ts";
 
-const CALL_MAX_MS = 10_000;
+export const CALL_MAX_MS = 10_000;
 
 /** The settings of a resource, each with the value that applies without the resource's own setting. */
 export async function configRows(
@@ -83,12 +83,8 @@ function sourceName(source: string): ConfigRow["source"] {
   }
 }
 
-/** Sets and resets settings. With `dryRun` the broker only validates them. */
-export async function patchConfig(
-  { admin }: Kafka,
-  resource: ConfigResource,
-  { changes, dryRun }: ConfigPatch,
-): Promise<void> {
+/** The settings to set, and with null those to reset. */
+export function checkChanges({ changes }: ConfigPatch): Record<string, string | null> {
   const checked: Record<string, string | null> = {};
   for (const [name, value] of Object.entries(object(changes, '"changes"'))) {
     if (value !== null && typeof value !== "string") {
@@ -97,8 +93,5 @@ export async function patchConfig(
     checked[name] = value;
   }
   if (Object.keys(checked).length === 0) throw new BadRequest('"changes" is empty.');
-  await admin.alterConfigs(resource, checked, {
-    validateOnly: dryRun === true,
-    timeoutMs: CALL_MAX_MS,
-  });
+  return checked;
 }

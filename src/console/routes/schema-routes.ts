@@ -12,9 +12,11 @@ import {
 import type { CompatibilityChange, SubjectList } from "../shared/schema-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, plannedOrDone, treatAsDryRun } from "../http/dry-run.ts";
+import { registrySubjects, UNSAVED_REGISTRY } from "../../client/admin/undo.ts";
+import { prepareRouteUndo } from "../http/undo.ts";
 
 /** The subjects of the schema registry, and their versions. */
-export function schemaRoutes(app: Hono, { schemas }: ConsoleState): void {
+export function schemaRoutes(app: Hono, { schemas, kafka }: ConsoleState): void {
   const needed = (): ConsoleSchemas => {
     if (schemas === undefined) throw new BadRequest("The console has no schema registry.");
     return schemas;
@@ -52,8 +54,16 @@ export function schemaRoutes(app: Hono, { schemas }: ConsoleState): void {
     );
     const client = needed().clientForChanges();
     const act = isDryRun(context) ? versionsToDelete : deleteSchema;
-    const deleted = await act(client, context.req.param("subject"), deletionIn(body));
-    return plannedOrDone(context, { deleted });
+    const deletion = deletionIn(body);
+    const subjects = await registrySubjects(kafka.cluster, client);
+    const advise = await prepareRouteUndo(
+      context,
+      kafka,
+      subjects,
+      subjects.length === 0 ? UNSAVED_REGISTRY : undefined,
+    );
+    const deleted = await act(client, context.req.param("subject"), deletion);
+    return plannedOrDone(context, { deleted, ...advise() });
   });
   app.put("/api/schemas/:subject/compatibility", async (context) => {
     const { level } = await readBody<CompatibilityChange>(context, "level");

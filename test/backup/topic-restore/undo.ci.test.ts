@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { jobs, withApplication } from "./application.fixture.ts";
+import { SimHttp } from "../../../src/platform/simulated/http.ts";
+import { startTestRegistry } from "../../registry/registry.fixture.ts";
 
 test("a plan names the groups that it leaves out, whose offsets fit a restored topic but no re-created one", () =>
   withApplication(async (app, operator) => {
@@ -99,4 +101,30 @@ test("a command says that it cannot make a point, and then advises no undo", () 
     heal();
     assert.match(printed, /warning: No recovery point can be made first/);
     assert.doesNotMatch(printed, /you can bring/);
+  }));
+
+test("a change of settings makes a point first if it can delete records", () =>
+  withApplication(async (_, operator) => {
+    for (const line of [
+      "topic alter jobs -c retention.ms=500000",
+      "config set topic jobs retention.bytes=100000",
+      "kafka-configs --alter --topic jobs --add-config retention.ms=400000",
+    ])
+      assert.match(await operator.ok(line), /moldau topic restore jobs --point/, line);
+    assert.doesNotMatch(await operator.ok("topic alter jobs -c retention.ms=-1"), /restore/);
+  }));
+
+test("a deleted schema returns with the printed command, unless the command has said that it makes no point", () =>
+  withApplication(async (app, operator, tiered) => {
+    const http = new SimHttp(tiered.cluster.world.clock);
+    const registry = await startTestRegistry("node-1:9092", operator.platform(http));
+    await registry.call("POST", "/subjects/a/versions", { schema: '"int"' });
+    const remove = (flags: string): Promise<string> =>
+      operator.ok(`schema delete a --registry ${registry.url} ${flags}`, {
+        platform: operator.platform(http),
+      });
+    await app.undo(await remove("-y"));
+    await tiered.cluster.pause(10_000);
+    assert.match(await remove("-y -b node-1:1"), /"done".*No recovery point is made first/s);
+    await registry.close();
   }));

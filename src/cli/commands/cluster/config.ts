@@ -9,7 +9,7 @@ import type { ConfigEntry } from "../../../client/admin/config-values.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { pushAll } from "../../../core/lists.ts";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { difference, type Change } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { ChangeOptions, ConnectionOptions } from "../../specs/common.ts";
 import type { brokerConfigs } from "../../specs/cluster.ts";
@@ -35,6 +35,8 @@ import type { ConfigRow } from "../../shapes/config.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { lossBySettings } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
+import { settingSubjects } from "../../../client/admin/undo.ts";
+import { carryOutWithUndo } from "../undo.ts";
 
 /** `moldau config describe`. */
 export function runDescribe(
@@ -262,7 +264,9 @@ function change(
         : checked?.error === undefined
           ? undefined
           : ({ result: "failed", error: checked.error } as const);
-    return carryOut(terminal, options, {
+    const subjects = await settingSubjects(cluster, resource, changes);
+    return carryOutWithUndo(terminal, options, cluster, {
+      subjectsOf: () => subjects,
       changes: [{ ...base, ...(settled === undefined ? {} : { settled }) }],
       apply: () => alter(false),
     });

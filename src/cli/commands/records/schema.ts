@@ -13,7 +13,7 @@ import type { LevelRow, SchemaRow, SubjectRow } from "../../shapes/schema.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, writesToFile, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { difference } from "../change-plan.ts";
 import { parseExactJson } from "../../../core/exact-json.ts";
 import { noteDryRun } from "../../terminal/dry-run.ts";
 
@@ -106,7 +106,8 @@ export async function runDelete(
   if (version !== undefined && subjects.length > 1)
     throw usageProblem("--version takes one subject");
   const which = version === undefined ? "" : ` version ${version}`;
-  return carryOut(terminal, options, {
+  const { carryOutInRegistry } = await import("../undo.ts");
+  return carryOutInRegistry(terminal, options, client, {
     changes: subjects.map((name) => ({
       kind: "schema",
       name: `${name}${which}`,

@@ -26,6 +26,7 @@ import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { lossBySettings, lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import { settingSubjects, type UndoSubject } from "../../../client/admin/undo.ts";
 
 const UNKNOWN = "unknown";
 const KEYS_MOVE =
@@ -156,6 +157,7 @@ async function findTopics(
 interface Alteration extends Change {
   readonly partitions: number | undefined;
   readonly configs: readonly ConfigChange[];
+  readonly subjects: readonly UndoSubject[];
 }
 
 /** `moldau topic alter`. */
@@ -200,8 +202,9 @@ export async function runAlter(
         ? change
         : { ...change, settled: { result: "failed", error } };
     });
-    const nothing = { partitions: undefined, configs: [] };
-    return carryOut(terminal, options, {
+    const nothing = { partitions: undefined, configs: [], subjects: [] };
+    return carryOutWithUndo<Alteration>(terminal, options, cluster, {
+      subjectsOf: ({ subjects }) => subjects,
       changes: [...planned, ...missing.map((change) => ({ ...change, ...nothing }))],
       apply: (open) => alter(cluster, open, false),
     });
@@ -241,6 +244,7 @@ async function alterationOf(
     differences,
     partitions: grows ? partitions : undefined,
     configs: changed,
+    subjects: await settingSubjects(cluster, resource, changed),
     note: grows && partitions > topic.partitions.length ? KEYS_MOVE : undefined,
     loss: grows
       ? lossOf(topic.name, program)

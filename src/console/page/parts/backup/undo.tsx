@@ -9,7 +9,7 @@ const undoCommands = signal<readonly string[]>([]);
 
 /** Sends a request that destroys data. If no recovery point can be made first, the user decides. */
 export async function callWithUndo<T>(
-  method: "POST" | "DELETE",
+  method: "POST" | "PATCH" | "DELETE",
   path: string,
   body?: unknown,
 ): Promise<T> {

@@ -7,6 +7,7 @@ import { ConfirmName } from "../common/confirm-name.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { compatibilitySnippets, deleteSchemaSnippets } from "../code/schema-snippets.ts";
 import { showProblem, showToast } from "../common/toast.tsx";
+import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
 
 /** Each level with its meaning. */
 const LEVELS = {
@@ -123,7 +124,7 @@ export function DeleteSchemaDialog({
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      await call("POST", apiPath(["schemas", subject, "delete"]), deletion);
+      await callWithUndo("POST", apiPath(["schemas", subject, "delete"]), deletion);
       showToast(`${version === undefined ? subject : `Version ${version}`} deleted`);
       onDone();
     } catch (thrown) {
@@ -152,6 +153,7 @@ export function DeleteSchemaDialog({
             Delete permanently
           </label>
         )}
+        <UndoOutlook />
         <ConfirmName noun="subject" typed={typed} onInput={setTyped} autofocus />
         <div class="row">
           <button type="submit" class="button danger" disabled={typed !== subject}>

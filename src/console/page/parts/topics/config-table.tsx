@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ConfigPatch, ConfigRow } from "../../../shared/api.ts";
 import type { OlderRecords } from "../../../shared/topic-api.ts";
-import { apiPath, call, useGet } from "../../state/api.ts";
+import { apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { exampleOf, settingValue } from "../../state/setting-value.ts";
 import { AsCode } from "../code/code.tsx";
@@ -13,6 +13,7 @@ import { refusedBy, showToast, showProblem } from "../common/toast.tsx";
 import { lossBySettings } from "../../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
 import { programOfTopic } from "../../state/programs.ts";
+import { callWithUndo } from "../backup/undo.tsx";
 
 /** The settings of a topic, a broker or a group, with a dialog to change them. */
 export function ConfigTable({
@@ -167,7 +168,7 @@ export function EditDialog({
   const send = async (next: string | null, dryRun: boolean): Promise<void> => {
     const patch: ConfigPatch = { changes: { [row.name]: next }, dryRun };
     try {
-      await call("PATCH", apiPath(path), patch);
+      await callWithUndo("PATCH", apiPath(path), patch);
       showToast(
         dryRun ? "The value is valid" : `${row.name} ${next === null ? "reset" : "changed"}`,
       );

@@ -1,7 +1,7 @@
 /** Finds the changes of a topic's settings after which brokers can delete or lose records that they keep today. */
-import type { ConfigEntry } from "../client/admin/config-values.ts";
-import { isSameValue } from "../client/admin/ensure.ts";
-import { bytesText } from "../core/quantity-text.ts";
+import type { ConfigEntry } from "../config-values.ts";
+import { isSameValue } from "../ensure.ts";
+import { bytesText } from "../../../core/quantity-text.ts";
 
 /** The value of a setting; `undefined` if the broker does not tell. */
 type ValueOf = (name: string) => string | undefined;
