@@ -16,6 +16,7 @@ export const DIFFERENCE_KINDS = {
   "share-group-repeats": "A share group may process records again.",
   "program-ahead":
     "A stream program has processed later records, or may have, and then refuses to start.",
+  "results-missing": "A stream program does not write the results again that do not return.",
 
   "more-readers": "A principal or group can read the records, but could not before.",
   "fewer-readers": "A principal could read the records, but cannot any more.",

@@ -104,7 +104,7 @@ function repeats(
     repeated === 0
       ? "any that it has processed since"
       : `those that it has processed since, at least ${repeated} offsets`;
-  const message = `${title} continues where it was at that time, with a lag of ${unread}. Of these records it repeats ${known}.`;
+  const message = `${title} continues where it was at that time, with a lag of ${unread}, which also counts transaction markers and ${isShare ? "finished" : "aborted"} records. If there are other records, it repeats ${known}.`;
   const unknown = `${title} had no offset in some partitions. There it starts like a new group, so it may skip or repeat records.`;
   return ends.flatMap((toOffset, partition) => {
     const fromOffset = from.get(partition);

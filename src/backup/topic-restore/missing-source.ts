@@ -1,11 +1,12 @@
 /** Explains why the backup does not have a point or a topic. */
-import { MoldauError } from "../../core/errors.ts";
+import { messageOf, MoldauError } from "../../core/errors.ts";
 import { unlessLost } from "../format/framing.ts";
 import { comparePoints } from "../format/keys.ts";
 import { readMetadata, topicNames } from "../format/points.ts";
 import type { HistoryPoint } from "../history/history.ts";
 import { sourceName } from "../timeline/cut-choice.ts";
 import type { PointReader } from "./saved-point.ts";
+import { isObjectMissing } from "../../platform/object-store.ts";
 
 const NAMED_POINTS_MAX = 5;
 
@@ -34,6 +35,23 @@ export async function explainMissing(
     remedy: `${remedy} ${cause.remedy}`,
     cause,
   });
+}
+
+/** The store's own error for a missing object does not say how to restore anyway. */
+export async function refusingLostObjects<T>(
+  { store }: PointReader,
+  planning: Promise<T>,
+): Promise<T> {
+  try {
+    return await planning;
+  } catch (cause) {
+    if (!isObjectMissing(cause)) throw cause;
+    throw new MoldauError(`a recovery point lacks an object: ${messageOf(cause)}`, {
+      code: "BACKUP_DAMAGED",
+      remedy: `If you have a copy of the backup, run "moldau backup copy COPY ${store.url} --repair". Otherwise choose a --point that "moldau backup verify" does not report.`,
+      cause,
+    });
+  }
 }
 
 type Explanation = readonly [reason: string, remedy: string] | undefined;

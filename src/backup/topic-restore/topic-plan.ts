@@ -27,6 +27,8 @@ import { gapDifferences, planGaps } from "./gaps.ts";
 
 /** The order is the value of a setting, which has at most 32,767 bytes. */
 const GAPS_LENGTH_MAX = 32_000;
+const LATE_GROUPS =
+  ' If it has left out the groups, run "moldau group restore GROUP" for each, with the --point or --at of that restore.';
 
 export interface PlanContext extends BucketReader {
   readonly config: BrokerConfig;
@@ -107,7 +109,7 @@ function checkOrder(
 
 function checkNames(
   current: MetadataImage,
-  { topic, target, replace }: RestoreChoice,
+  { topic, target, replace, withGroups }: RestoreChoice,
   running: RestoreOrder | undefined,
 ): void {
   const invalid = invalidTopicName(topic) ?? invalidTopicName(target);
@@ -123,7 +125,7 @@ function checkNames(
   if (sourcesOf(current, present.id)[0]?.name === topic)
     throw refused(
       `topic ${target} exists, and has been restored from ${topic} already`,
-      "That restore has finished. To restore once more, choose another name with --as, or add --replace.",
+      `That restore has finished.${withGroups && topic === target ? LATE_GROUPS : ""} To restore once more, choose another name with --as, or add --replace.`,
     );
   throw refused(
     `topic ${target} exists`,

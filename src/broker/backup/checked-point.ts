@@ -7,8 +7,9 @@ import { SavedPoint } from "../../backup/topic-restore/saved-point.ts";
 import type { BucketAccess } from "../../backup/verification/item.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { PointMaker } from "./point-maker.ts";
+import { readParts } from "../../backup/format/points.ts";
 
-/** Makes a point, and finds those of the topics that it cannot restore in full. Lost packs are written again. */
+/** Makes a point, and finds those of the topics that it cannot restore in full. Lost packs and descriptions are written again. */
 export async function makeCheckedPoint(
   bucket: BucketAccess & { readonly signal: AbortSignal },
   maker: PointMaker,
@@ -16,7 +17,13 @@ export async function makeCheckedPoint(
 ): Promise<{ readonly point: RecoveryPoint; readonly damagedTopics: string[] }> {
   const options = { signal: bucket.signal, requestedFor };
   let { point } = await maker.makeComplete(options);
-  let lost = await findLostIn(bucket, point, topics);
+  let lost = await unlessLost(findLostIn(bucket, point, topics));
+  if (lost === undefined) {
+    const parts = (await unlessLost(readParts(bucket.store, point, options))) ?? [];
+    const descriptions = [point.metadataKey, point.contentsKey, ...parts.map(({ key }) => key)];
+    ({ point } = await maker.makeComplete({ ...options, avoidedPacks: descriptions }));
+    lost = await findLostIn(bucket, point, topics);
+  }
   const avoidedPacks = [
     ...new Set(lost.flatMap((piece) => ("copy" in piece ? piece.copy.pack : []))),
   ];

@@ -52,7 +52,7 @@ export interface PointMakerOptions {
 interface PointOptions extends Pick<CutOptions, "allowsStale" | "signal"> {
   /** The command that asked for the point, which is then not thinned out. */
   readonly requestedFor?: string;
-  /** Packs that the point must not use. */
+  /** Packs and other data objects that the point must not use. */
   readonly avoidedPacks?: readonly string[];
   /** Set for the point that completes an erasure: the points that it drops. */
   readonly forgottenKeys?: readonly string[];

@@ -23,6 +23,7 @@ import { holdSource, RestoreSupervisor } from "./restore-supervisor.ts";
 import { restoreGroup } from "./group-offsets.ts";
 import type { BackupRequest } from "../../protocol/backup-request.ts";
 import type { SavedGroup } from "../../protocol/group-restore.ts";
+import { refusingLostObjects } from "../../backup/topic-restore/missing-source.ts";
 
 const PLANS_MAX = 3;
 const FAILURE_LENGTH_MAX = 2000;
@@ -65,7 +66,10 @@ export class TopicRestores {
     const context = this.#context;
     await context.confirmMetadata(signal);
     for (let attempt = 1; ; attempt++) {
-      const { plan, order } = await planTopicRestore(context, context.metadata.image, choice);
+      const { plan, order } = await refusingLostObjects(
+        context,
+        planTopicRestore(context, context.metadata.image, choice),
+      );
       try {
         if (!isDryRun && !plan.isUnderWay) await holdSource(context, choice.target, order, signal);
         return plan;
@@ -78,7 +82,7 @@ export class TopicRestores {
   }
 
   restoreGroup(request: BackupRequest, signal: AbortSignal): Promise<SavedGroup> {
-    return restoreGroup(this.#context, request, signal);
+    return refusingLostObjects(this.#context, restoreGroup(this.#context, request, signal));
   }
 
   async deletedTopics(signal: AbortSignal): Promise<DeletedTopic[]> {

@@ -25,6 +25,7 @@ import {
 import { schemaDifferences } from "./restore/schema-differences.ts";
 import { subscriberDifferences } from "./restore/subscriber-differences.ts";
 import { presentGroupDifferences } from "./restore/present-groups.ts";
+import { sinkDifferences } from "./restore/sink-differences.ts";
 
 const CREATIONS_MAX = 3;
 const READER_KINDS = ["more-readers", "fewer-readers", "acl-added"];
@@ -48,10 +49,12 @@ export async function planRestore(
   await checkBrokers(cluster, plan);
   const error = await checkCreation(cluster, choice.target, plan);
   if (error !== undefined && !isOvertaken(choice, error)) throw error;
+  const isCopy = choice.target !== choice.topic && plan.replacedId === ZERO_UUID;
   const differences = [
     ...plan.differences,
     ...(await undoDifferences(cluster, choice.target, plan)),
     ...(await presentGroupDifferences(cluster, choice.target, plan)),
+    ...(isCopy ? [] : await sinkDifferences(cluster, choice.target)),
     ...(await schemaDifferences(cluster, choice, plan)),
     ...(await subscriberDifferences(cluster, choice)),
   ];

@@ -350,3 +350,17 @@ test("a restore says why the backup lacks a point or a topic", () =>
     for (const flags of ["--replace", "--as x --point 1.3"])
       await operator.fails(`topic restore orders ${flags}`, /MLD1030.*has erased the topic/);
   }));
+
+test("a point that a command promises replaces lost descriptions, and a restore advises their repair", () =>
+  withOperator({ configs: UNTIERED }, async (operator, _, backup) => {
+    await backup.write("a");
+    for (const kind of [".metadata", ".contents", ".part"]) {
+      const { sequence } = await backup.next();
+      for (const key of backup.keys(kind)) operator.damage(key, () => undefined);
+      for (const command of ["topic restore orders --as x", "group restore billing"])
+        await operator.fails(`${command} --point 1.${sequence}`, /MLD1021.*--repair/s);
+      const [, undo] = /Z: moldau (.*)/.exec(await operator.ok("topic delete orders --yes"))!;
+      await operator.ok(`${undo} --yes`);
+      assert.deepEqual(await operator.values(), ["a"]);
+    }
+  }));

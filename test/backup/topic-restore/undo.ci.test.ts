@@ -128,3 +128,18 @@ test("a deleted schema returns with the printed command, unless the command has 
     assert.match(await remove("-y -b node-1:1"), /"done".*No recovery point is made first/s);
     await registry.close();
   }));
+
+test("a plan names the program that writes to the topic, and a reset knows that its input was restored", () =>
+  withApplication(async (app, operator) => {
+    await app.count(false);
+    const [point] = /--point \S+/.exec(await operator.ok("topic delete orders -y"))!;
+    await app.count(false);
+    const flags = `${point} --groups --replace -y`;
+    assert.match(await operator.ok(`topic restore totals ${flags}`), /app writes to totals/);
+    assert.doesNotMatch(await operator.ok(`topic restore jobs ${flags}`), /writes? to jobs/);
+    await operator.fails("topic restore jobs --groups", /moldau group restore/);
+    assert.match(
+      await operator.ok("streams reset app --to earliest --dry-run"),
+      /jobs was restored, and lacks 1 processed offset/,
+    );
+  }));

@@ -57,9 +57,10 @@ export async function planGroupRestore(
       `recovery point ${saved.point} has no offsets of group ${wanted.group} to restore`,
       {
         code: "BACKUP_NOT_FOUND",
-        remedy:
-          saved.warnings.at(-1) ??
-          'Check the names, or choose another point from "moldau backup list".',
+        remedy: [
+          ...saved.warnings.slice(-1),
+          'Check the names, or choose another point from "moldau backup list". To bring a former topic back with its offsets, use "moldau topic restore" with --groups and --replace.',
+        ].join(" "),
       },
     );
   const warnings = [...saved.warnings, ...(await outsideOfLogs(cluster, saved.positions))];

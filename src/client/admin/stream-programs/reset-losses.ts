@@ -8,7 +8,9 @@ import { logBounds } from "../log-positions.ts";
 import type { OffsetMove } from "../offset-moves.ts";
 import type { FoundProgram } from "./find-programs.ts";
 import type { OutlineStep } from "./rebuild-format.ts";
-import type { StoredManifest } from "./stored-manifest.ts";
+import { offsetCopy, offsetCopyKey, type StoredManifest } from "./stored-manifest.ts";
+import { dataIn } from "./latest-values.ts";
+import { describeRestored } from "../restored-topics.ts";
 
 /** The rows of these steps follow from the current rows of their input tables. */
 const DERIVED = [
@@ -38,12 +40,12 @@ export async function findLosses(
 ): Promise<Map<string, string[]>> {
   const gaps = new Map<string, SourceGaps>();
   for (const topic of program.sources) {
-    const topicId = manifest?.inputs.find((input) => input.topic === topic)?.topicId;
     gaps.set(
       topic,
       await findGaps(
         cluster,
-        { topic, topicId },
+        topic,
+        manifest,
         moves.filter((move) => move.topic === topic),
       ),
     );
@@ -56,13 +58,48 @@ export async function findLosses(
 
 async function findGaps(
   cluster: Cluster,
-  { topic, topicId }: StoredManifest["inputs"][number],
+  topic: string,
+  manifest: StoredManifest | undefined,
   moves: readonly OffsetMove[],
 ): Promise<SourceGaps> {
   const [described] = await describeTopics(cluster, [topic]);
   const found = described?.value;
-  if (found === undefined || found.topicId !== (topicId ?? found.topicId))
-    return { records: [`the topic ${topic} was deleted`], history: [] };
+  const topicId = manifest?.inputs.find((input) => input.topic === topic)?.topicId;
+  const wasDeleted = { records: [`the topic ${topic} was deleted`], history: [] };
+  if (found === undefined) return wasDeleted;
+  const gaps = await findLogGaps(cluster, topic, moves);
+  if (found.topicId === (topicId ?? found.topicId)) return gaps;
+  const [restored] = await describeRestored(cluster, [topic]);
+  const sources = restored?.value?.sources ?? [];
+  if (sources.length === 0) return wasDeleted;
+  const ends = sources.find((source) => source.topicId === topicId)?.endOffsets;
+  const lacking = ends === undefined ? NaN : countUnrestored(manifest!, moves, ends);
+  if (lacking === 0) return gaps;
+  const loss = Number.isNaN(lacking)
+    ? "may lack processed records"
+    : `lacks ${countText(lacking, "processed offset")}`;
+  return { ...gaps, records: [`${topic} was restored, and ${loss}`, ...gaps.records] };
+}
+
+/** Returns NaN unless the program was closed cleanly, because the restore has replaced the offsets of its group. */
+function countUnrestored(
+  { values }: StoredManifest,
+  moves: readonly OffsetMove[],
+  ends: readonly number[],
+): number {
+  return moves.reduce((sum, move) => {
+    const copy = dataIn(values.get(offsetCopyKey(move)), offsetCopy);
+    return copy?.isFinal === true
+      ? sum + Math.max(0, copy.offset - (ends[move.partition] ?? 0))
+      : NaN;
+  }, 0);
+}
+
+async function findLogGaps(
+  cluster: Cluster,
+  topic: string,
+  moves: readonly OffsetMove[],
+): Promise<SourceGaps> {
   const read = moves.filter(({ committed, end }) => (committed ?? end) > 0);
   if (read.length === 0) return { records: [], history: [] };
   const bounds = await logBounds(cluster, read, {});

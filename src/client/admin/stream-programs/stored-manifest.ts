@@ -1,5 +1,5 @@
 /** The manifest as a reset sees it. `src/streams/manifest` has the whole format. */
-import type { Cluster } from "../../cluster/cluster.ts";
+import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { count, flag, listOf, offset, text } from "../../options/kinds.ts";
 import { declareData } from "../../options/options.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
@@ -42,8 +42,9 @@ export type StoredManifest = ReturnType<typeof manifest.read> & {
 export async function readStoredManifest(
   cluster: Cluster,
   program: string,
+  call: CallOptions = {},
 ): Promise<StoredManifest | undefined> {
-  const values = await latestValues(cluster, manifestTopicOf(program), Infinity, {});
+  const values = await latestValues(cluster, manifestTopicOf(program), Infinity, call);
   const found = dataIn(values.get(MANIFEST_KEY), manifest);
   return found && { ...found, values };
 }
