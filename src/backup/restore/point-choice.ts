@@ -10,6 +10,7 @@ import { chooseCut, isCutName } from "../timeline/cut-choice.ts";
 import { pointIsOlder } from "../timeline/cut-differences.ts";
 import type { SavedPoint } from "../topic-restore/saved-point.ts";
 import { restoreRefused } from "./refusal.ts";
+import { repeatedTime } from "../timeline/repeated-time.ts";
 
 export type NamedPoint = RecoveryPoint &
   Pick<HistoryPoint, "key" | "name" | "hasLostRecords" | "isExpiring">;
@@ -61,6 +62,8 @@ export async function choosePoint(
     );
   const timeOrName =
     typeof wanted === "object" ? wanted.atMs : (wanted ?? claim?.restoredCut ?? "");
+  const repeated =
+    typeof wanted === "object" ? await repeatedTime(store, history, wanted.atMs) : [];
   const cut =
     typeof timeOrName === "number" || isCutName(timeOrName)
       ? await chooseCut({ store }, history, { wanted: timeOrName })
@@ -73,7 +76,13 @@ export async function choosePoint(
         0,
         point,
       );
-    return { point, points, needsChoice: false, cut: saved, differences };
+    return {
+      point,
+      points,
+      needsChoice: false,
+      cut: saved,
+      differences: [...repeated, ...differences],
+    };
   }
   const point =
     wanted === undefined
@@ -81,7 +90,7 @@ export async function choosePoint(
       : findPoint(points, wanted);
   if (point === undefined) throw noSuchPoint(store.url, points, wanted);
   if (typeof wanted === "object") {
-    const differences = pointIsOlder("the cluster", point, wanted.atMs);
+    const differences = [...repeated, ...pointIsOlder("the cluster", point, wanted.atMs)];
     return { point, points, needsChoice: false, differences };
   }
   const isOfUndoneRestore = claim !== undefined && claim.clusterId !== point.clusterId;

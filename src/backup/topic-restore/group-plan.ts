@@ -14,6 +14,7 @@ import { isComplete } from "../format/schemas.ts";
 import { chooseCut, isCutName } from "../timeline/cut-choice.ts";
 import { formatTime } from "../timeline/cut-differences.ts";
 import { explainMissing } from "./missing-source.ts";
+import { repeatedTime } from "../timeline/repeated-time.ts";
 
 /**
  * Finds the saved offsets of a group that fit the cluster whose metadata are `current`. They fit the topic of the
@@ -83,12 +84,13 @@ async function findState(
 ): Promise<{ point: HistoryPoint; saved: SavedPoint; warnings: string[] }> {
   const history = await listHistory(reader.store);
   const isTimed = name === "";
+  const repeated = isTimed ? await repeatedTime(reader.store, history, timeMs) : [];
   const cut =
     isTimed || isCutName(name)
       ? await chooseCut(reader, history, { wanted: isTimed ? timeMs : name })
       : undefined;
   if (cut !== undefined) {
-    const relevant = cut.differences.filter(
+    const relevant = [...repeated, ...cut.differences].filter(
       ({ kind }) => kind.endsWith("group-repeats") || kind === "time-inexact",
     );
     return { ...cut, warnings: relevant.map(({ message }) => message) };
@@ -103,7 +105,7 @@ async function findState(
         `the backup has no ${isTimed ? `complete recovery point up to that time${earliestTimeNote(history, timeMs)}` : `recovery point ${name}`}`,
       ),
     );
-  const warnings: string[] = [];
+  const warnings = repeated.map(({ message }) => message);
   if (!isComplete(point))
     warnings.push(
       `Recovery point ${name} is incomplete, so its offsets may be older than the point.`,

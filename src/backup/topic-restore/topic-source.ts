@@ -18,6 +18,7 @@ import { incompleteDifferences } from "./incomplete-point.ts";
 import { choosePoint, earlierEvents, type TopicLookup } from "./point-choice.ts";
 import { readImage, SavedPoint, savedSize, type BucketReader } from "./saved-point.ts";
 import { explainMissing } from "./missing-source.ts";
+import { repeatedTime } from "../timeline/repeated-time.ts";
 
 /** The clock of a client may be ahead by this much. */
 const CLIENT_CLOCK_MS_MAX = 60_000;
@@ -36,6 +37,7 @@ export async function findSource(
   const history = await listHistory(reader.store);
   const lookup = lookUpTopic(reader, topic, skippedId);
   const isTimed = choice.point === "" && timeMs >= 0;
+  const repeated = isTimed ? await repeatedTime(reader.store, history, timeMs) : [];
   const replacement = await replaceThinned(reader, history, choice);
   if (isTimed || isCutName(choice.point) || replacement !== undefined) {
     const cut =
@@ -52,7 +54,7 @@ export async function findSource(
     ) {
       const earlier = history.filter(({ key }) => isTimed && key <= cut.point.key);
       const warnings = await earlierEvents(earlier.slice(1), { topic, topicId }, lookup);
-      const differences = cut.differences.filter(
+      const differences = [...repeated, ...cut.differences].filter(
         ({ subject }) => choice.withGroups || !isClusterTopic(subject),
       );
       return { ...cut, warnings, differences };
@@ -71,7 +73,7 @@ export async function findSource(
     sourceKey: point.key,
     saved,
     warnings,
-    differences: [...differences, ...incompleteDifferences(saved, topic)],
+    differences: [...repeated, ...differences, ...incompleteDifferences(saved, topic)],
   };
 }
 

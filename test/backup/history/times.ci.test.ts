@@ -364,3 +364,20 @@ test("a point that a command promises replaces lost descriptions, and a restore 
       assert.deepEqual(await operator.values(), ["a"]);
     }
   }));
+
+test("a plan says if a clock has shown the requested time twice", () =>
+  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    await backup.next();
+    const earlyMs = await moment(tiered);
+    await backup.next(6);
+    const atMs = await moment(tiered);
+    await backup.write("later");
+    tiered.cluster.world.host("node-1").shiftWallClock(-INTERVAL_MS);
+    await backup.next(4);
+    await restoreAt(operator, atMs, /shown the requested time twice/);
+    assert.equal(
+      (await planRestore(backup.store, { atMs })).differences?.[0]?.kind,
+      "time-inexact",
+    );
+    assert.deepEqual(await restoreAt(operator, earlyMs), []);
+  }));

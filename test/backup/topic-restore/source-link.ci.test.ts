@@ -150,7 +150,7 @@ test("a name without ACLs is closed before it gets records, and a grant after th
       await assert.rejects(startRestore(kafka.cluster, choice, plan), /ACLs have changed/);
       assert.match(
         await operator.ok("topic restore orders --as copy --yes"),
-        /User:bob will be able to read copy/,
+        /denies "read" on copy to User:bob/,
       );
       assert.partialDeepStrictEqual(await describeAcls(kafka.cluster), [
         { resourceName: "copy", principal: "User:ada", operation: "write" },
