@@ -3,7 +3,7 @@ import { BUCKET } from "../../../src/simulator/knobs/tiering-plan.ts";
 import { checkApplication } from "./application-checks.ts";
 import type { Expectation } from "./comparisons.ts";
 import { SCHEMAS } from "./registry.ts";
-import { allowCleanup, goUnnoticed, noteTime, roughly, work } from "./routine.ts";
+import { allowCleanup, goUnnoticed, noteTime, roughly, work, type NotedTime } from "./routine.ts";
 import type { Scene } from "./scene.ts";
 import { differencesIn, type Outcome, type ShellOptions } from "./shell.ts";
 import { TOPICS, TOTALS } from "./shop.ts";
@@ -16,12 +16,16 @@ const DISK_CALLS_MAX = 100;
 
 /** All disks are lost. The operator restores the newest state, or that of an earlier time. */
 export async function loseCluster(scene: Scene): Promise<void> {
-  const { site, shell, application, registry, random } = scene;
-  const noted = random.chance(0.7) ? await noteTime(scene) : undefined;
+  const noted = scene.random.chance(0.7) ? await noteTime(scene) : undefined;
   if (noted !== undefined) {
     await work(scene);
     await goUnnoticed(scene);
   }
+  await restoreCluster(scene, noted);
+}
+
+export async function restoreCluster(scene: Scene, noted: NotedTime | undefined): Promise<void> {
+  const { site, shell, application, registry } = scene;
   const wish = noted ?? roughly(scene, instant(site.nowMs));
   for (const name of [GATEWAY_HOST, REGISTRY_HOST, ...site.addresses.map(({ host }) => host)]) {
     site.world.host(name).losePower();

@@ -1,15 +1,18 @@
 import { BUCKET } from "../../../src/simulator/knobs/tiering-plan.ts";
-import { noteRequestedTime } from "./routine.ts";
+import { goUnnoticed, noteTime, work, noteRequestedTime } from "./routine.ts";
 import type { Scene } from "./scene.ts";
 import { adviceIn } from "./shell.ts";
-import { TOPICS } from "./shop.ts";
-import { restoreCopy } from "./topic-restore.ts";
+import { ORDERS, TOPICS } from "./shop.ts";
+import { undo, restoreCopy } from "./topic-restore.ts";
 import { report } from "./violation.ts";
+import { destroy } from "./mistakes.ts";
+import { since } from "./timeline.ts";
 
 /** The brokers verify the bucket at least once in this many periods. */
 const NOTICE_PERIODS = 30;
 /** Closed segments are tiered within this time. */
 const TIERING_MS = 2000;
+const SHARED_OBJECTS = [".pack", ".part", ".metadata", ".contents"];
 
 /** A lifecycle rule removes some or all objects just after a copy was made, so that no record need be lost. */
 export async function loseObjects(scene: Scene): Promise<void> {
@@ -19,7 +22,7 @@ export async function loseObjects(scene: Scene): Promise<void> {
   await site.sleep(TIERING_MS);
   const wish = await noteRequestedTime(scene);
   await shell.ok(`backup copy ${BUCKET} ${vault}`);
-  removeObjects(scene);
+  removeObjects(scene, ["", "", "", "moldau/", ".log", ".point", ...SHARED_OBJECTS]);
   const kafka = await site.connect("script");
   for (const topic of TOPICS) await writer.send(kafka, topic);
   await kafka.close();
@@ -40,10 +43,57 @@ export async function loseObjects(scene: Scene): Promise<void> {
   await restoreCopy(scene, topic, wish);
 }
 
-function removeObjects({ site, random }: Scene): void {
+/** The operator restores before anybody has noticed a loss. The result must be right, or be refused until the repair. */
+export async function restoreFromDamage(scene: Scene): Promise<void> {
+  const { site, shell, random } = scene;
+  const wish = await noteTime(scene);
+  await work(scene);
+  await goUnnoticed(scene);
+  const repair = await damageAfterCopy(scene, [...SHARED_OBJECTS, ".log", ".point"]);
+  const topic = random.pick(TOPICS);
+  const { code, stderr } = await shell.run(
+    `topic restore ${topic} --at ${wish.at} --as copy --dry-run`,
+  );
+  if (code !== 0) {
+    site.note("refusals for damage");
+    if (!stderr.includes("--repair")) report("working-advice", `no repair is advised: ${stderr}`);
+    await shell.run(repair);
+  }
+  await restoreCopy(scene, topic, wish, () => shell.run(repair));
+  await becomeHealthy(scene);
+}
+
+/** A deletion follows an unnoticed loss. Unless it warns, its undo must work without any repair. */
+export async function deleteAfterDamage(scene: Scene): Promise<void> {
+  const { site, shell, model, random } = scene;
+  const objects = random.pick([...SHARED_OBJECTS, ".log"]);
+  const repair = await damageAfterCopy(scene, [objects]);
+  const topic = random.pick(objects === ".log" ? [ORDERS] : TOPICS);
+  const { command, wish, text } = await destroy(scene, `topic delete ${topic}`);
+  model.records(topic).end(() => since(wish.time.toMs + 1));
+  if (text.includes("cannot be undone in full")) site.note("warnings of partial undos");
+  else await shell.ok(`${command} --dry-run`);
+  await shell.run(repair);
+  await undo(scene, { topic, command }, wish);
+  await becomeHealthy(scene);
+}
+
+/** Resolves with the command for the repair. */
+async function damageAfterCopy(scene: Scene, parts: readonly string[]): Promise<string> {
+  const { site, shell, application } = scene;
+  const vault = `s3://vault/${site.nowMs}`;
+  await application.stop();
+  await site.sleep(TIERING_MS);
+  await shell.ok("backup now");
+  await shell.ok(`backup copy ${BUCKET} ${vault}`);
+  removeObjects(scene, parts);
+  return `backup copy ${vault} ${BUCKET} --repair`;
+}
+
+function removeObjects({ site, random }: Scene, parts: readonly string[]): void {
   const { objectStore } = site.world;
   const share = random.pick([0.05, 0.3, 1, 1]);
-  const part = random.pick(["", "", "", "moldau/", ".log", ".pack", ".point"]);
+  const part = random.pick(parts);
   const keys = objectStore.keys(BUCKET).filter((key) => key.includes(part) && random.chance(share));
   for (const key of keys) objectStore.objects.delete(`${BUCKET}/${key}`);
   site.world.trace.milestone("objects are lost", keys.length, `(${share} of "${part}")`);

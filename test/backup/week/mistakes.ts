@@ -2,10 +2,17 @@
 import { checkApplication } from "./application-checks.ts";
 import type { Wish } from "./comparisons.ts";
 import { SCHEMAS } from "./registry.ts";
-import { goUnnoticed, noteTime, roughly, THINNING_PERIODS, work } from "./routine.ts";
+import {
+  goUnnoticed,
+  noteRequestedTime,
+  noteTime,
+  roughly,
+  THINNING_PERIODS,
+  work,
+} from "./routine.ts";
 import type { Scene } from "./scene.ts";
 import { adviceIn, differencesIn } from "./shell.ts";
-import { CONSUMER_GROUP, PRICES, PROGRAM, SHARE_GROUP, TOPICS } from "./shop.ts";
+import { CONSUMER_GROUP, PRICES, PROGRAM, SHARE_GROUP, TOPICS, TOTALS } from "./shop.ts";
 import { since } from "./timeline.ts";
 import { restoreCopy, undo } from "./topic-restore.ts";
 import { Violation } from "./violation.ts";
@@ -52,15 +59,17 @@ export async function emptyTopic(scene: Scene): Promise<void> {
 }
 
 export async function setWrongRetention(scene: Scene): Promise<void> {
-  const { site, shell, application, random } = scene;
+  const { site, random } = scene;
   const topic = random.pick(DELETABLE);
-  const wish = await noteTime(scene);
-  application.isDisturbed = true;
-  await shell.ok(`topic alter ${topic} -c retention.ms=1 --yes`);
+  const noted = await noteTime(scene);
+  const printed = await destroy(scene, `topic alter ${topic} -c retention.ms=1`);
+  const { command, wish } = random.chance(0.5)
+    ? printed
+    : { command: `topic restore ${topic} --at ${noted.at}`, wish: noted };
   await site.sleep(CLEANUP_MS);
   await noteLoss(scene, topic, wish);
   await goUnnoticed(scene);
-  await undo(scene, { topic, command: `topic restore ${topic} --at ${wish.at}` }, wish);
+  await undo(scene, { topic, command }, wish);
 }
 
 /** A faulty release overwrites all prices, and compaction removes the good ones. */
@@ -89,10 +98,18 @@ export async function restoreTwice(scene: Scene): Promise<void> {
   await application.stop();
   // Each compaction keeps a point, which would hide that the points after the first restore are dropped.
   await site.passPeriods(COMPACTION_PERIODS);
-  const { command } = await destroy(scene, `topic delete ${topic}`);
-  await shell.ok(`${command} --yes`);
+  if (random.chance(0.5)) {
+    const { command } = await destroy(scene, `topic delete ${topic}`);
+    await shell.ok(`${command} --yes`);
+  } else {
+    const good = await noteRequestedTime(scene);
+    // The model does not know this record, so it must never return.
+    await using kafka = await site.connect(HOST);
+    await kafka.producer().send(topic, { key: "bad", value: "bad" });
+    await shell.ok(`topic restore ${topic} --at ${good.at} --groups --replace --yes`);
+  }
   await writer.sendByGateway(topic, {});
-  await site.passPeriods(random.between(1, 3));
+  await site.passPeriods(random.between(0, 3));
   const time = await site.spanFrom(site.nowMs);
   await site.passPeriods(THINNING_PERIODS);
   const at = new Date(time.toMs).toISOString();
@@ -121,6 +138,19 @@ export async function deleteSchemas(scene: Scene): Promise<void> {
   await undo(scene, { topic: SCHEMAS, command }, wish);
 }
 
+/** The results of the stream program go back in time. The reset that the plan advises must bring the later ones back. */
+export async function replaceResults(scene: Scene): Promise<void> {
+  const { shell } = scene;
+  const { at } = await noteTime(scene);
+  await scene.application.stop();
+  await checkApplication(scene, new Map());
+  const { stderr } = await shell.ok(`topic restore ${TOTALS} --at ${at} --replace --yes`);
+  const advice = adviceIn(stderr, `streams reset ${PROGRAM}`);
+  if (advice === undefined) throw new Violation("honest-plan", `the plan does not name ${PROGRAM}`);
+  await shell.ok(`${advice} --yes`);
+  await checkApplication(scene, new Map());
+}
+
 export async function deleteChangelog(scene: Scene): Promise<void> {
   await scene.application.stop();
   const topic = `${PROGRAM}-total-changelog`;
@@ -140,14 +170,17 @@ async function goBack(
 }
 
 /** A destructive command must print another that brings back exactly the state before it. */
-async function destroy({ site, shell, application }: Scene, line: string): Promise<Undo> {
+export async function destroy(
+  { site, shell, application }: Scene,
+  line: string,
+): Promise<Undo & { readonly text: string }> {
   application.isDisturbed = true;
   const fromMs = site.nowMs;
   const { text } = await shell.ok(`${line} --yes -o table`);
   const command = adviceIn(text, "(?:topic|group) restore");
   if (command === undefined)
     throw new Violation("working-advice", `moldau ${line} does not say how to undo it`);
-  return { command, wish: { time: await site.spanFrom(fromMs), errorMsMax: 0 } };
+  return { command, text, wish: { time: await site.spanFrom(fromMs), errorMsMax: 0 } };
 }
 
 /** Other tools make no point first, and give no advice. */

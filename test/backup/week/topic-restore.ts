@@ -36,10 +36,12 @@ export async function restoreCopy(
   scene: Scene,
   topic: string,
   wish: Wish & { readonly at: string },
+  afterRestore?: () => Promise<unknown>,
 ): Promise<void> {
   const target = scene.random.pick([`${topic}-old`, "shop.copy", "copy"]) + scene.site.nowMs;
   const command = `topic restore ${topic} --at ${wish.at} --as ${target}`;
   const { expected } = await restore(scene, command, wish);
+  await afterRestore?.();
   await checkRestored(scene, [{ topic, target, expected }]);
   await scene.shell.ok(`topic delete ${target} --yes`);
   await checkApplication(scene, new Map());

@@ -10,6 +10,7 @@ export type Checker =
   | "working-advice"
   | "honest-health"
   | "safe-copy"
+  | "stays-erased"
   | "liveness";
 
 /** A broken rule, which ends the week. */

@@ -7,7 +7,7 @@ import { runLogger } from "../../../src/simulator/run-logger.ts";
 import { checkApplication } from "./application-checks.ts";
 import { Application } from "./application.ts";
 import { loseCluster } from "./lost-cluster.ts";
-import { loseObjects } from "./lost-objects.ts";
+import { deleteAfterDamage, loseObjects, restoreFromDamage } from "./lost-objects.ts";
 import * as mistakes from "./mistakes.ts";
 import { Model } from "./model.ts";
 import { Registry } from "./registry.ts";
@@ -18,6 +18,7 @@ import { SHARE_GROUP } from "./shop.ts";
 import { Site } from "./site.ts";
 import { Violation } from "./violation.ts";
 import { Writer } from "./writer.ts";
+import { changeAccess, eraseTopic, shiftClock } from "./disturbed-history.ts";
 
 export const INCIDENT_COUNT = 3;
 export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
@@ -33,6 +34,12 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
   "lost objects": loseObjects,
   "lost cluster": loseCluster,
   "second restore": mistakes.restoreTwice,
+  "changed access": changeAccess,
+  "wrong clock": shiftClock,
+  erasure: eraseTopic,
+  "damaged source": restoreFromDamage,
+  "damaged undo": deleteAfterDamage,
+  "replaced results": mistakes.replaceResults,
 };
 
 /** With the first period, points are made while the application works. The second is the default. */
