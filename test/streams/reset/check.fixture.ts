@@ -10,6 +10,7 @@ import type { Random } from "../../../src/platform/random.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { SimRandom } from "../../../src/platform/simulated/random.ts";
 import type { Running } from "../../../src/streams/index.ts";
+import { PARTITIONERS, type KeyHash } from "../../../src/streams/placement/partitioners.ts";
 import { commandsOf } from "../../cli/pairs/commands.fixture.ts";
 import { ConsoleCluster } from "../../console/console.fixture.ts";
 import {
@@ -28,6 +29,7 @@ import {
   type Row,
 } from "./programs.fixture.ts";
 
+const HASHES = ["murmur2", "crc32"] as const;
 const ROUNDS = 3;
 const RESULTS_MS_MAX = 30_000;
 const WRITES = ["Produce", "OffsetDelete", "OffsetCommit", "DeleteTopics"] as const;
@@ -35,7 +37,7 @@ const WRITES = ["Produce", "OffsetDelete", "OffsetCommit", "DeleteTopics"] as co
 export async function checkResets(seed: number): Promise<void> {
   const settings = { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 };
   await using cluster = await ConsoleCluster.start({ seed, settings });
-  const trial = new Trial(cluster, new SimRandom(seed));
+  const trial = new Trial(cluster, new SimRandom(seed), new SimRandom(seed, "placement"));
   await trial.run().catch((cause: unknown) => {
     throw new Error(`seed ${seed}: ${trial.history.join("; ")}`, { cause });
   });
@@ -62,14 +64,21 @@ class Trial {
   readonly #deleted = new Set<Event>();
   /** What each step's last reset found: the deleted input, and the number of earlier results of a sink. */
   readonly #resets = new Map<Node, { deleted: ReadonlySet<Event>; written: number }>();
-  readonly #widthOfB: number;
+  readonly #widths: Map<string, number>;
+  /** Draws the partitioners and the growth of the sources. */
+  readonly #placement: Random;
+  readonly #onError: "throw" | "skip";
+  #hash: KeyHash;
   #instance: (ReturnType<typeof declareProgram> & { kafka: Kafka; running: Running }) | undefined;
 
-  constructor(cluster: ConsoleCluster, random: Random) {
+  constructor(cluster: ConsoleCluster, random: Random, placement: Random) {
+this.#placement = placement;
+this.#onError = pick(placement, ["throw", "skip"] as const);
+this.#hash = pick(placement, HASHES);
     this.#cluster = cluster;
     this.#random = random;
     this.#nodes = generateProgram(random);
-    this.#widthOfB = pick(random, [2, 3]);
+    this.#widths = new Map(SOURCES.map((name) => [name, name === "b" ? pick(random, [2, 3]) : 2]));
     this.history = this.#nodes.map(
       ({ name, inputs }) => `${name}(${inputs.map((input) => input.name).join()})`,
     );
@@ -79,7 +88,7 @@ class Trial {
     const random = this.#random;
     const { admin } = this.#cluster.kafka;
     for (const name of SOURCES)
-      await admin.ensure(numbers(name, name === "b" ? this.#widthOfB : 2));
+      await admin.ensure(numbers(name, this.#widths.get(name)));
     for (const { name, type } of this.#nodes)
       if (type === "sink") await admin.ensure(numbers(name, 1));
     for (let round = 0; round < ROUNDS; round++) {
@@ -92,12 +101,24 @@ class Trial {
       if (random.below(2) === 0) await this.#write();
       await this.#cluster.broker.clock.advance(pick(random, [1, 20, 150, 400]));
       await this.#stop(pick(random, ["close", "close", "kill"] as const));
+      await this.#changePlacement();
       for (let count = pick(random, [1, 1, 1, 2, 0]); count > 0; count--) await this.#reset();
     }
     await this.#start();
     await this.#write();
     await this.#verify();
     await this.#stop("close");
+  }
+
+  async #changePlacement(): Promise<void> {
+    const random = this.#placement;
+    if (random.below(2) === 0) this.#hash = pick(random, HASHES);
+    this.history.push(this.#hash);
+    if (random.below(4) > 0) return;
+    const source = pick(random, SOURCES);
+    this.history.push(`grow ${source}`);
+    this.#widths.set(source, this.#widths.get(source)! + 1);
+    await this.#cluster.kafka.admin.createPartitions(source, this.#widths.get(source)!);
   }
 
   async #write(): Promise<void> {
@@ -108,7 +129,8 @@ class Trial {
       await broker.clock.advance(pick(random, this.#instance ? [2, 30] : [2, 300, 4_000]));
       const [source, time] = [pick(random, SOURCES), Math.floor(clock.nowMs())];
       const record = { key: `k${random.below(5)}`, value: 1 + random.below(50) };
-      await producer.send(numbers(source), { ...record, timestamp: time });
+      const partition = PARTITIONERS[this.#hash](record.key, this.#widths.get(source)!);
+      await producer.send(numbers(source), { ...record, partition, timestamp: time });
       this.#events.push({ ...record, source, time });
     }
   }
@@ -120,7 +142,7 @@ class Trial {
   }
 
   async #start(): Promise<void> {
-    const program = declareProgram(this.#nodes);
+    const program = declareProgram(this.#nodes, this.#onError);
     const kafka = await this.#cluster.connect("app");
     const folder = this.#random.below(2) === 0 ? undefined : join(this.#cluster.folder, "state");
     // A killed instance leaves the group before its transaction ends.

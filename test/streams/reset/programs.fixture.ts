@@ -272,9 +272,9 @@ export function generateProgram(random: Random): Node[] {
   return nodes;
 }
 
-export function declareProgram(nodes: readonly Node[]): { app: App; tableOf: (node: Node) => T } {
+export function declareProgram(nodes: readonly Node[], onError: "throw" | "skip" = "throw"): { app: App; tableOf: (node: Node) => T } {
   const hasWindows = nodes.some(({ type }) => type === "closed");
-  const app = streams("app", hasWindows ? { idleMs: IDLE_MS } : {});
+  const app = streams("app", { onError, ...(hasWindows && { idleMs: IDLE_MS }) });
   const handles = new Map<Node, Handle | void>();
   for (const node of nodes) {
     const inputs = node.inputs.map((input) => handles.get(input)!);
