@@ -4,7 +4,6 @@ import { andThen } from "../keys/byte-keys.ts";
 import { RegistryKeys } from "../keys/registry-keys.ts";
 import { byteString, bytesOf } from "../state/byte-string.ts";
 import type { Output } from "../task/contract.ts";
-import type { SourceMove } from "../topology/plan.ts";
 import {
   isMissing,
   isUnstorable,
@@ -59,6 +58,11 @@ export function decodeSourceValue(
     : bound.decode(bytes, headers.get(codec.schemaHeader));
 }
 
+interface SenderSettings {
+  readonly isCanonical: boolean;
+  readonly allBranches?: boolean | "marked";
+}
+
 export class MovedSender extends Sender {
   readonly #isCanonical: boolean;
   readonly #keepsValueBytes: boolean;
@@ -66,7 +70,7 @@ export class MovedSender extends Sender {
   /** Whether the key of the current record gets other bytes. */
   #recodesKey = false;
 
-  constructor(place: Place, route: Route, { isCanonical, allBranches }: SourceMove) {
+  constructor(place: Place, route: Route, { isCanonical, allBranches }: SenderSettings) {
     super(place, route);
     this.#mark = allBranches === "marked" ? MARK : "";
     // A key with a schema may depend on a header, which a repartition drops.

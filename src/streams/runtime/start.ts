@@ -104,7 +104,8 @@ async function openState(
       remedy: "Give the path as a string, or leave it out to keep the state in memory.",
     });
   }
-  const onDiscard = (message: string): void => cluster.logger.warn(message, { program });
+  const onDiscard = (message: string, isReset = false): void =>
+    cluster.logger[isReset ? "info" : "warn"](message, { program });
   const folder =
     typeof given === "string" ? await openStateFolder({ path: given, program, onDiscard }) : given;
   return instanceState({ folder, clock, cacheBytes, onDiscard });

@@ -30,7 +30,7 @@ export interface InstanceStateOptions {
    * Called with a log message when local rows are discarded, so that they must be restored from the
    * changelog.
    */
-  readonly onDiscard?: ((message: string) => void) | undefined;
+  readonly onDiscard?: ((message: string, isReset?: boolean) => void) | undefined;
 }
 
 export function instanceState(options: InstanceStateOptions): InstanceState {
@@ -114,8 +114,11 @@ class OpenTasks implements InstanceState {
         cache: this.#cache,
         nowMs: () => clock.nowMs(),
         onProgress: () => this.#writeLater(),
-        onDiscard: (store, reason) =>
-          onDiscard?.(`discarding the local rows of "${store}" in task ${task}, because ${reason}`),
+        onDiscard: (store, reason, isReset) =>
+          onDiscard?.(
+            `discarding the local rows of "${store}" in task ${task}, because ${reason}`,
+            isReset,
+          ),
         close: () => this.#enqueueWrite(() => this.#closeTask(task, stores)),
       });
       this.#tasks.set(task, stores);

@@ -17,7 +17,8 @@ export interface TaskHost {
   nowMs(): number;
   /** Called when there is something to write. */
   onProgress(): void;
-  onDiscard(store: string, reason: string): void;
+  /** `isReset` says that the changelog was replaced on purpose; the manifest refuses one that was lost. */
+  onDiscard(store: string, reason: string, isReset: boolean): void;
   close(): Promise<void>;
 }
 
@@ -123,7 +124,7 @@ export class TaskStores implements TaskState {
     for (const [name, store] of this.#stores) {
       const reason = whyOutdated(store, this.#host.nowMs());
       if (reason === undefined) continue;
-      this.#host.onDiscard(name, reason);
+      this.#host.onDiscard(name, reason, store.progress.topicId !== store.spec.changelog?.topicId);
       this.clear(name);
     }
   }

@@ -72,9 +72,9 @@ class Trial {
   #instance: (ReturnType<typeof declareProgram> & { kafka: Kafka; running: Running }) | undefined;
 
   constructor(cluster: ConsoleCluster, random: Random, placement: Random) {
-this.#placement = placement;
-this.#onError = pick(placement, ["throw", "skip"] as const);
-this.#hash = pick(placement, HASHES);
+    this.#placement = placement;
+    this.#onError = pick(placement, ["throw", "skip"] as const);
+    this.#hash = pick(placement, HASHES);
     this.#cluster = cluster;
     this.#random = random;
     this.#nodes = generateProgram(random);
@@ -87,8 +87,7 @@ this.#hash = pick(placement, HASHES);
   async run(): Promise<void> {
     const random = this.#random;
     const { admin } = this.#cluster.kafka;
-    for (const name of SOURCES)
-      await admin.ensure(numbers(name, this.#widths.get(name)));
+    for (const name of SOURCES) await admin.ensure(numbers(name, this.#widths.get(name)));
     for (const { name, type } of this.#nodes)
       if (type === "sink") await admin.ensure(numbers(name, 1));
     for (let round = 0; round < ROUNDS; round++) {

@@ -272,7 +272,10 @@ export function generateProgram(random: Random): Node[] {
   return nodes;
 }
 
-export function declareProgram(nodes: readonly Node[], onError: "throw" | "skip" = "throw"): { app: App; tableOf: (node: Node) => T } {
+export function declareProgram(
+  nodes: readonly Node[],
+  onError: "throw" | "skip" = "throw",
+): { app: App; tableOf: (node: Node) => T } {
   const hasWindows = nodes.some(({ type }) => type === "closed");
   const app = streams("app", { onError, ...(hasWindows && { idleMs: IDLE_MS }) });
   const handles = new Map<Node, Handle | void>();

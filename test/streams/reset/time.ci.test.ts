@@ -1,6 +1,8 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test } from "node:test";
 import { tumbling } from "../../../src/streams/index.ts";
-import { Deployment, views, type Version } from "../programs/deployment.fixture.ts";
+import { Deployment, rekeyed, views, type Version } from "../programs/deployment.fixture.ts";
 
 const [VIEW, ORDER] = [0, 1];
 const version: Version = {
@@ -27,4 +29,17 @@ test("input that is read again does not advance the time of a kept step", async 
   await deployment.moldau("streams reset app --step all --to earliest");
   await send(ORDER, 101);
   await deployment.expect(version, 2, ["a"]);
+});
+
+test("a start after a reset of one step logs no warning", async (t) => {
+  await using deployment = await Deployment.open();
+  const stored = { ...rekeyed(), start: { folder: join(deployment.cluster.folder, "state") } };
+  await deployment.expect(stored, 1);
+  await deployment.moldau("streams reset app --step by-user --to earliest");
+  const warn = t.mock.method(deployment.kafka.cluster.logger, "warn");
+  await deployment.expect(stored, 1);
+  assert.deepEqual(
+    warn.mock.calls.map((call) => call.arguments[0]),
+    [],
+  );
 });

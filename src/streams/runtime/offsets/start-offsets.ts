@@ -69,7 +69,7 @@ export async function startOffsets(
       throw new MoldauError(`${where}: ${doubt.reason}`, { code: doubt.code, remedy });
     }
     if (doubt !== undefined) cluster.logger.warn(`${where}: ${doubt.reason}`, { goesOnAt: offset });
-    else if (committed === undefined && !isNew) {
+    else if (committed === undefined && !isNew && offset > 0) {
       cluster.logger.warn(
         `${where}: the group has no offset, so the task continues where it was closed`,
         { goesOnAt: offset },
