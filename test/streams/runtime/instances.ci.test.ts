@@ -178,8 +178,12 @@ test("every instance refuses to query a key that has rows in two partitions", as
   await using scene = await Scene.open(2);
   const app = streams("app");
   const table = app.stream(input).count("n");
+  // A custom partitioner keeps the program from repartitioning its source.
+  await scene.kafka.producer().sendAll(
+    input,
+    numbers(40).map((at) => ({ key: `k${at}`, value: 1, partition: 1 })),
+  );
   const first = await scene.start("a", app);
-  await scene.feed();
   await scene.untilRead();
   assert.equal(await first.get(table, "k0"), 1);
   await scene.kafka.producer().sendAll(
