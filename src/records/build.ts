@@ -75,6 +75,8 @@ const INITIAL_BYTES = 1024;
 const CHARACTER_BYTES_MAX = 4;
 /** Maximal size of a record without its key, value and headers. */
 const RECORD_OVERHEAD_BYTES_MAX = 21;
+/** Up to this length a loop is faster than a call of native code. */
+const SHORT_TEXT_MAX = 12;
 const NO_HEADERS: readonly NewHeader[] = [];
 
 /**
@@ -310,10 +312,17 @@ function writeField(bytes: Buffer, at: number, field: NewField, size: number): n
   return at + size;
 }
 
+function isShortAscii(text: string): boolean {
+  if (text.length > SHORT_TEXT_MAX) return false;
+  for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) > 0x7f) return false;
+  return true;
+}
+
 function headersBytes(headers: readonly NewHeader[]): number {
   let size = varintBytes(headers.length);
   for (const { key, value } of headers) {
-    const keyBytes = typeof key === "string" ? Buffer.byteLength(key) : key.length;
+    const keyBytes =
+      typeof key === "string" && !isShortAscii(key) ? Buffer.byteLength(key) : key.length;
     size += varintBytes(keyBytes) + keyBytes + fieldBytes(value);
   }
   return size;
@@ -322,7 +331,10 @@ function headersBytes(headers: readonly NewHeader[]): number {
 function writeHeaders(bytes: Buffer, at: number, headers: readonly NewHeader[]): number {
   at = writeVarint(bytes, at, headers.length);
   for (const { key, value } of headers) {
-    if (typeof key === "string") {
+    if (typeof key === "string" && isShortAscii(key)) {
+      at = writeVarint(bytes, at, key.length);
+      for (let index = 0; index < key.length; index++) bytes[at++] = key.charCodeAt(index);
+    } else if (typeof key === "string") {
       at = writeVarint(bytes, at, Buffer.byteLength(key));
       at += bytes.write(key, at);
     } else {

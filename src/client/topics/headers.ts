@@ -60,11 +60,8 @@ export class Headers implements Iterable<RecordHeader> {
 export function headersToWrite(input: HeadersInput | Headers | undefined): readonly NewHeader[] {
   if (input === undefined) return [];
   if (input instanceof Headers) return [...input];
+  if (isPairs(input)) return [...input].map(([key, value]) => ({ key, value: bytesOf(value) }));
   const written: NewHeader[] = [];
-  if (isPairs(input)) {
-    for (const [key, value] of input) written.push({ key, value: bytesOf(value) });
-    return written;
-  }
   for (const [key, value] of Object.entries(input)) {
     if (value === undefined) continue;
     if (isSeveral(value)) for (const one of value) written.push({ key, value: bytesOf(one) });

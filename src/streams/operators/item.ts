@@ -33,8 +33,9 @@ export class Item {
   /** The time to which the item advances stream time. It is below `time` for an unconfirmed jump. */
   clock: number;
   readonly origin: Origin | undefined;
-  /** Distinguishes the items of one origin. If it begins with "(", it is the whole id. */
-  path = "";
+  #path = "";
+  /** The last part of the path. It is appended on demand, because few programs read an id. */
+  #label: string | number | undefined = undefined;
   /** If the item is a change of a table, returns the previous value or null. */
   old: (() => unknown) | undefined = undefined;
   /** If the item is an update of a window, the slot of that window. */
@@ -52,6 +53,16 @@ export class Item {
     this.value = value;
     this.time = this.clock = time;
     this.origin = origin;
+  }
+
+  /** Distinguishes the items of one origin. If it begins with "(", it is the whole id. */
+  get path(): string {
+    return this.#label === undefined ? this.#path : `${this.#path}/${this.#label}`;
+  }
+
+  set path(path: string) {
+    this.#path = path;
+    this.#label = undefined;
   }
 
   get id(): string {
@@ -78,7 +89,8 @@ export class Item {
     const item = new Item(this.rawKey, this.key, value, time, this.origin);
     // A result can get its time from a stored row, and so from an unconfirmed jump.
     if (time === this.time || time > this.clock + STEP_MS_MAX) item.clock = this.clock;
-    item.path = this.path;
+    item.#path = this.#path;
+    item.#label = this.#label;
     item.slot = this.slot;
     return item;
   }
@@ -86,7 +98,8 @@ export class Item {
   withKey(rawKey: ByteString | null, key: unknown, value = this.value): Item {
     const item = new Item(rawKey, key, value, this.time, this.origin);
     item.clock = this.clock;
-    item.path = this.path;
+    item.#path = this.#path;
+    item.#label = this.#label;
     item.slot = this.slot;
     item.old = this.old;
     return item;
@@ -101,7 +114,8 @@ export class Item {
   /** Creates one of several results of this item. */
   branch(label: string | number, value: unknown, time = this.time): Item {
     const item = this.with(value, time);
-    item.path = `${this.path}/${label}`;
+    item.#path = this.path;
+    item.#label = label;
     return item;
   }
 }

@@ -29,9 +29,11 @@ export const plainCodec: RowCodec = {
   encode: encodePlainData,
   decode: decodePlainData,
 };
+/** Rows share the strings of small counts, which saves an allocation and a CPU cache miss for each record. */
+const SMALL_COUNTS = Array.from({ length: 256 }, (_, count) => int64(count));
 export const countCodec: RowCodec = {
   name: "count",
-  encode: int64,
+  encode: (count: number) => SMALL_COUNTS[count] ?? int64(count),
   decode: (bytes) => int64At(bytes, 0),
 };
 export const rawCodec: RowCodec = { name: "raw", encode: String, decode: String };

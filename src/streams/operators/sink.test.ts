@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { topic } from "../../client/index.ts";
+import { parseLongNumbers } from "../../client/topics/json-numbers.ts";
+import { stringifyJson } from "../../client/topics/json-writer.ts";
 import { streams, testStreams } from "../index.ts";
 import { a, text } from "../task/task.fixture.ts";
+import { WindowJson } from "./window-json.ts";
 
 test("a result without a key for a compacted topic fails its record, and not each commit", async () => {
   for (const policy of ["compact", "compact,delete"] as const) {
@@ -14,4 +17,24 @@ test("a result without a key for a compacted topic fails its record, and not eac
     const values = (await run.read(compacted)).map(({ value }) => value);
     assert.deepEqual([values, run.dropped.map(({ kind }) => kind)], [["with"], ["failed"]]);
   }
+});
+
+test("the result of a window, and any value that resembles one, has the JSON of its codec", () => {
+  const plain = { start: 1_800_000_000_000, end: 1_800_000_060_000, value: 1 };
+  const { start, end } = plain;
+  const fields = [0, -0, -1.5, 1e21, NaN, Infinity, "1", null, undefined, new Set([1])];
+  const values: unknown[] = [
+    ...Object.keys(plain).flatMap((name) => fields.map((field) => ({ ...plain, [name]: field }))),
+    { end, start, value: 1 },
+    { ...plain, more: 1 },
+    Object.create(plain),
+    Object.assign([], plain),
+    Object.defineProperty({ start, end }, "value", { value: 1 }),
+    Object.defineProperty({ ...plain }, "toJSON", { value: () => 1 }),
+    parseLongNumbers(`{"start":${start},"end":${end},"value":1.00000000000000000001}`, false),
+  ];
+  const json = new WindowJson();
+  for (const value of values.flatMap((other) => [other, other, plain]))
+    assert.equal(json.stringify(value) ?? stringifyJson(value), stringifyJson(value));
+  assert.equal(json.stringify(plain), JSON.stringify(plain));
 });

@@ -6,7 +6,7 @@ import type { AnyTopic } from "../../client/topics/topic.ts";
 import type { NewField, NewHeader } from "../../records/build.ts";
 import { keyText } from "../keys/key-text.ts";
 import { bytesOf } from "../state/byte-string.ts";
-import type { Output } from "../task/contract.ts";
+import type { Output, UpdatedRow } from "../task/contract.ts";
 import { toMilliseconds } from "../topology/event-time.ts";
 import { TIME_MS_MAX } from "../topology/windows.ts";
 import { sync } from "./callback.ts";
@@ -21,6 +21,7 @@ import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import { SENDER_TIME_HEADER, SORT_TIME_HEADER, WRITTEN_TIME_HEADER } from "./sort-time.ts";
 import type { Callback } from "./stateless.ts";
+import { WindowJson } from "./window-json.ts";
 
 const NO_HEADERS: readonly NewHeader[] = [];
 /** Headers that name the schemas of the source's bytes. A consumer would misread the new bytes with them. */
@@ -62,6 +63,7 @@ export class Sink extends Operator {
   readonly #hasTextKeys: boolean;
   readonly #keepsKeyBytes: boolean;
   readonly #isPlainJson: boolean;
+  readonly #windowJson = new WindowJson();
 
   constructor(place: Place, settings: SinkSettings) {
     super(place);
@@ -88,9 +90,18 @@ export class Sink extends Operator {
     const row = this.#settings.coalesces
       ? { sink: this.place.id, key: item.rawKey, slot: item.slot }
       : undefined;
-    if (output instanceof Promise)
-      this.task.sendLater(output, () => this.#encode(item, headers), row);
+    if (output instanceof Promise) this.#sendLater(output, item, headers, row);
     else this.task.send(output, row);
+  }
+
+  /** A closure in `receive` would cost an allocation for each record. */
+  #sendLater(
+    output: Promise<Output>,
+    item: Item,
+    headers: readonly NewHeader[],
+    row: UpdatedRow | undefined,
+  ): void {
+    this.task.sendLater(output, () => this.#encode(item, headers), row);
   }
 
   #encode(item: Item, headers: readonly NewHeader[]): Output | Promise<Output> {
@@ -102,10 +113,8 @@ export class Sink extends Operator {
     // Avoid an unhandled rejection, because the codec of the value may throw before the key is awaited.
     if (key instanceof Promise) key.catch(() => undefined);
     const value = this.#encodeValue(item);
-    if (key instanceof Promise || value instanceof Promise) {
-      const both = Promise.all([Promise.resolve(key), Promise.resolve(value)]);
-      return both.then(([key, value]) => ({ topic, key, value, timestamp, headers }));
-    }
+    if (key instanceof Promise || value instanceof Promise)
+      return whenEncoded({ topic, timestamp, headers }, key, value);
     return { topic, key, value, timestamp, headers };
   }
 
@@ -139,8 +148,9 @@ export class Sink extends Operator {
       const digits = String(origin.valueBytes);
       if (isRoundedFrom(this.#value, value, digits)) return digits;
     }
+    if (!this.#isPlainJson) return this.#value.encode(value);
     // The codec reports a value that has no JSON form.
-    return (this.#isPlainJson ? stringifyJson(value) : undefined) ?? this.#value.encode(value);
+    return this.#windowJson.stringify(value) ?? stringifyJson(value) ?? this.#value.encode(value);
   }
 
   #headersOf(item: Item): readonly NewHeader[] {
@@ -157,6 +167,15 @@ export class Sink extends Operator {
     }
     return headers;
   }
+}
+
+function whenEncoded(
+  rest: Omit<Output, "key" | "value">,
+  key: NewField | Promise<Uint8Array>,
+  value: NewField | Promise<Uint8Array>,
+): Promise<Output> {
+  const both = Promise.all([Promise.resolve(key), Promise.resolve(value)]);
+  return both.then(([key, value]) => ({ ...rest, key, value }));
 }
 
 function isLargeInteger(value: unknown): boolean {

@@ -110,7 +110,7 @@ export class Source extends Input {
     const decoding = this.#decoder.decode(record);
     return decoding === undefined
       ? this.#createItem(record)
-      : decoding.then(() => this.#createItem(record));
+      : decoding.then(this.#createItem.bind(this, record));
   }
 
   override receive(item: Item): void {

@@ -59,6 +59,9 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
   protected readonly fold: Folding;
   /** Whether a window of the current record already had a newer one. */
   #isOvertaken = false;
+  /** The window of the last update, cached because most updates are in the same window as the previous one. */
+  #updatedSlot = "";
+  #updatedExtent: Extent = { start: 0, end: 0 };
   readonly #keepMs: number;
   readonly #finalEdges: Edge[] = [];
   readonly #lateEdges: Edge[] = [];
@@ -123,7 +126,11 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
 
   protected emitUpdate(item: Item, slot: ByteString, value: unknown, time: number): void {
     if (this.edges.length === 0) return;
-    const { start, end } = windowExtent(this.windows, slot);
+    if (slot !== this.#updatedSlot) {
+      this.#updatedSlot = slot;
+      this.#updatedExtent = windowExtent(this.windows, slot);
+    }
+    const { start, end } = this.#updatedExtent;
     const distance = item.time - start;
     const update = item.branch(
       value === null ? `${distance}x` : distance,

@@ -12,6 +12,9 @@ import { NEVER, type ChangelogRecord, type Row, type RowAddress, type StoreSpec 
 /** The header with the due time of a row, as an int64. */
 export const DUE_HEADER = "due";
 
+/** Consecutive rows of a window are due at the same time, and share these bytes. */
+let lastDue = { time: 0, bytes: bytesOf(int64(0)) };
+
 type Layout = Pick<StoreSpec, "slotBytes">;
 
 /**
@@ -41,7 +44,9 @@ export class RowRecord implements ChangelogRecord {
 
   get due(): Buffer | undefined {
     const { due } = this.#row;
-    return due === NEVER ? undefined : bytesOf(int64(due));
+    if (due === NEVER) return undefined;
+    if (due !== lastDue.time) lastDue = { time: due, bytes: bytesOf(int64(due)) };
+    return lastDue.bytes;
   }
 }
 

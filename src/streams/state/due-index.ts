@@ -63,7 +63,7 @@ export class DueIndex {
 
   first(upTo: number): Row | undefined {
     for (;;) {
-      while (this.#needsPage()) this.#readPage();
+      while (this.#needsPage(upTo)) this.#readPage();
       const top = this.#heap[0];
       const due = top?.due ?? NEVER;
       if (this.#firstLeftOut <= Math.min(due, upTo) && this.#firstLeftOut !== NEVER) {
@@ -129,8 +129,8 @@ export class DueIndex {
     heap[at] = entry;
   }
 
-  #needsPage(): boolean {
-    if (this.#hasReadAll) return false;
+  #needsPage(upTo: number): boolean {
+    if (this.#hasReadAll || (this.#lastRead?.due ?? upTo) > upTo) return false;
     const top = this.#heap[0];
     return top === undefined || this.#lastRead === undefined || byDue(top, this.#lastRead) > 0;
   }

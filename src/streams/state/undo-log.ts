@@ -3,23 +3,26 @@ import type { Row } from "./state.ts";
 
 /** The rows that the current record has replaced, in all stores of a task. */
 export class UndoLog {
-  readonly #cells: Cell[] = [];
+  /** The arrays never shrink, because each record would allocate their memory again. */
+  readonly #cells: (Cell | undefined)[] = [];
   readonly #rows: (Row | undefined)[] = [];
+  #length = 0;
 
   remember(cell: Cell): void {
-    this.#cells.push(cell);
-    this.#rows.push(cell.row);
+    this.#cells[this.#length] = cell;
+    this.#rows[this.#length++] = cell.row;
   }
 
   forget(): void {
-    // Setting the length to 0 would free the arrays' memory, and each record would allocate it
-    // again.
-    while (this.#cells.pop() !== undefined) this.#rows.pop();
+    for (let at = 0; at < this.#length; at++) this.#cells[at] = this.#rows[at] = undefined;
+    this.#length = 0;
   }
 
   undo(): void {
-    for (let cell = this.#cells.pop(); cell !== undefined; cell = this.#cells.pop()) {
-      cell.parent.owner.setRow(cell, this.#rows.pop());
+    for (let at = this.#length - 1; at >= 0; at--) {
+      const cell = this.#cells[at]!;
+      cell.parent.owner.setRow(cell, this.#rows[at]);
     }
+    this.forget();
   }
 }

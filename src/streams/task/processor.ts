@@ -275,7 +275,7 @@ export class TaskProcessor implements Processor {
     const { input } = reader;
     const decoded = reader.take(record);
     if (decoded instanceof Promise)
-      return this.#runner.wait(decoded, () => this.#accept(record, clock));
+      return this.#runner.wait(decoded, this.#accept.bind(this, record, clock));
     input.counters.records++;
     if (!(decoded instanceof Item)) {
       const policy = input instanceof Source ? "onDecodeError" : "onError";

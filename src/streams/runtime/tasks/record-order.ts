@@ -45,18 +45,12 @@ export class RecordOrder {
    * @param previous the last result, if no fetch or listing can have ended since
    */
   next(processor: Times, previous?: TaskInput): TaskInput | undefined {
-    if (
-      previous !== undefined &&
-      this.#isAlone &&
-      previous.clock.peek(processor) !== undefined &&
-      previous.position < previous.clearedOffset
-    )
+    if (this.#isAlone && previous?.clock.peek(processor) !== undefined && this.#isCleared(previous))
       return previous;
     if (this.#waitsForGlobals()) return undefined;
     const first = earliestInput(this.#inputs, processor);
     this.#isAlone = this.#inputs.findIndex(hasHead) === this.#inputs.findLastIndex(hasHead);
-    if (first === undefined || first.position < first.clearedOffset) return first;
-    if (this.#globals.length === 0 && this.#inputs.every(hasHead)) return first;
+    if (first === undefined || this.#isCleared(first)) return first;
     if (!this.#isListing) inBackground(this.#context, this.#closed, this.#listEnds());
     return undefined;
   }
@@ -81,6 +75,11 @@ export class RecordOrder {
 
   get awaitedGlobal(): TopicPartition | undefined {
     return this.#globalChecks.flatMap((check) => check.unread() ?? [])[0];
+  }
+
+  /** Whether no record that is still unknown can come before the head of this input. */
+  #isCleared({ position, clearedOffset }: TaskInput): boolean {
+    return position < clearedOffset || (this.#globals.length === 0 && this.#inputs.every(hasHead));
   }
 
   #waitsForGlobals(): boolean {

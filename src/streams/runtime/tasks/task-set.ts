@@ -34,7 +34,7 @@ export class TaskSet {
   }
 
   get active(): ActiveTask[] {
-    return this.all.flatMap(({ active }) => active ?? []);
+    return this.all.map(({ active }) => active).filter((task) => task !== undefined);
   }
 
   get isRestoring(): boolean {
