@@ -5,7 +5,9 @@ import type { Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
 import { TIMED_SLOT_BYTES, TimedOperator } from "./timed-operator.ts";
 
-const ONLY_SLOT = "\0".repeat(TIMED_SLOT_BYTES);
+const FIRST_SLOT = "\0".repeat(TIMED_SLOT_BYTES);
+/** The bound leaves out the row of the stream time. */
+const LAST_UPDATE = { to: "\x7f", reverse: true, limit: 1 };
 
 /** Keeps records in a store until stream time is `holdMs` past them. */
 abstract class Holder extends TimedOperator {
@@ -28,11 +30,39 @@ abstract class Holder extends TimedOperator {
 
 /** Implements `holdMs`. The first update of a key starts the wait, and later updates replace its value. */
 export class HoldUpdates extends Holder {
+  /**
+   * Whether time can end a wait before the next update arrives. An update after the end must then never
+   * replace the value. Otherwise it always does, as in Kafka Streams.
+   */
+  readonly #endsByTime = this.task.idleMs < Infinity || this.place.order.followsRepartition;
+  /** The end of the last wait that has ended. */
+  #releasedUpTo = -1;
+
   override receive(item: Item): void {
     if (!this.requireKey(item)) return;
-    this.time.observe(item.clock);
-    const since = this.store.get(item.rawKey, ONLY_SLOT)?.due ?? item.clock;
-    this.store.put(item.rawKey, ONLY_SLOT, encodeItem(item, this.codec), item.time, since);
+    const { rawKey: key, clock } = item;
+    this.time.observe(clock);
+    const [last] = this.store.scan(key, LAST_UPDATE);
+    const value = encodeItem(item, this.codec);
+    if (last === undefined) {
+      if (this.time.newestRecord < this.#releasedUpTo)
+        this.task.drop(
+          "late",
+          this,
+          item,
+          "it is sent, but the update that it would have replaced may be sent too",
+        );
+      this.store.put(key, FIRST_SLOT, value, item.time, clock);
+    } else if (this.#endsByTime && clock >= last.due + this.time.graceMs) {
+      this.store.put(key, this.nextSlot(key, int64(clock)), value, item.time, clock);
+    } else {
+      this.store.put(key, last.slot, value, item.time, last.due);
+    }
+  }
+
+  protected override retire(row: Row): void {
+    super.retire(row);
+    this.#releasedUpTo = Math.max(this.#releasedUpTo, row.due + this.time.graceMs);
   }
 }
 

@@ -5,7 +5,7 @@ import { Delay } from "./hold.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
-import { writtenTimeOf } from "./sort-time.ts";
+import { isTriggered, writtenTimeOf } from "./sort-time.ts";
 import { SortedStream, type Sorter } from "./sorter.ts";
 import type { Callback } from "./stateless.ts";
 import { tableAt, valueIn, type HistoryReader, type TableReader } from "./table.ts";
@@ -103,13 +103,17 @@ export class Lookup extends Operator implements HistoryReader {
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
     const slot = this.#slotOf(item.rawKey ?? "");
-    if (item.clock > this.#lookupTimes[slot]!) this.#lookupTimes[slot] = item.clock;
-    if (item.clock > this.newestLookup) this.newestLookup = item.clock;
+    const time = item.clock < item.time && isTriggered(item) ? item.time : item.clock;
+    if (time > this.#lookupTimes[slot]!) this.#lookupTimes[slot] = time;
+    if (time > this.newestLookup) this.newestLookup = time;
+    const sortTime = time > item.clock ? time : undefined;
+    if (sortTime !== undefined) this.#checkWaitingChange(item);
     if (this.place.order.goesByTime) this.checkConfirmed(item);
     const mayBeLate = item.time < this.changeTime;
     if (item.rawKey !== null && this.#table.lookUp !== undefined && !mayBeLate)
       return this.forward(item.with([item.value, this.#table.lookUp(item.rawKey)]));
-    const row = item.rawKey === null ? undefined : this.#table.read(item.rawKey, item.time);
+    const row =
+      item.rawKey === null ? undefined : this.#table.read(item.rawKey, item.time, sortTime);
     // Without the time of a row, any later change may have deleted or replaced it.
     const hasTime = row !== undefined && row.time > 0;
     if (item.rawKey !== null) this.checkOrder(item, hasTime ? row.time : this.changeTime, CHANGED);
@@ -118,6 +122,14 @@ export class Lookup extends Operator implements HistoryReader {
       this.task.drop("late", this, item, TOO_OLD + remedy);
     }
     this.forward(item.with([item.value, row?.value]));
+  }
+
+  /** The result of a wall-clock timer is sorted by its clock, so changes before its time may still wait. */
+  #checkWaitingChange(item: Item): void {
+    const change =
+      item.rawKey === null ? undefined : this.#sorter?.firstChange(item.rawKey, 1, item.time);
+    if (change !== undefined && change.time <= item.time)
+      this.task.drop("late", this, item, `its timer has fired before ${CHANGED}`);
   }
 
   /** With `keepRows`, a record is late only if its row was gone before it began to wait. */

@@ -14,6 +14,7 @@ import type { StepOrder } from "../topology/step-order.ts";
 import { copyValue, findSharedInstance } from "./copy-value.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
+import { isTriggered } from "./sort-time.ts";
 import { UNKNOWN_BOUNDS, type OutputBounds } from "./stream-time.ts";
 
 /** The context that the operators of a task share. */
@@ -200,7 +201,7 @@ export class Operator {
 
   /** Counts an unconfirmed record as late, because another run may confirm it and process it later. */
   protected checkConfirmed(item: Item): void {
-    if (item.clock < item.time)
+    if (item.clock < item.time && !isTriggered(item))
       this.task.drop(
         "late",
         this,

@@ -150,8 +150,8 @@ const delayedTables: [name: string, table: (app: App) => Table<string, unknown>,
     ],
   ];
 
-/** The warning at the start, and each row that is older than a lookup. */
-const REPORTS = [2, 3, 1, 2];
+/** The warning at the start, and each row that is older than a lookup or than its partner in a join. */
+const REPORTS = [2, 3, 2, 2];
 
 for (const [index, [name, table, exact]] of delayedTables.entries()) {
   const build = (options?: { inOrder: true }) => (app: App) =>

@@ -27,6 +27,8 @@ const WALL_TIMER = "w";
 const WAITING = "r";
 /** The value of a wall-clock timer whose record was written after its time, as in imported history. */
 const IMPORTED = "i";
+/** Ends the value of a wall-clock timer that was set without `wallTime`, so that its time is the same in each run. */
+const EVENT_TIME = "e";
 
 /** Timers and waiting records share the index of due times, and a timer comes before the records of its time. */
 const timerDue = (time: number) => 2 * time;
@@ -109,9 +111,10 @@ export class Process extends TimedOperator {
     const writtenMs = writtenTimeOf(item);
     const { wallTimers } = this.#shared;
     const timer = writtenMs > item.time ? wallTimers?.get(key, WALL_TIMER) : undefined;
-    if (timer?.value !== "" || timer.due <= item.clock) return false;
+    if ((timer?.value !== "" && timer?.value !== EVENT_TIME) || timer.due <= item.clock)
+      return false;
     if (timer.due > Math.min(writtenMs, this.task.clock.nowMs())) return false;
-    wallTimers?.put(key, WALL_TIMER, `${timer.due}`, timer.time, item.clock);
+    wallTimers?.put(key, WALL_TIMER, `${timer.due}${timer.value}`, timer.time, item.clock);
     return true;
   }
 
@@ -181,14 +184,11 @@ export class Process extends TimedOperator {
     if (row.slot === STREAM_TIMER)
       return this.newItem(row, `${row.time}-${row.due / 2}`, null, row.due / 2);
     if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input).at(row.due / 2);
-    // Use stream time, because a result with the wall-clock time would close all downstream windows during a
-    // replay.
-    return this.newItem(
-      row,
-      `${row.time}-w${Number(row.value) || row.due}`,
-      null,
-      Math.max(row.time, this.passedTime),
-    ).at(Math.max(0, this.passedTime));
+    const due = Number.parseInt(row.value) || row.due;
+    const time = Math.max(row.time, this.passedTime, row.value.endsWith(EVENT_TIME) ? due : 0);
+    // The clock stays at stream time, because the wall clock would close the windows of records that lag.
+    const clock = Math.max(0, this.passedTime, Math.min(row.due, this.time.closedUpTo));
+    return this.newItem(row, `${row.time}-w${due}`, null, time).at(clock);
   }
 
   protected override retire(row: Row): void {
@@ -287,6 +287,7 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
   readonly #key: ByteString;
   readonly #firedTimer: Row | undefined;
   readonly #results = new EmittedValues();
+  #dependsOnWallTime: boolean;
   #scope: KeyScope | undefined;
   #shared: Shared | undefined;
 
@@ -296,9 +297,12 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
     this.#shared = shared;
     this.#key = key;
     this.#firedTimer = firedTimer;
+    this.#dependsOnWallTime =
+      firedTimer?.slot === WALL_TIMER && !firedTimer.value.endsWith(EVENT_TIME);
   }
 
   get wallTime(): number {
+    this.#dependsOnWallTime = true;
     return this.#use().place.task.clock.nowMs();
   }
 
@@ -348,11 +352,11 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
       );
     }
     this.cancelTimer();
-    if (!isWall || due <= this.wallTime) this.timerTime = time;
+    if (!isWall || due <= place.task.clock.nowMs()) this.timerTime = time;
     // Input that was written since the last check may still cancel a timer that is set in the past.
     if (isWall && this.#firedTimer === undefined && due <= place.task.readUpToWallMs)
       place.task.readUpToWallMs = -1;
-    const value = isWall && this.#isImported(due) ? IMPORTED : "";
+    const value = isWall ? this.#wallTimerValue(due) : "";
     (isWall ? wallTimers : store)?.put(this.#key, slot, value, this.time, due);
   }
 
@@ -367,11 +371,16 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
     return this.#results;
   }
 
+  #wallTimerValue(due: number): ByteString {
+    return (this.#isImported(due) ? IMPORTED : "") + (this.#dependsOnWallTime ? "" : EVENT_TIME);
+  }
+
   /** In doubt a timer counts as imported, because the rest of an import would otherwise fire it too early. */
   #isImported(due: number): boolean {
+    const wallMs = this.#use().place.task.clock.nowMs();
     if (this.#firedTimer !== undefined)
-      return this.#firedTimer.value === IMPORTED && due <= this.wallTime;
-    return due <= (writtenTimeOf(this) || this.wallTime);
+      return this.#firedTimer.value.startsWith(IMPORTED) && due <= wallMs;
+    return due <= (writtenTimeOf(this) || wallMs);
   }
 
   #collections(): KeyScope {

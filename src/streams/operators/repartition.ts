@@ -9,6 +9,7 @@ import { encodeUtf8 } from "./plain-data.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { inheritedHeaders } from "./sink.ts";
 import {
+  isTriggered,
   SENDER_TIME_HEADER,
   SORT_TIME_HEADER,
   sortTimeOf,
@@ -94,7 +95,9 @@ export abstract class Sender extends Operator {
     // A task that mixes the changes of several senders passes on the order that they have set.
     if (feedsSorter && getsChanges) sortTime = isUnordered ? sortTimeOf(item) : this.#newest;
     if (sortTime !== item.time) headers = withTime(headers, SORT_TIME_HEADER, sortTime);
-    const writtenMs = this.place.order.needsWrittenTime ? writtenTimeOf(item) : item.time;
+    const isTimerAhead = item.clock < item.time && isTriggered(item);
+    const writtenMs =
+      this.place.order.needsWrittenTime || isTimerAhead ? writtenTimeOf(item) : item.time;
     if (writtenMs !== item.time) headers = withTime(headers, WRITTEN_TIME_HEADER, writtenMs);
     if (lateAfterMs === Infinity) return headers;
     const senderTime = followsRepartition

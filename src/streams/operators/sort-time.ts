@@ -26,3 +26,8 @@ export function writtenTimeOf(item: Item): number {
   if (item.origin === undefined) return 0;
   return timeInHeader(item, WRITTEN_TIME_HEADER) ?? item.origin.timestamp ?? item.time;
 }
+
+/** Whether a window or a timer has produced the item. Its time is then certain, even ahead of its clock. */
+export function isTriggered(item: Item): boolean {
+  return item.origin === undefined || timeInHeader(item, WRITTEN_TIME_HEADER) === 0;
+}

@@ -17,6 +17,8 @@ import { TimedOperator } from "./timed-operator.ts";
  * The change of a table has the key of its row. Its slot is the side and a sequence number.
  */
 const RECORD_PREFIX = "\xff\xfd";
+/** The lookup of a timer's result reads at most this many waiting changes of its row. */
+const CHANGES_AHEAD_MAX = 64;
 const PROGRESS_SLOT = "\xffp";
 
 /** At equal times, the change of a table comes first. */
@@ -124,9 +126,13 @@ export class Sorter extends TimedOperator {
     this.#savedSequence = this.#sequence;
   }
 
-  /** The first waiting change of a key. Its value is the row's value before the change. */
-  firstChange(key: ByteString, side: number): Item | undefined {
-    const row = this.#changeAt(key, side, "first");
+  /**
+   * The first waiting change of a key after a time, or an earlier one if too many wait. Its value is the
+   * row's value before the change.
+   */
+  firstChange(key: ByteString, side: number, after = -1): Item | undefined {
+    const rows = this.#changesOf(key, side, after < 0 ? 1 : CHANGES_AHEAD_MAX);
+    const row = rows.find(({ due }) => timeOfDue(due) > after) ?? rows[CHANGES_AHEAD_MAX - 1];
     return row && decodeItem(row, null, this.#sides[side]!.codec);
   }
 
@@ -165,13 +171,12 @@ export class Sorter extends TimedOperator {
   #timeOfPredecessor({ rawKey }: Item, side: number): number {
     const { kind } = this.#sides[side]!;
     if (kind === "ordered") return this.#newest[side]!;
-    const last = kind === "table" ? this.#changeAt(rawKey!, side, "last") : undefined;
+    const last = kind === "table" ? this.#changesOf(rawKey!, side, 1, true)[0] : undefined;
     return last === undefined ? -1 : timeOfDue(last.due);
   }
 
-  #changeAt(key: ByteString, side: number, end: "first" | "last"): Row | undefined {
-    const range = { from: `${side}`, to: `${side}\xff`, reverse: end === "last", limit: 1 };
-    return this.store.scan(key, range)[0];
+  #changesOf(key: ByteString, side: number, limit: number, reverse = false): Row[] {
+    return this.store.scan(key, { from: `${side}`, to: `${side}\xff`, reverse, limit });
   }
 
   #buffer(item: Item, side: number, time: number): void {
@@ -235,8 +240,8 @@ class SortedTable extends SortedStream implements TableReader {
     if (this.step !== undefined) this.forward(item.with(this.read(item.rawKey!)?.value ?? null));
   }
 
-  read(key: ByteString, time?: number): TableRow | undefined {
-    const change = this.sorter.firstChange(key, this.#side);
+  read(key: ByteString, time?: number, sortTime?: number): TableRow | undefined {
+    const change = this.sorter.firstChange(key, this.#side, sortTime);
     if (change === undefined) return this.#table.read(key, time);
     // The time of the previous row is not stored. 0 is safe, because a record that is in order has a later
     // time.

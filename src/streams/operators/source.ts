@@ -9,7 +9,7 @@ import { TIME_MS_MAX } from "../topology/windows.ts";
 import { isMissing, Item, STEP_MS_MAX } from "./item.ts";
 import { Operator, type Edge, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
-import { SORT_TIME_HEADER, timeInHeader } from "./sort-time.ts";
+import { SORT_TIME_HEADER, timeInHeader, WRITTEN_TIME_HEADER } from "./sort-time.ts";
 import { withoutLimit } from "./stream-time.ts";
 import { StoredTable } from "./table.ts";
 import { VersionedTable } from "./versioned-table.ts";
@@ -46,6 +46,8 @@ export class Receiver extends Input {
   }
 
   timestampOf(record: ConsumerRecord): number {
+    // The result of a timer follows the rows before its time, even if its clock is behind.
+    if (timeInHeader(record, WRITTEN_TIME_HEADER) === 0) return record.timestamp;
     return Math.min(record.timestamp, timeInHeader(record, SORT_TIME_HEADER) ?? Infinity);
   }
 
@@ -63,7 +65,7 @@ export class Receiver extends Input {
     const item = new Item(rawKey, key, value, record.timestamp, record);
     // The suffix keeps ids unique, because a reset re-creates the topic and its offsets start at 0 again.
     item.path = this.#idSuffix ??= this.task.idSuffixOf(record.topic);
-    return item;
+    return item.at(timeInHeader(record, SORT_TIME_HEADER) ?? item.time);
   }
 }
 

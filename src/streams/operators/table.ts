@@ -29,7 +29,7 @@ export interface TableReader {
   /** The largest time of a change since the task started. A versioned table does not need it. */
   readonly newestChange?: number;
   /** The current row, or in a versioned table the row that was valid at `time`. */
-  read(key: ByteString, time?: number): TableRow | undefined;
+  read(key: ByteString, time?: number, sortTime?: number): TableRow | undefined;
   /** The same value as `read` returns, for tables that have a faster path. */
   lookUp?(key: ByteString): unknown;
   /** Whether versions that were valid at this time may have been deleted. */

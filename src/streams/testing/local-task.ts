@@ -1,4 +1,5 @@
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
+import { withoutLimit } from "../operators/stream-time.ts";
 import type { InputSpec } from "../runtime/layout.ts";
 import type { TimeMetadata } from "../runtime/offsets/offset-metadata.ts";
 
@@ -66,6 +67,8 @@ export class LocalTask {
   readonly parts: LocalTaskParts;
   readonly state: TaskState;
   readonly processor: TaskProcessor;
+  /** The time that the sources reach when none of them has unread records. */
+  idleTime = -1;
   readonly #time: TaskTime;
   #hasCommitted = false;
 
@@ -88,7 +91,7 @@ export class LocalTask {
   /** Processes some records and commits. Returns the outputs, or `undefined` if it had no work. */
   async turn(recordsMax: number): Promise<Output[] | undefined> {
     const { processor, parts } = this;
-    const hasNewTime = this.#time.apply() || processor.nextWallMs <= parts.host.clock.nowMs();
+    const hasNewTime = this.#applyTime() || processor.nextWallMs <= parts.host.clock.nowMs();
     if (this.#hasCommitted && !hasNewTime && !processor.hasWork && this.lag === 0) return undefined;
     processor.run();
     await this.#finishWork();
@@ -99,10 +102,9 @@ export class LocalTask {
       input.unread.delete(input.position++);
       await this.#finishWork();
     }
-    const hasReadAll = parts.inputs.every(({ time, isBehind }) => !time.isSource || !isBehind);
-    const hasTimers = hasReadAll && processor.nextWallMs <= processor.wallMs;
+    const hasTimers = this.#hasReadSources && processor.nextWallMs <= processor.wallMs;
     if (hasTimers) processor.readUpTo(processor.wallMs);
-    if (this.#time.apply() || hasTimers) processor.run();
+    if (this.#applyTime() || hasTimers) processor.run();
     await this.#finishWork();
     return this.#commit();
   }
@@ -113,6 +115,17 @@ export class LocalTask {
       if (time !== undefined) return time;
       await this.parts.woken();
     }
+  }
+
+  get #hasReadSources(): boolean {
+    return this.parts.inputs.every(({ time, isBehind }) => !time.isSource || !isBehind);
+  }
+
+  #applyTime(): boolean {
+    if (this.#hasReadSources)
+      for (const { time, position } of this.parts.inputs)
+        if (time.isSource) time.expect(position, withoutLimit(this.idleTime));
+    return this.#time.apply();
   }
 
   async #nextInput(): Promise<LocalInput | undefined> {

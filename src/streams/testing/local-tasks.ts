@@ -7,7 +7,6 @@ import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { BatchBuilder } from "../../records/build.ts";
 import { RecordBatchView } from "../../records/record-batch.ts";
-import { withoutLimit } from "../operators/stream-time.ts";
 import { inputsOfTask } from "../runtime/layout.ts";
 import { byPartition, formatPartitionName } from "../runtime/reading/partition-map.ts";
 import { ProgramTimes } from "../runtime/time/program-times.ts";
@@ -132,11 +131,10 @@ export class LocalTasks {
       .timeOf(record);
   }
 
-  /** Advances the time of all sources, once their current records are processed. */
+  /** Advances the time of all sources, once their task has no unread records. */
   reach(time: number): void {
     this.#reached = time;
-    for (const input of this.#tasks.flatMap(({ parts }) => parts.inputs))
-      if (input.time.isSource) input.time.expect(this.#endOffset(input), withoutLimit(time));
+    for (const task of this.#tasks) task.idleTime = time;
   }
 
   /** Commits until no task has any work. With `"uneven"`, some tasks are far ahead of others. */

@@ -67,7 +67,8 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
           step.inOrder === undefined &&
           !waitsForResults(step) &&
           step.inputs.slice(1).some(hasDelayedResults),
-        goesByTime: goesByTime(step, sorted.includes(step) && !isOptional(step)),
+        goesByTime:
+          needsOrder.has(step) && goesByTime(step, sorted.includes(step) && !isOptional(step)),
       },
     ]),
   );
@@ -162,7 +163,9 @@ function isTableChange({ traits }: Step): boolean {
 }
 
 function goesByTime(step: Step, hasSorter: boolean): boolean {
-  if (step.traits.needs !== "results") return false;
+  // A delayed row of a join of tables misses the rows of its own time.
+  if (step.traits.needs !== "results")
+    return step.traits.needs === "updates" && step.inputs.length > 1;
   // The table moves on while a producer, a window or a timer delays a record.
   if (step.traits.passes === "first") return step.inOrder !== false;
   const before = stepsBefore(step);

@@ -124,14 +124,17 @@ export const processOperations: readonly Operation[] = [
     label: "process with a wall-clock timer",
     output: "table",
     skipsChanges: true,
-    sql: ({ left }) => `SELECT k, max(t), 1 FROM ${left} GROUP BY k`,
+    sql: ({ left }) => `SELECT k, max(t), ${DEADLINE_MS} FROM ${left} GROUP BY k`,
     build: ({ stream, name }) =>
       stream(0)
-        .process<never, number>(name, {
-          onRecord: (_value, cell) => cell.wakeAt(cell.time + DEADLINE_MS, "wall"),
-          onTimer: (cell) => cell.emit(1),
+        .process<number, number>(name, {
+          onRecord(_value, cell) {
+            cell.set(cell.time);
+            cell.wakeAt(cell.time + DEADLINE_MS, "wall");
+          },
+          onTimer: (cell) => cell.emit(cell.time - cell.get()!),
         })
-        .count(`${name}-fired`),
+        .aggregate(`${name}-fired`, { start: () => 0, add: (sum, waitMs) => sum + waitMs }),
   },
   {
     ...inOrder,

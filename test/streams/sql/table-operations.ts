@@ -43,6 +43,24 @@ export const aggregations: readonly Operation[] = [
 
 export const tableOperations: readonly Operation[] = [
   {
+    ...fromStream,
+    ...dependsOnOrder,
+    label: "number of updates with holdMs",
+    waitsForTime: true,
+    skipsChanges: true,
+    sql: ({ left, spanMs }) => `
+      WITH RECURSIVE waits(k, t) AS (
+        SELECT k, min(t) FROM ${left} GROUP BY k
+        UNION ALL SELECT k, (SELECT min(t) FROM ${left} b WHERE b.k = a.k AND b.t >= a.t + ${spanMs})
+        FROM waits a WHERE t NOT NULL)
+      SELECT k, max(t), count(t) FROM waits GROUP BY k`,
+    build: ({ stream, name, spanMs }) =>
+      stream(0)
+        .count(`${name}-all`)
+        .updates({ name: `${name}-held`, holdMs: spanMs })
+        .count(name),
+  },
+  {
     ...onTable,
     label: "table.filter",
     sql: ({ left, size }) => `SELECT k, t, iif(v % ${size + 1} > 0, v, NULL) FROM ${left}`,

@@ -73,7 +73,40 @@ const casesAfter = (route: (stream: Strings) => Strings): Record<string, Case> =
   "a wall-clock timer follows the input before its time, and precedes the rest": {
     program: (app) => deadline(route(orders(app))),
     events: "x@0 paid@9 y@20 paid@31",
-    results: "cancelled@20",
+    results: "cancelled@30",
+  },
+  "the result of a wall-clock timer counts in the window of its own time": {
+    program: (app) =>
+      route(deadline(orders(app)))
+        .window(tumbling({ sizeMs: 10_000, graceMs: 0 }))
+        .count("w")
+        .updates()
+        .map(({ start }) => `${start - START_MS}`),
+    events: "x@1 view@25",
+    results: "10000",
+  },
+  "the result of a wall-clock timer looks up the row of its own time": {
+    program: (app) =>
+      route(deadline(orders(app)))
+        .lookup(app.table(b, { historyMs: 2 * MONTH_MS }))
+        .map(String),
+    events: "x@0 OPEN@2 PAID@4 REFUNDED@12",
+    results: "cancelled@10,PAID",
+  },
+  "the result of a wall-clock timer follows the earlier changes of a table": {
+    program: (app) =>
+      route(deadline(orders(app)))
+        .lookup(app.table(b))
+        .map(String),
+    events: "x@0 OPEN@2 PAID@4 view@12",
+    results: "cancelled@10,PAID",
+  },
+  "an update replaces a held one only before the end of its wait": {
+    program: (app) =>
+      route(orders(app)).count("c").updates({ name: "h", holdMs: 2_000 }).map(String),
+    options: { idleMs: 500 },
+    events: "x@0 x@1 x@2 x@9 x@20",
+    results: "2 3 4",
   },
 });
 
@@ -202,3 +235,58 @@ test("a row of a global table that replaces a newer one is counted as late", asy
     ["late"],
   );
 });
+
+test("a wall-clock timer closes no window of records that lag", async () => {
+  const app = streams("app");
+  counts(deadline(orders(app)).merge(orders(app))).to(out);
+  const run = testStreams(app, { startMs: START_MS + MONTH_MS });
+  for (const ms of [1, 2]) await run.send(a, { key: "k", value: "x", timestamp: START_MS + ms });
+  assert.deepEqual([await written(run), run.dropped], [[], []]);
+});
+
+test("idle time overtakes no record of a backlog", async () => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const app = streams("app", { idleMs: 1_000 });
+    orders(app)
+      .leftJoin("j", app.stream(b), { beforeMs: 0, afterMs: 9, graceMs: 0 })
+      .map(String)
+      .to(out);
+    const run = testStreams(app, { seed, startMs: START_MS });
+    await run.backlog(async () => {
+      await run.send(a, { key: "k", value: "x", timestamp: START_MS });
+      await run.send(b, { key: "k", value: "paid", timestamp: START_MS + 1 });
+      await run.advance(MONTH_MS);
+    });
+    assert.deepEqual([await written(run), run.dropped], [["x,paid"], []]);
+  }
+});
+
+test("an update is late if idleMs has released the one that it would have replaced", async () => {
+  const app = streams("app", { idleMs: 1_000 });
+  orders(app).count("c").updates({ name: "h", holdMs: 10 }).map(String).to(out);
+  const run = testStreams(app, { startMs: START_MS });
+  for (const ms of [0, 9]) {
+    await run.send(a, { key: "k", value: "x", timestamp: START_MS + ms });
+    await run.advance(2_000);
+  }
+  assert.deepEqual([await written(run), run.dropped.length], [["1", "2"], 1]);
+});
+
+for (const kind of ["key", "foreign key"]) {
+  test(`a delayed row on either side of a join by ${kind} is late if the updates are used`, async () => {
+    for (const [first, delayed, hasUpdates] of [
+      [a, b, true],
+      [b, a, true],
+      [b, a, false],
+    ] as const) {
+      const app = streams("app");
+      const [left, right] = [app.table(a), app.table(b)];
+      const joined = kind === "key" ? left.join("j", right) : left.join("j", right, { by: String });
+      if (hasUpdates) joined.updates().map(String).to(out);
+      const run = testStreams(app);
+      await run.send(first, { key: "k", value: "k", timestamp: 33 });
+      await run.send(delayed, { key: "k", value: "k", timestamp: 30 });
+      assert.equal(run.dropped.length, Number(hasUpdates));
+    }
+  });
+}
