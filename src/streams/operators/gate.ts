@@ -6,6 +6,7 @@ import { decodeSourceValue } from "./moved-source.ts";
 import type { Place } from "./operator.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { Sorter } from "./sorter.ts";
+import { arrivedUpTo } from "./stream-time.ts";
 
 export interface GatedSource {
   readonly isTable: boolean;
@@ -27,7 +28,7 @@ export class Gate extends Sorter {
   protected override get completeUpTo(): number {
     let complete = Infinity;
     for (const { bounds } of this.delays)
-      complete = Math.min(complete, bounds.limit, Math.max(bounds.limit - 1, bounds.drained));
+      complete = Math.min(complete, bounds.limit, arrivedUpTo(bounds));
     for (const other of this.gates) {
       // At equal times, the change of a table comes first.
       const lead = other instanceof Gate && other.#source.isTable && !this.#source.isTable ? 1 : 0;

@@ -59,9 +59,9 @@ export abstract class Sender extends Operator {
   }
 
   resume({ reached, newest, lagMs = -1 }: Omit<SenderTime, "limit" | "drained">): void {
-    this.#time.newestRecord = Math.min(reached, newest);
+    this.#time.newestRecord = Math.max(this.#time.newestRecord, Math.min(reached, newest));
     this.#time.lagMs = lagMs;
-    this.#newest = newest;
+    this.#newest = Math.max(this.#newest, newest);
   }
 
   sentTime(): SenderTime {

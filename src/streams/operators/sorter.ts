@@ -7,7 +7,7 @@ import type { MapAsync } from "./map-async.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
 import { sortTimeOf } from "./sort-time.ts";
-import { holdBefore } from "./stream-time.ts";
+import { arrivedUpTo, holdBefore } from "./stream-time.ts";
 import { tableAt, type HistoryReader, type TableReader, type TableRow } from "./table.ts";
 import { TimedOperator } from "./timed-operator.ts";
 
@@ -76,18 +76,14 @@ export class Sorter extends TimedOperator {
     return needsLimit && this.newestWaiting >= 0 ? this.newestWaiting + 1 : -1;
   }
 
-  /**
-   * The time up to which all records have arrived. A record exactly at the limit may still come, and could be
-   * the change of a table.
-   */
+  /** The time up to which no input can deliver another record or change of a table. */
   protected get completeUpTo(): number {
-    let complete = Math.max(this.bounds.limit - 1, this.bounds.drained);
+    let complete = arrivedUpTo(this.bounds);
     if (this.gates.length > 0) {
       let passed = Infinity;
       for (const gate of this.gates)
         passed = Math.min(passed, gate.completeUpTo, gate.oldestWaiting);
-      for (const { bounds } of this.delays)
-        passed = Math.min(passed, Math.max(bounds.limit - 1, bounds.drained));
+      for (const { bounds } of this.delays) passed = Math.min(passed, arrivedUpTo(bounds));
       for (const { oldestClock } of this.calls) passed = Math.min(passed, oldestClock);
       complete = Math.max(complete, passed);
     }

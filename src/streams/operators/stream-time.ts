@@ -13,6 +13,11 @@ export function withoutLimit(reached = -1): OutputBounds {
   return { limit: Infinity, reached, drained: Infinity };
 }
 
+/** The time up to which all records have arrived. A record exactly at the limit may still come. */
+export function arrivedUpTo({ limit, drained }: TimeBounds): number {
+  return Math.max(limit - 1, drained);
+}
+
 /** Tells the downstream steps that a record with this time is still to come. */
 export function holdBefore(bounds: OutputBounds, time: number): void {
   bounds.limit = Math.min(bounds.limit, time);

@@ -28,7 +28,10 @@ export interface HistoryReader {
 export interface TableReader {
   /** The largest time of a change since the task started. A versioned table does not need it. */
   readonly newestChange?: number;
-  /** The current row, or in a versioned table the row that was valid at `time`. */
+  /**
+   * The current row, or in a versioned table the row that was valid at `time`. Changes that wait in a sorter
+   * count up to `sortTime`.
+   */
   read(key: ByteString, time?: number, sortTime?: number): TableRow | undefined;
   /** The same value as `read` returns, for tables that have a faster path. */
   lookUp?(key: ByteString): unknown;

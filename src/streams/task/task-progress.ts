@@ -1,5 +1,5 @@
 /** Summarises the times of a task's operators. */
-import { largest, smallest } from "../../core/lists.ts";
+import { smallest } from "../../core/lists.ts";
 import type { Operator } from "../operators/operator.ts";
 import { Process } from "../operators/process.ts";
 import { Sorter } from "../operators/sorter.ts";
@@ -26,21 +26,17 @@ export function awaitedTimeOf(
   operators: readonly Operator[],
   readUpToWallMs: number,
 ): AwaitedTime | undefined {
-  const heldBack = streamTimesOf(operators).filter(({ isHeldBack }) => isHeldBack);
-  const sorters = operators.filter((operator) => operator instanceof Sorter);
-  const limit = largest(
-    [
-      ...heldBack.map(({ newestRecord }) => newestRecord),
-      ...sorters.map(({ awaitedLimit }) => awaitedLimit),
-    ],
-    -1,
-  );
-  const hasDueTimer = operators.some(
-    (step) => step instanceof Process && step.nextWallMs <= readUpToWallMs,
-  );
-  const drained = largest(
-    sorters.map(({ newestWaiting }) => newestWaiting),
-    hasDueTimer ? readUpToWallMs : -1,
-  );
+  let limit = -1;
+  let drained = -1;
+  for (const { isHeldBack, newestRecord } of streamTimesOf(operators))
+    if (isHeldBack) limit = Math.max(limit, newestRecord);
+  for (const step of operators) {
+    if (step instanceof Sorter) {
+      limit = Math.max(limit, step.awaitedLimit);
+      drained = Math.max(drained, step.newestWaiting);
+    } else if (step instanceof Process && step.nextWallMs <= readUpToWallMs) {
+      drained = Math.max(drained, readUpToWallMs);
+    }
+  }
   return limit < 0 && drained < 0 ? undefined : { limit, drained };
 }

@@ -59,8 +59,7 @@ export class RecordOrder {
   releaseTimers(processor: Processor): boolean {
     const { nextWallMs } = processor;
     if (nextWallMs > (this.#barrier?.wallMs ?? -1)) this.#barrier = undefined;
-    if (nextWallMs === Infinity || nextWallMs > processor.wallMs || this.#waitsForGlobals())
-      return false;
+    if (nextWallMs > processor.wallMs || this.#waitsForGlobals()) return false;
     if (this.#barrier === undefined) {
       if (!this.#isListing) inBackground(this.#context, this.#closed, this.#listEnds());
       return false;

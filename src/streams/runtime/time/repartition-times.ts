@@ -5,7 +5,7 @@ import { withoutLimit } from "../../operators/stream-time.ts";
 import type { AwaitedTime, SenderTime } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { InputSpec, TaskSpec } from "../layout.ts";
-import type { TimeMetadata } from "../offsets/offset-metadata.ts";
+import type { SentTime, TimeMetadata } from "../offsets/offset-metadata.ts";
 import type { OffsetOf } from "../reading/log-bounds.ts";
 import type { InputBounds } from "./input-time.ts";
 
@@ -143,16 +143,14 @@ export class RepartitionTimes {
     const all = inputs.map((input) => commitOf(input)?.metadata);
     const sent = all[0]?.sent[this.#key];
     if (sent === undefined) return undefined;
-    const [limit, reached, leaderEpochSum, drained = limit, newest = reached] = sent;
-    return {
-      limit: limit ?? Infinity,
-      reached,
-      drained: drained ?? Infinity,
-      newest,
-      leaderEpochSum,
-      isIdle: all.every((metadata) => metadata?.idle === true),
-    };
+    const isIdle = all.every((metadata) => metadata?.idle === true);
+    return { ...decodeSentTime(sent), leaderEpochSum: sent[2], isIdle };
   }
+}
+
+export function decodeSentTime(sent: SentTime): SenderTime {
+  const [limit, reached, , drained = limit, newest = reached, lagMs] = sent;
+  return { limit: limit ?? Infinity, reached, drained: drained ?? Infinity, newest, lagMs };
 }
 
 /** The time that is propagated to all partitions of the topic. */
@@ -160,12 +158,8 @@ function reachedBy(reports: readonly (Report | undefined)[]): number {
   // The wall clock of an idle sender must not close the windows of one that has older records.
   // A sender whose steps drop all its input has none, if an idle sender has sent the newest record.
   const known = reports.filter((report) => report !== undefined);
-  const idle = known.filter(({ isIdle }) => isIdle);
   const busy = known.filter(({ isIdle }) => !isIdle);
-  const newestOfIdle = largest(
-    idle.map(({ newest }) => newest),
-    -1,
-  );
+  const newestOfIdle = largest(known.map(({ isIdle, newest }) => (isIdle ? newest : -1)));
   const areQuiet =
     known.length === reports.length &&
     busy.every(({ newest, reached }) => newest < newestOfIdle && (newest < 0 || reached > newest));

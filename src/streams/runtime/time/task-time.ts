@@ -1,11 +1,11 @@
 import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
-import { largest } from "../../../core/lists.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Processor, SenderTime, TimeBounds } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { SentTime, TimeMetadata } from "../offsets/offset-metadata.ts";
 import type { InputTime } from "./input-time.ts";
 import type { PartitionClock } from "./partition-clock.ts";
+import { decodeSentTime } from "./repartition-times.ts";
 
 export interface TimedInput extends TopicPartition {
   readonly time: InputTime;
@@ -34,21 +34,11 @@ export class TaskTime {
     this.inputs = inputs;
     this.#processor = processor;
     this.#written = written;
-    for (const { topic } of written) {
-      const before = inputs.map(({ time }) => time.committed?.sent[shortKey(topic)]);
-      processor.resumeSending(topic, {
-        lagMs: before.find((sent) => sent !== undefined)?.[5],
-        reached: largest(
-          before.map((sent) => sent?.[1] ?? -1),
-          -1,
-        ),
-        newest: largest(
-          before.map((sent) => sent?.[4] ?? sent?.[1] ?? -1),
-          -1,
-        ),
-      });
-    }
     for (const { topic, time, clock } of inputs) {
+      for (const output of written) {
+        const sent = time.committed?.sent[shortKey(output.topic)];
+        if (sent !== undefined) processor.resumeSending(output.topic, decodeSentTime(sent));
+      }
       processor.resumeChangeTimes(time.changed ?? []);
       processor.settleClock(topic, clock.settled);
     }
