@@ -8,7 +8,7 @@ import { isComplete, type RecoveryPoint, type Times } from "../format/schemas.ts
 import { inSlices } from "../slices.ts";
 
 /** With more changes between two points, the times of the first ones are unknown. */
-const CHANGES_MAX = 1000;
+export const CHANGES_MAX = 1000;
 
 interface NotedChange {
   readonly base: MetadataImage;

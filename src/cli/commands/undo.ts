@@ -27,6 +27,8 @@ const CENTURY_MS = 100 * 365 * 86_400_000;
 export interface UndoablePlan<C extends Change> extends Plan<C> {
   /** The topics and groups that a change harms. By default, that is the topic or group that it names. */
   readonly subjectsOf?: (change: C) => readonly UndoSubject[];
+  /** An everyday change, which does not mention that a cluster has no backup at all. */
+  readonly isRoutine?: boolean;
 }
 
 export function ownSubject({ kind, name }: Change): UndoSubject[] {
@@ -43,7 +45,7 @@ export async function carryOutWithUndo<C extends Change>(
   const { subjectsOf = ownSubject } = plan;
   const subjects = plan.changes.filter(({ settled }) => settled === undefined).flatMap(subjectsOf);
   const isAsked = !options.yes && canAsk(terminal);
-  const forPeople = isAsked || readByPeople(terminal, options);
+  const forPeople = plan.isRoutine !== true && (isAsked || readByPeople(terminal, options));
   let undo = await prepareUndo(cluster, isAsked || options["dry-run"] ? subjects : [], {
     isDryRun: true,
   });

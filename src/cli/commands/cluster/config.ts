@@ -266,6 +266,7 @@ function change(
           : ({ result: "failed", error: checked.error } as const);
     const subjects = await settingSubjects(cluster, resource, changes);
     return carryOutWithUndo(terminal, options, cluster, {
+      isRoutine: true,
       subjectsOf: () => subjects,
       changes: [{ ...base, ...(settled === undefined ? {} : { settled }) }],
       apply: () => alter(false),

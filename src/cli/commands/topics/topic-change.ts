@@ -204,6 +204,7 @@ export async function runAlter(
     });
     const nothing = { partitions: undefined, configs: [], subjects: [] };
     return carryOutWithUndo<Alteration>(terminal, options, cluster, {
+      isRoutine: true,
       subjectsOf: ({ subjects }) => subjects,
       changes: [...planned, ...missing.map((change) => ({ ...change, ...nothing }))],
       apply: (open) => alter(cluster, open, false),
