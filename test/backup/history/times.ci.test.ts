@@ -67,7 +67,7 @@ test("deleted records return from the earlier point, and those in no point are n
     const second = await moment(tiered);
     tiered.leader().log.advanceLogStartOffset(4);
     await backup.next();
-    assert.deepEqual(await restoreAt(operator, first), ["a", "b"]);
+    assert.deepEqual(await restoreAt(operator, first, /gets back the records/), ["a", "b"]);
     assert.deepEqual(await restoreAt(operator, second, /a deletion removed records/), ["b", "c"]);
 
     const { point } = await planRestore(backup.store, { atMs: first });
