@@ -52,11 +52,12 @@ test("each kind of trouble has one state and reason in the client, the commands,
   const split = streams("split");
   split.stream(clicks).count("n");
   await kafka.admin.ensure(clicks);
-  await using _running = await split.start(kafka);
+  // No default partitioner explains these keys, so the program reads them directly.
   await kafka.producer().sendAll(
     clicks,
-    [0, 1].map((partition) => ({ key: "k", value: 1, partition })),
+    Array.from({ length: 40 }, (_, at) => ({ key: `k${at >> 1}`, value: 1, partition: at % 2 })),
   );
+  await using _running = await split.start(kafka);
   const frozenMs = cluster.clock.nowMs();
   const ahead = await start("ahead");
   for (let count = 0; count < 9; count++) await ahead.send(1, frozenMs + 3_000_000);
