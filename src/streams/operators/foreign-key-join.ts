@@ -12,7 +12,7 @@ import type { DueWork, Job, Place, TaskContext } from "./operator.ts";
 import { Sender, type Route } from "./repartition.ts";
 import { rawCodec, type Pair, type RowCodec } from "./row-codec.ts";
 import { holdBefore, type OutputBounds } from "./stream-time.ts";
-import { JoinedTable, OTHER_ROW, type JoinType } from "./table-join.ts";
+import { JoinedTable, type JoinType } from "./table-join.ts";
 import { tableAt } from "./table.ts";
 
 /** A request is one of these prefixes followed by the left key. */
@@ -83,7 +83,7 @@ export class Subscriptions extends Sender implements DueWork {
     if (this.#store.get(key, leftKey) === undefined) this.#store.put(key, leftKey, "", item.time);
     const right = this.#right.read(key);
     const time = Math.max(item.time, right?.time ?? 0);
-    this.checkOrder(item, time, OTHER_ROW);
+    this.checkJoinedRow(item, time);
     this.send(item.with(item.value, time), leftKey, [key, right?.value]);
   }
 
@@ -152,7 +152,7 @@ export class ForeignKeyJoin extends JoinedTable {
       )
     )
       return;
-    this.checkOrder(item, row?.time ?? 0, OTHER_ROW);
+    this.checkJoinedRow(item, row?.time ?? 0);
     this.writePair(item, left, right, item.time);
   }
 }

@@ -211,14 +211,21 @@ export class Operator {
   }
 
   /** Counts a late record that changes the result only if the callback depends on order. */
-  protected countReordered(item: Item): void {
+  protected countReordered(
+    item: Item,
+    reason = "it is applied after newer records, which is harmless if the order does not matter, as in a sum",
+  ): void {
     this.counters.reordered = (this.counters.reordered ?? 0) + 1;
-    this.task.drop(
-      "late",
-      this,
-      item,
-      "it is applied after newer records, which is harmless if the order does not matter, as in a sum",
-    );
+    this.task.drop("late", this, item, reason);
+  }
+
+  /** Counts the change of a table that is joined with a newer row. */
+  protected checkJoinedRow(item: Item, rowTime: number): void {
+    if (rowTime > item.time && this.place.order.goesByTime)
+      this.countReordered(
+        item,
+        "it is joined with a newer row. The final row is right, but earlier updates may differ on a backlog",
+      );
   }
 
   /** Counts the item as skipped if it has no key. */

@@ -288,3 +288,13 @@ for (const [deletedAt, marksRows, expected] of [
     assert.deepEqual({ row: task.values().at(-1), warnings }, expected);
   });
 }
+
+test("a delayed row of a join of tables counts as reordered, because it is applied in full", () => {
+  const app = streams("app");
+  app.table(a).join("j", app.table(b)).updates().map(String).to(out);
+  const task = new Task(app);
+  task.send("b", "k", "p", 9);
+  task.send("a", "k", "x", 5);
+  assert.deepEqual(task.values(), ["x,p"]);
+  assert.partialDeepStrictEqual(task.processor.counters.get("j"), { late: 1, reordered: 1 });
+});

@@ -5,9 +5,6 @@ import { StoredTable, tableAt, type TableReader } from "./table.ts";
 
 export type JoinType = "inner" | "left" | "outer";
 
-export const OTHER_ROW =
-  "the row that it is joined with, so the updates before the final one may differ on a backlog";
-
 /** Whether a value of this side has a result without a partner. */
 export function isOuterSide(type: JoinType, side: number): boolean {
   return type === "outer" || (type === "left" && side === 0);
@@ -42,7 +39,7 @@ export class TableJoin extends JoinedTable {
     const left = this.left.read(item.rawKey);
     const right = this.#right.read(item.rawKey);
     const time = Math.max(item.time, left?.time ?? 0, right?.time ?? 0);
-    this.checkOrder(item, time, OTHER_ROW);
+    this.checkJoinedRow(item, time);
     this.writePair(item, left?.value, right?.value, time);
   }
 }

@@ -74,7 +74,7 @@ export interface StepCounters {
   records: number;
   /** The records that arrived too late for the result that time order would give. */
   late: number;
-  /** The late records that a window or a `process` without timers has applied in full, but after newer ones. */
+  /** The late records that a window, a table join or a `process` without timers has applied in full, but after newer ones. */
   reordered?: number;
   /** The records that lacked a key or a value that the step needs. */
   skipped: number;

@@ -287,6 +287,7 @@ for (const kind of ["key", "foreign key"]) {
       await run.send(first, { key: "k", value: "k", timestamp: 33 });
       await run.send(delayed, { key: "k", value: "k", timestamp: 30 });
       assert.equal(run.dropped.length, Number(hasUpdates));
+      for (const { reason } of run.dropped) assert.match(reason, /final row is right/);
     }
   });
 }
