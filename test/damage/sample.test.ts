@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { writeFileAtomically } from "../../src/platform/disk.ts";
+import { SimWorld } from "../../src/platform/simulated/platform.ts";
 import { batchesIn } from "../../src/records/record-batch.ts";
+import { readDamageMarker } from "../../src/storage/damage/damage-marker.ts";
 import { temporaryFolder } from "../../src/streams/state/state.fixture.ts";
 import { runningNodeOf, type TestBroker } from "../../src/testing/test-broker.ts";
 import { openBroker, START_MS, unpack } from "../streams/state/sample-files.fixture.ts";
@@ -62,3 +65,12 @@ for (const sample of readdirSync(SAMPLES)) {
     });
   });
 }
+
+test("a stored damage marker names the lost offsets that uploads have passed", () => {
+  const { disk } = new SimWorld({ seed: 1 }).host("node").start().platform;
+  const sample = readFileSync(join(SAMPLES, "../backup/damage-marker-filled.txt"), "utf8");
+  writeFileAtomically(disk, "/moldau-damage", Buffer.from(sample, "base64"));
+  assert.partialDeepStrictEqual(readDamageMarker(disk, "")?.filled, [
+    { baseOffset: 0, fromOffset: 3, toOffset: 5, reason: "it has invalid batches" },
+  ]);
+});

@@ -48,7 +48,7 @@ export class BucketRepair {
       for (const history of histories) if (!log.isOffline) this.#adopt(history);
     }
     const offset = log.localStartOffset;
-    if (offset === log.logStartOffset || log.damage.ranges[0]?.baseOffset !== offset) return;
+    if (offset === log.logStartOffset || log.damage.holes[0]?.baseOffset !== offset) return;
     for (const segment of await this.#saved.segments({
       fromOffset: offset - 1,
       toOffset: offset,

@@ -8,7 +8,7 @@ import { magicAt, RecordBatchView } from "../../records/record-batch.ts";
 import type { DamagedRange } from "../../storage/damage/log-damage.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
-import { acceptLoss, type AcceptedLoss } from "../../storage/mending/accept-loss.ts";
+import { acceptLoss, fillHoles, type AcceptedLoss } from "../../storage/mending/accept-loss.ts";
 import { LogMender } from "../../storage/mending/log-mender.ts";
 import type { LossPlan } from "../../storage/mending/loss-plan.ts";
 import { formatSpans, type OffsetSpan } from "../../storage/mending/offset-span.ts";
@@ -17,6 +17,7 @@ import type { Partition } from "../partition/partition.ts";
 import type { BrokerTiering } from "../tiering/broker-tiering.ts";
 import { TaskLimit } from "../turns/task-limit.ts";
 import { adviseOnLoss } from "./loss-advice.ts";
+import { uploadWaitMs } from "./upload-wait.ts";
 
 /** The pause after a failure doubles from the minimum to the maximum. */
 const RETRY_MS_MIN = 500;
@@ -52,6 +53,8 @@ interface Repair {
   readonly abort: AbortController;
   /** Ends the pause before the next attempt; `undefined` during an attempt. */
   pause?: AbortController | undefined;
+  /** While the holes are filled, changes of the damage do not restart the repair. */
+  isFilling?: boolean;
   /** Why the last finished attempt failed. */
   failure?: MoldauError | undefined;
   /** The offsets that the bucket lacks, and the damage for which that was found. */
@@ -79,11 +82,15 @@ export class LocalRepairs {
   update(partition: Partition): void {
     const { log } = partition;
     const known = this.#repairs.get(partition);
-    const damage = formatSpans(log.damage.ranges);
-    if (known?.log === log && (known.verdict?.damage ?? damage) === damage) return;
+    const damage = formatSpans(log.damage.holes);
+    if (
+      known?.log === log &&
+      (known.isFilling === true || (known.verdict?.damage ?? damage) === damage)
+    )
+      return;
     this.#stop(partition);
     if (this.#isClosed || this.#accepting.has(partition)) return;
-    if (log.damage.ranges.length === 0 || !this.#hasBucket(partition)) return;
+    if (log.damage.holes.length === 0 || !this.#hasBucket(partition)) return;
     const repair = { log, abort: new AbortController() };
     this.#repairs.set(partition, repair);
     void this.#run(partition, repair);
@@ -102,6 +109,12 @@ export class LocalRepairs {
 
   stateOf(partition: Partition): { readonly isDownloading: boolean; readonly detail: string } {
     const { verdict, failure } = this.#repairs.get(partition) ?? {};
+    const { holes, filled } = partition.log.damage;
+    if (holes.length === 0 && filled.length > 0)
+      return {
+        isDownloading: false,
+        detail: `The other records are uploaded, and the remains of the damaged files are in a -stray folder. Consumers stop at the lost offsets, and recovery points are incomplete, until you run \`${commandOf(partition)}\`.`,
+      };
     const remedy = `${adviseOnLoss(this.#broker.logManager, partition.log)} To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets.`;
     if (partition.topic === REMOTE_LOG_METADATA_TOPIC)
       return {
@@ -146,7 +159,8 @@ export class LocalRepairs {
     const { log } = partition;
     const { dryRun } = request;
     const repair = this.#repairs.get(partition);
-    const asksBucket = request.withoutBucket !== true && this.#hasBucket(partition);
+    const asksBucket =
+      request.withoutBucket !== true && this.#hasBucket(partition) && log.damage.holes.length > 0;
     if (log.damage.ranges.length === 0) return { lost: [], abortedTransactions: 0 };
     if (this.#accepting.has(partition))
       throw refused(`another request is accepting the loss of ${log.name}`, "Wait until it ends.");
@@ -191,15 +205,18 @@ export class LocalRepairs {
     const { clock, logger } = this.#broker;
     const { log, abort } = repair;
     const isDue = (): boolean =>
-      !abort.signal.aborted && !log.isOffline && log.damage.ranges.length > 0;
+      !abort.signal.aborted && !log.isOffline && log.damage.holes.length > 0;
+    const startedAtMs = clock.monotonicMs();
     for (let failures = 0, searches = 0; isDue();) {
       let pauseMs = RETRY_MS_MIN;
       try {
         await this.#downloads.run(() =>
           this.#mend(partition, true, abort.signal, (mender) => this.#download(mender, repair)),
         );
-        if (repair.verdict !== undefined)
+        if (repair.verdict !== undefined) {
           pauseMs = Math.min(SEARCH_MS_MIN * 2 ** searches++, SEARCH_MS_MAX);
+          await this.#fillIfDue(partition, repair, clock.monotonicMs() - startedAtMs);
+        }
       } catch (error) {
         if (!(error instanceof MoldauError)) throw error;
         repair.failure = error;
@@ -216,20 +233,40 @@ export class LocalRepairs {
 
   async #download(mender: LogMender, repair: Repair): Promise<void> {
     const { name, damage } = mender.log;
-    const before = new Set(damage.ranges.map((range) => formatSpans([range])));
+    const before = new Set(damage.holes.map((range) => formatSpans([range])));
     const lacking = await mender.repair();
     if (damage.lacksOnlyMargin) await this.#skipMargin(mender);
-    const isSearched = damage.ranges.every((range) => before.has(formatSpans([range])));
+    const isSearched = damage.holes.every((range) => before.has(formatSpans([range])));
     repair.failure = undefined;
     repair.verdict =
-      isSearched && lacking.length > 0 && damage.ranges.length > 0
-        ? { lacking, damage: formatSpans(damage.ranges) }
+      isSearched && lacking.length > 0 && damage.holes.length > 0
+        ? { lacking, damage: formatSpans(damage.holes) }
         : undefined;
-    if (before.size === 0 || damage.ranges.length > 0) return;
+    if (before.size === 0 || damage.holes.length > 0) return;
     this.repaired++;
     this.#broker.logger.info(
       `${name} is repaired: the offsets ${[...before].join(", ")} were downloaded from the bucket`,
     );
+  }
+
+  /** Without this, one damaged batch would keep all later segments from the bucket, and so fill the disk. */
+  async #fillIfDue(partition: Partition, repair: Repair, waitedMs: number): Promise<void> {
+    const { logger, logManager } = this.#broker;
+    const { disk, random } = logManager;
+    if (waitedMs < uploadWaitMs(partition, disk)) return;
+    repair.isFilling = true;
+    try {
+      await this.#downloads.run(() =>
+        this.#mend(partition, true, repair.abort.signal, (mender) =>
+          fillHoles(mender, { disk, random, logger }),
+        ),
+      );
+    } catch (error) {
+      if (!(error instanceof MoldauError)) throw error;
+      logger.warn(`${repair.log.name} is damaged, and its uploads still wait: ${error.message}`);
+    } finally {
+      repair.isFilling = false;
+    }
   }
 
   /** No replica or bucket has the records that may have followed the known ones. Their offsets are skipped, or groups would miss new records. */

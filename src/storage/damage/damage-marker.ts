@@ -1,7 +1,15 @@
 /** A file in the folder of a log says that the log has lost records. Apache Kafka ignores it. */
 import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
 import { decodeMessage, encodeMessage } from "../../protocol/codec.ts";
-import { array, bool, int64, message, struct, type ValueOf } from "../../protocol/schema.ts";
+import {
+  array,
+  bool,
+  int64,
+  message,
+  string,
+  struct,
+  type ValueOf,
+} from "../../protocol/schema.ts";
 import {
   FORMAT_TRAITS,
   FORMAT_VERSION,
@@ -24,6 +32,14 @@ export function isUnknownLog({ baseOffset, endOffset, sizeBytes }: SegmentSummar
   return baseOffset === 0 && endOffset === UNKNOWN_LOG_END && sizeBytes === 0;
 }
 
+const filledRange = struct("FilledRange", {
+  baseOffset: int64("0+"),
+  fromOffset: int64("0+"),
+  toOffset: int64("0+"),
+  path: string("0+"),
+  reason: string("0+"),
+});
+
 const damageMarker = message("DamageMarker", FORMAT_TRAITS, {
   sinceMs: int64("0+"),
   /** What the damaged segments should be. Each start compares them with their files again. */
@@ -36,6 +52,8 @@ const damageMarker = message("DamageMarker", FORMAT_TRAITS, {
   keptFolders: array("0+", "string"),
   /** If the log has lost its end in a crash, no offset from here on was used. Otherwise it is 0. */
   unusedFrom: int64("0+", { tag: 9, taggedVersions: "0+" }),
+  /** Lost offsets that empty batches cover, although no operator has accepted their loss. */
+  filled: array("0+", filledRange, { tag: 10, taggedVersions: "0+" }),
 });
 export type DamageMarker = ValueOf<typeof damageMarker>;
 
@@ -47,6 +65,7 @@ export function newMarker(sinceMs: number): DamageMarker {
     refetchTo: -1,
     keptFolders: [],
     unusedFrom: 0,
+    filled: [],
   };
 }
 

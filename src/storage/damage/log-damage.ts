@@ -2,6 +2,7 @@ import { MoldauError } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { asideFolderName, STRAY_FOLDER_SUFFIX, uniqueOf } from "../file-names.ts";
 import { guarded } from "../log-failures.ts";
+import { isCoveredBy } from "../mending/offset-span.ts";
 import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { readWhile, type FileReads } from "../reading/file-reads.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
@@ -55,6 +56,7 @@ export class LogDamage {
   readonly #parts: CheckedLog;
   #marker: DamageMarker | undefined;
   #ranges = NO_RANGES;
+  #holes = NO_RANGES;
   #hidesTransactions = false;
   #isSaved = true;
   /** Damaged segments whose records are back. They count as damaged until {@link mended} has run. */
@@ -73,6 +75,23 @@ export class LogDamage {
   /** The lost offsets from the log start on, in ascending order. */
   get ranges(): readonly DamagedRange[] {
     return this.#ranges;
+  }
+
+  /** The ranges that are still in damaged files. They stop uploads, and a repair can end them. */
+  get holes(): readonly DamagedRange[] {
+    return this.#holes;
+  }
+
+  /** The ranges that empty batches cover, on the disk or in the bucket. Readers stop there until the loss is accepted. */
+  get filled(): readonly DamagedRange[] {
+    return this.#marker?.filled ?? NO_RANGES;
+  }
+
+  /** Replaces {@link filled}. False if the disk refuses. */
+  setFilled(filled: readonly DamagedRange[]): boolean {
+    if (this.#marker !== undefined) this.#save({ ...this.#marker, filled });
+    this.update();
+    return this.#isSaved;
   }
 
   /** Whether the last records are lost. The log takes no appends then, because its producers may be unknown. */
@@ -123,13 +142,22 @@ export class LogDamage {
 
   /** Brings the ranges and the marker up to date with the segments, and reports new damage. */
   update(): void {
-    const { segments, logStartOffset } = this.#log;
+    const { segments, logStartOffset, logEndOffset } = this.#log;
     const { environment } = this.#parts;
     const damaged = [...segments.filter(({ loss }) => loss !== undefined), ...this.#replaced];
     const before = this.#ranges;
-    this.#ranges = damaged
-      .flatMap((segment) => rangesOf(segment, logStartOffset))
-      .sort((a, b) => a.fromOffset - b.fromOffset);
+    const holes = damaged.flatMap((segment) => rangesOf(segment, logStartOffset)).sort(byOffset);
+    const filled = this.filled
+      .map((range) => ({
+        ...range,
+        fromOffset: Math.max(range.fromOffset, logStartOffset),
+        toOffset: Math.min(range.toOffset, logEndOffset),
+      }))
+      .filter(({ fromOffset, toOffset }) => fromOffset < toOffset);
+    this.#holes = holes;
+    this.#ranges = [...holes, ...filled.filter((range) => !isCoveredBy(holes, range))].sort(
+      byOffset,
+    );
     // Neither retention, the bucket nor an older file shows where the log ended before its crash. Only a leader does.
     const unusedFrom = this.#marker?.unusedFrom ?? 0;
     if (!this.isEndLost && this.refetchTo === undefined && this.#log.logEndOffset < unusedFrom) {
@@ -141,19 +169,20 @@ export class LogDamage {
     const hasLostTieredAborts =
       logStartOffset < this.#log.localStartOffset && segments[0]!.loss?.areAbortsUnknown === true;
     this.#hidesTransactions =
-      this.#ranges.length > 0 &&
+      holes.length > 0 &&
       (areAbortsUnknown || this.#replaced.length > 0) &&
       (hasLostTieredAborts || usesTransactions(this.#parts));
     // The extension of a lost end belongs to the damage that was already reported.
     const isKnown = (range: DamagedRange): boolean =>
       (range.reason === LOST_END && before.length > 0 && this.refetchTo === undefined) ||
-      before.some((old) => old.fromOffset <= range.fromOffset && range.toOffset <= old.toOffset);
+      isCoveredBy(before, range);
     this.#report(this.#ranges.filter((range) => !isKnown(range)));
     const old = this.#marker;
     const isDamaged = this.#ranges.length > 0 || this.refetchTo !== undefined;
     const marker = {
       ...(old ?? newMarker(environment.clock.nowMs())),
       segments: lossesOf(damaged),
+      filled,
     };
     this.#save(isDamaged ? marker : undefined);
     const hasChanged =
@@ -394,6 +423,10 @@ export class LogDamage {
     });
     reserveRest?.();
   }
+}
+
+function byOffset(a: DamagedRange, b: DamagedRange): number {
+  return a.fromOffset - b.fromOffset;
 }
 
 function rangesOf(

@@ -16,7 +16,7 @@ import { markerBatch } from "./gap-fillers.ts";
 import type { LogMender } from "./log-mender.ts";
 import { planLoss, type LossPlan } from "./loss-plan.ts";
 import type { NeededMarker } from "./lost-markers.ts";
-import { addSpan, formatSpans, type OffsetSpan } from "./offset-span.ts";
+import { addSpan, formatSpans, isCoveredBy, type OffsetSpan } from "./offset-span.ts";
 
 export interface AcceptedLoss {
   readonly lost: OffsetSpan[];
@@ -24,7 +24,9 @@ export interface AcceptedLoss {
   readonly abortedTransactions: number;
 }
 
-export interface LossOptions extends Pick<LogEnvironment, "disk" | "random" | "logger"> {
+type Environment = Pick<LogEnvironment, "disk" | "random" | "logger">;
+
+export interface LossOptions extends Environment {
   readonly dryRun: boolean;
   /** No record is known to be lost. The producers stay, so that one whose batches are lost gets an error. */
   readonly isMargin?: boolean;
@@ -35,13 +37,12 @@ export interface LossOptions extends Pick<LogEnvironment, "disk" | "random" | "l
 /** Gives up the records that are neither sound nor supplied. It can be repeated after any interruption. */
 export async function acceptLoss(mender: LogMender, options: LossOptions): Promise<AcceptedLoss> {
   const { log } = mender;
-  // The operator may have put a file back, or the damage may have grown.
-  for (const segment of mender.damagedSegments) await log.checks.scrub(segment);
-  await mender.finish();
-  let plan = await planLoss(mender);
+  let plan = await checkAndPlan(mender);
   const { abortedTransactions } = plan;
   const lost: OffsetSpan[] = [];
-  for (const gap of plan.gaps) addSpan(lost, gap);
+  const filled = log.damage.filled.filter((range) => !isCoveredBy(plan.gaps, range));
+  for (const gap of [...filled, ...plan.gaps].sort((a, b) => a.fromOffset - b.fromOffset))
+    addSpan(lost, gap);
   const { unusedFrom } = log.damage;
   const isEndUnknown = lost.length > 0 && unusedFrom > log.logEndOffset;
   if (isEndUnknown) addSpan(lost, { fromOffset: log.logEndOffset, toOffset: unusedFrom });
@@ -70,8 +71,47 @@ export async function acceptLoss(mender: LogMender, options: LossOptions): Promi
   await rewrite(mender, plan);
   if (!plan.knowsProducers && options.isMargin !== true)
     await log.damage.forgetProducersBelow(lost.at(-1)?.fromOffset ?? 0);
-  if (log.damage.ranges.length > 0) throw mender.interrupted("further records were lost meanwhile");
+  if (log.damage.holes.length > 0) throw mender.interrupted("further records were lost meanwhile");
+  if (log.damage.filled.length > 0) log.damage.setFilled([]);
   return { lost, abortedTransactions };
+}
+
+/**
+ * Rebuilds the damaged segments so that they can be uploaded, but accepts no loss: the offsets stay damaged,
+ * and the files are kept. Does nothing if sound records would be aborted, which only an operator may decide.
+ */
+export async function fillHoles(mender: LogMender, environment: Environment): Promise<void> {
+  const { damage, name } = mender.log;
+  if (damage.isEndLost || damage.hidesTransactions) return;
+  const plan = await checkAndPlan(mender);
+  const isUnsafe = plan.abortedTransactions > 0 || plan.unplaced.length > 0;
+  if (isUnsafe || damage.isEndLost || damage.hidesTransactions) return;
+  const added = plan.gaps
+    .filter((gap) => !isCoveredBy(damage.filled, gap))
+    .flatMap(({ fromOffset, toOffset }) => {
+      const range = damage.rangeFrom(fromOffset);
+      return range === undefined ? [] : { ...range, fromOffset, toOffset };
+    });
+  if (added.length > 0) {
+    const folder = await keepFiles(mender, environment);
+    environment.logger.warn(
+      `${name} stays damaged at the offsets ${formatSpans(added)}, but its other records are uploaded again`,
+      folder === undefined ? {} : { keptIn: folder },
+    );
+  }
+  // The marker comes first, because afterwards no file shows the loss.
+  const earlier = damage.filled.filter((range) => !isCoveredBy(added, range));
+  if (!damage.setFilled([...earlier, ...added]))
+    throw mender.interrupted("its damage cannot be recorded");
+  await rewrite(mender, plan);
+  if (!plan.knowsProducers) await damage.forgetProducersBelow(plan.gaps.at(-1)?.fromOffset ?? 0);
+}
+
+/** The operator may have put a file back, or the damage may have grown. */
+async function checkAndPlan(mender: LogMender): Promise<LossPlan> {
+  for (const segment of mender.damagedSegments) await mender.log.checks.scrub(segment);
+  await mender.finish();
+  return planLoss(mender);
 }
 
 /** If a gap has no room for an abort marker, the producer's next marker must abort instead. It is changed first. */
@@ -113,7 +153,7 @@ function asAbort(commit: Buffer): Buffer {
 /** Copies the damaged files into a folder that no broker serves or deletes. `undefined` if nothing is left of them. */
 async function keepFiles(
   mender: LogMender,
-  { disk, random }: LossOptions,
+  { disk, random }: Environment,
 ): Promise<string | undefined> {
   const { topic, partition, directory, config } = mender.log;
   const segments = mender.damagedSegments.filter(

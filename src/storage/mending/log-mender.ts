@@ -43,7 +43,7 @@ export class LogMender {
   }
 
   get damagedSegments(): LogSegment[] {
-    const bases = new Set(this.log.damage.ranges.map(({ baseOffset }) => baseOffset));
+    const bases = new Set(this.log.damage.holes.map(({ baseOffset }) => baseOffset));
     return this.log.segments.filter((one) => one.loss !== undefined && bases.has(one.baseOffset));
   }
 
@@ -199,7 +199,7 @@ export class LogMender {
   }
 
   #rangesOf(segment: LogSegment): DamagedRange[] {
-    const ranges = segment.loss === undefined ? [] : this.log.damage.ranges;
+    const ranges = segment.loss === undefined ? [] : this.log.damage.holes;
     return ranges.filter(({ baseOffset }) => baseOffset === segment.baseOffset);
   }
 

@@ -13,3 +13,10 @@ export function addSpan(spans: OffsetSpan[], { fromOffset, toOffset }: OffsetSpa
 export function formatSpans(spans: readonly OffsetSpan[]): string {
   return spans.map(({ fromOffset, toOffset }) => `${fromOffset} to ${toOffset - 1}`).join(", ");
 }
+
+export function isCoveredBy(
+  spans: readonly OffsetSpan[],
+  { fromOffset, toOffset }: OffsetSpan,
+): boolean {
+  return spans.some((span) => span.fromOffset <= fromOffset && toOffset <= span.toOffset);
+}

@@ -219,7 +219,7 @@ export class PinnedSegment {
   #throwIfUnusable(): void {
     if (!this.isValid) throw this.#revoked();
     const { folder, damage } = this.#log;
-    const [range] = damage.ranges;
+    const [range] = damage.holes;
     if (damage.refetchTo !== undefined)
       throw new DamagedFileError(folder, "it is being fetched again");
     // The aborts and producers of later segments may be wrong too.

@@ -188,9 +188,17 @@ export class TieredReader {
     const { log } = partition;
     let offset = fromOffset;
     while (isOnlyInBucket(log, offset) && !log.isOffline) {
+      // The bucket has empty batches in place of lost records, and a consumer would skip them unawares.
+      const lostFrom = log.damage.rangeFrom(offset)?.fromOffset ?? Infinity;
+      if (lostFrom <= offset) return emptyRead(ErrorCode.CORRUPT_MESSAGE, fromOffset);
       const range = this.#rangeAt(partition, offset);
       if (range instanceof PendingRead) return range;
-      const read = this.#readRange(partition, range, options);
+      const upToOffset = Math.min(options.upToOffset, lostFrom);
+      const read = this.#readRange(partition, range, { ...options, upToOffset });
+      const isEmpty = !(read instanceof PendingRead) && read?.sizeBytes === 0;
+      // Only a gap of compaction lies before the lost records.
+      if (isEmpty && options.minOneBatch && lostFrom < options.upToOffset)
+        return emptyRead(ErrorCode.CORRUPT_MESSAGE, fromOffset);
       if (read !== undefined) return read;
       offset = range.endOffset + 1;
     }

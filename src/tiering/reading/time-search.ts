@@ -47,6 +47,15 @@ export class TimeSearch {
 
   /** The first record with this timestamp or a later one. */
   async offsetForTimestamp(timestamp: number): Promise<TimeSearchResult> {
+    const result = await this.#firstSince(timestamp);
+    // The lost records just before the result may have been of that time too.
+    const followsLoss = this.#partition.log.damage.filled.some(
+      ({ toOffset }) => toOffset === result.found?.offset,
+    );
+    return followsLoss ? { errorCode: ErrorCode.CORRUPT_MESSAGE, found: undefined } : result;
+  }
+
+  async #firstSince(timestamp: number): Promise<TimeSearchResult> {
     const local = await this.#partition.log.offsetForTimestamp(timestamp);
     for await (const range of this.#rangesSince(timestamp)) {
       const found = await this.#firstIn(range, timestamp);

@@ -78,7 +78,7 @@ export class SegmentCopier {
     const next = this.#nextSegment();
     if (this.#attempt?.source !== next) this.#attempt = undefined;
     if (this.#damage?.source !== next) this.#damage = undefined;
-    if (this.#damage !== undefined && this.#replica.log.damage.isDamaged) {
+    if (this.#damage !== undefined && this.#hasDamagedFiles) {
       if (clock.monotonicMs() < this.#damage.retryAtMs) throw this.#damage.error;
       await this.#replica.log.checks.scrub(this.#damage.source);
     }
@@ -92,7 +92,7 @@ export class SegmentCopier {
       if (this.#nextSegment() !== next) return;
       const { log } = this.#replica;
       // DeleteRecords has ended the damage, but the file still has the damaged bytes.
-      if (next.loss !== undefined && !log.damage.isDamaged)
+      if (next.loss !== undefined && !this.#hasDamagedFiles)
         return new LogMender(log, { clock, signal, supply: (range) => [range] }).rebuild(next);
       const pin = log.pins.pin(firstUntieredOffset(log));
       if (pin === undefined) return;
@@ -100,13 +100,18 @@ export class SegmentCopier {
         await this.#copy(pin, catalogue, signal);
       } catch (error) {
         if (error instanceof DamagedFileError)
-          throw this.#noteDamage(pin, log.damage.isDamaged ? error : await pin.report(error));
+          throw this.#noteDamage(pin, this.#hasDamagedFiles ? error : await pin.report(error));
         if (!(error instanceof PinRevokedError)) throw error;
       } finally {
         pin.release();
       }
     });
     return true;
+  }
+
+  get #hasDamagedFiles(): boolean {
+    const { holes, refetchTo } = this.#replica.log.damage;
+    return holes.length > 0 || refetchTo !== undefined;
   }
 
   #nextSegment(): LogSegment | undefined {
