@@ -17,7 +17,11 @@ export interface Platform {
   /** For tiered storage and backups. Without them a node cannot have a bucket. */
   readonly objectStores?: ObjectStores;
   /** Tells a file from its copies. It returns `undefined` if the file cannot be reached. */
-  readonly locateFile?: (path: string) => Record<"host" | "path" | "file", string> | undefined;
+  readonly locateFile?: (
+    path: string,
+  ) =>
+    | (Record<"host" | "path" | "file", string> & { readonly isInContainer?: boolean })
+    | undefined;
   /** Without them the event loop does their work. */
   readonly computeThreads?: ComputeThreads;
 }

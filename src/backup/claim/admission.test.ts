@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { decideAdmission, type Admission, type AdmissionFacts } from "./admission.ts";
 import { formatBinding, parseBinding } from "./binding.ts";
 import type { WatchedHeartbeat } from "./heartbeat-watch.ts";
+import { signsOfOtherPlace } from "./place.ts";
 
 const BINDING = { generation: 12, ownerId: "owner", firstUse: { brokerId: 20, url: "/my bucket" } };
 const NOTE = { state: "owner", sequence: 5, binding: BINDING, url: "/my bucket" } as const;
@@ -157,4 +158,34 @@ test("a binding is read as it was written, and other values are ignored", () => 
     assert.deepEqual(parseBinding(formatBinding(binding)), binding);
   for (const text of [undefined, "1", "x1 owner", "1 owner x"])
     assert.equal(parseBinding(text), undefined);
+});
+
+test("a container with a new host name, IP address and inode numbers is a clone only under other lasting names", () => {
+  const hosts = [(n: number) => `3f4e8a1b9c0${n}`, (n: number) => `job-${n}`, () => "kafka-0"];
+  for (const hostOf of hosts) {
+    const names = (n: number): string[] => [
+      "kafka-0.nodes.shop.svc,localhost",
+      hostOf(n),
+      `${hostOf(n)}.internal`,
+      `10.0.0.${n},localhost`,
+      `fd00::${n}`,
+      `10-0-0-${n}.shop.pod.cluster.local`,
+    ];
+    for (const at of names(0).keys()) {
+      const place = (n: number): string[] => [
+        hostOf(n),
+        "/data",
+        `inode-${n}`,
+        names(n)[at]!,
+        names(n)[at]!,
+        "container",
+      ];
+      assert.deepEqual(signsOfOtherPlace(place(1), place(2)), []);
+      for (const clone of [
+        place(2).with(1, "/copy"),
+        place(1).fill("kafka-0.nodes.test.svc", 3, 5),
+      ])
+        assert.equal(signsOfOtherPlace(place(1), clone).length, 2);
+    }
+  }
 });

@@ -9,13 +9,16 @@ import type { Platform } from "../../platform/platform.ts";
 import { META_PROPERTIES_FILE } from "../../storage/directories/meta-properties.ts";
 
 const SIGNS = ["host name", "data path", "copy of the files", "advertised host", "controller host"];
-/** One sign also changes in normal operation, as the host name does with each new container. */
+/** One sign also changes in normal operation, as inode numbers do when some network volumes are mounted again. */
 const CHANGED_SIGNS_MIN = 2;
 
 /** The host names that Docker and a Deployment of Kubernetes make up for each new container. */
 const GENERATED_HOST = /^(?:[\da-f]{12}|.+-[4-9bcdf]{6,10}-[a-z\d]{5})$/;
+/** Also matches the names that contain an address, such as 10-1-2-3.shop.pod.cluster.local. */
+const IP_ADDRESS = /\b\d{1,3}(?:[.-]\d{1,3}){3}\b|:/;
+const CONTAINER = "container";
 
-/** One value for each sign, in their order. An unknown value is empty. */
+/** One value for each sign, in their order, and then {@link CONTAINER} in a container. An unknown value is empty. */
 export type Place = readonly string[];
 
 export function placeOf({ locateFile }: Pick<Platform, "locateFile">, config: BrokerConfig): Place {
@@ -23,6 +26,7 @@ export function placeOf({ locateFile }: Pick<Platform, "locateFile">, config: Br
     host = "",
     path = "",
     file = "",
+    isInContainer = false,
   } = locateFile?.(`${metadataLogDirOf(config)}/${META_PROPERTIES_FILE}`) ?? {};
   return [
     host,
@@ -30,6 +34,7 @@ export function placeOf({ locateFile }: Pick<Platform, "locateFile">, config: Br
     file,
     hostsOf(nodeListeners(config).advertised),
     hostsOf(controllerAddresses(config)),
+    ...(isInContainer ? [CONTAINER] : []),
   ];
 }
 
@@ -39,15 +44,17 @@ function hostsOf(addresses: readonly { readonly host: string }[]): string {
 
 /** The signs that show another place. The list is empty if too few have changed. */
 export function signsOfOtherPlace(before: Place, now: Place): string[] {
-  const [from, to] = [withoutGeneratedHost(before), withoutGeneratedHost(now)];
+  const isContainer = now[SIGNS.length] === CONTAINER || GENERATED_HOST.test(now[0] ?? "");
+  const [from, to] = isContainer
+    ? [withoutContainerNames(before), withoutContainerNames(now)]
+    : [before, now];
   const changed = SIGNS.filter((_, at) => Boolean(from[at] && to[at]) && from[at] !== to[at]);
   return changed.length >= CHANGED_SIGNS_MIN ? changed : [];
 }
 
-/** A container that advertises its generated name would otherwise look like a clone whenever it is re-created. */
-function withoutGeneratedHost([host = "", ...others]: Place): Place {
-  return [
-    host,
-    ...others.map((sign) => (GENERATED_HOST.test(host) ? sign.replaceAll(host, "*") : sign)),
-  ];
+/** Each new container may get another host name and IP address, and may advertise both. */
+function withoutContainerNames([host = "", path = "", file = "", ...lists]: Place): Place {
+  const mask = (name: string): string =>
+    name === host || IP_ADDRESS.test(name) ? "*" : name.replace(`${host}.`, "*.");
+  return ["", path, file, ...lists.map((list) => list.split(",").map(mask).sort().join())];
 }

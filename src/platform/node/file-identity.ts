@@ -1,4 +1,4 @@
-import { realpathSync, statSync } from "node:fs";
+import { existsSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 
 export interface FileIdentity {
@@ -12,11 +12,22 @@ export function identityOfFile(path: string): FileIdentity {
   return { host: hostname(), file: `${ino}-${birthtimeNs}` };
 }
 
-export function locateFile(path: string): (FileIdentity & { readonly path: string }) | undefined {
+export function locateFile(
+  path: string,
+): (FileIdentity & { readonly path: string; readonly isInContainer: boolean }) | undefined {
   try {
-    return { ...identityOfFile(path), path: realpathSync(path) };
+    return { ...identityOfFile(path), path: realpathSync(path), isInContainer: isInContainer() };
   } catch {
     // The users of the file report its failure.
     return undefined;
   }
+}
+
+/** Looks for the marks of Kubernetes, ECS, Docker and Podman. */
+function isInContainer(): boolean {
+  return (
+    ["KUBERNETES_SERVICE_HOST", "ECS_CONTAINER_METADATA_URI_V4"].some(
+      (name) => name in process.env,
+    ) || ["/.dockerenv", "/run/.containerenv"].some((path) => existsSync(path))
+  );
 }
