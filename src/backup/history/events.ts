@@ -1,4 +1,5 @@
 /** Decides which events a recovery point is kept for. */
+import type { MetadataImage } from "../../metadata/image.ts";
 import type { HistoryEvent } from "../../protocol/backup-request.ts";
 import type { RecoveryPoint } from "../format/schemas.ts";
 
@@ -15,6 +16,8 @@ export const Reason = {
   BACKUP_DAMAGED: "backup-damaged",
   /** A clock jumped, or no point was made for a long time. */
   TIME_GAP: "time-gap",
+  /** All brokers have started again. They may be a clone, whose stopped original needs the point's segments. */
+  RESTART: "restart",
   RESTORE: "restore",
 } as const;
 
@@ -28,6 +31,17 @@ export interface TopicChange {
 }
 
 type Compared = Pick<RecoveryPoint, "generation" | "timeMs" | "retentionMs">;
+
+/** The epoch of a broker is the offset of its registration in the metadata log. */
+export function haveAllRestarted(
+  { metadataOffset }: Pick<RecoveryPoint, "metadataOffset">,
+  { brokers }: MetadataImage,
+): boolean {
+  const running = [...brokers.values()].filter(({ fenced }) => !fenced);
+  return (
+    metadataOffset > 0 && running.length > 0 && running.every(({ epoch }) => epoch > metadataOffset)
+  );
+}
 
 /** The events between two consecutive points. */
 export function eventsBetween(

@@ -29,6 +29,7 @@ const NEVER_ROUTINE: ReadonlySet<string> = new Set([Reason.TOPIC_DELETED, Reason
 const DELAYED: ReadonlySet<string> = new Set([
   Reason.RETENTION_LOWERED,
   Reason.TIME_GAP,
+  Reason.RESTART,
   Reason.BACKUP_DAMAGED,
 ]);
 

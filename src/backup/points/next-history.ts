@@ -7,6 +7,7 @@ import { listPointKeys, readMetadata, readPoint, topicNames } from "../format/po
 import type { RecoveryPoint } from "../format/schemas.ts";
 import {
   eventsBetween,
+  haveAllRestarted,
   mergeEvents,
   newEvent,
   Reason,
@@ -69,13 +70,16 @@ export async function nextHistory(
   const historyMs = nextHistoryMs(point, next);
   const deleted = newest === undefined ? [] : await deletedTopics(store, newest, next.image, call);
   const changes = [...deleted, ...next.changes];
-  const damage = joined === undefined ? [] : [newEvent(Reason.BACKUP_DAMAGED)];
+  const events = eventsBetween(point, { ...next, generation, changes });
+  if (joined !== undefined) events.push(newEvent(Reason.BACKUP_DAMAGED));
+  if (point.generation === generation && haveAllRestarted(point, next.image))
+    events.push(newEvent(Reason.RESTART));
   const earlier = earlierPoints(
     { ...point, key },
     {
       ...next,
       historyMs,
-      events: mergeEvents([...eventsBetween(point, { ...next, generation, changes }), ...damage]),
+      events: mergeEvents(events),
       origin: point.generation === generation ? undefined : await readOrigin(store, claim, call),
       heldKeys: new Set(
         holds.filter((hold) => isInForce(hold, point.historyMs)).map((hold) => hold.pointKey),

@@ -6,8 +6,15 @@ import { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
 import { decodeSegmentOfManifest } from "../../tiering/objects/manifest.ts";
 import { objectKey, parseObjectKey, partitionPrefix } from "../../tiering/objects/object-keys.ts";
 import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
+import { findForeignSegments } from "../claim/foreign-segments.ts";
+import { FIRST_GENERATION } from "../format/keys.ts";
 import { epochAt } from "../copying/log-cut.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
+
+export interface SavedPartition extends PartitionBackup {
+  /** The generation of the point that has this state. */
+  readonly generation?: number;
+}
 
 /**
  * Extends the saved log to the end of the newest tiered segment, if segments continue it without a
@@ -15,7 +22,7 @@ import type { PartitionBackup } from "../format/schemas.ts";
  */
 export async function withLaterSegments(
   store: ObjectStore,
-  saved: PartitionBackup,
+  saved: SavedPartition,
   catalogue: SegmentCatalogue,
   signal: AbortSignal,
 ): Promise<PartitionBackup> {
@@ -74,11 +81,16 @@ export function withoutExpired(
 
 async function listLater(
   store: ObjectStore,
-  saved: PartitionBackup,
+  saved: SavedPartition,
   catalogue: SegmentCatalogue,
   signal: AbortSignal,
 ): Promise<SegmentCatalogue> {
   const fromOffset = saved.tiered.at(-1)?.startOffset ?? 0;
+  const isForeign = await findForeignSegments(
+    store,
+    { generation: FIRST_GENERATION, ...saved },
+    { signal },
+  );
   const later = new SegmentCatalogue(catalogue);
   for await (const key of listKeys(store, partitionPrefix(catalogue), { signal })) {
     const object = parseObjectKey(key);
@@ -90,6 +102,7 @@ async function listLater(
     )
       continue;
     const segment = decodeSegmentOfManifest(await store.get(key, { signal }), object.segment);
+    if (isForeign?.(segment) === true && catalogue.stateOf(segment.id) === undefined) continue;
     later.apply({ kind: "add", segment });
     later.apply({ ...segment, kind: "update", segment, state: SegmentState.COPY_FINISHED });
   }

@@ -1,3 +1,4 @@
+import { findForeignSegments } from "../../backup/claim/foreign-segments.ts";
 import { unlessLost, readObject } from "../../backup/format/framing.ts";
 import { listPointKeys, readParts } from "../../backup/format/points.ts";
 import { partSchema, type PartitionBackup } from "../../backup/format/schemas.ts";
@@ -70,7 +71,10 @@ export class SavedLog {
       partitionIdKey(other) === partitionIdKey(this.#partition);
     const seen = new Set<string>();
     let first: HistoryPoint | undefined;
+    let last: SavedState | undefined;
     for await (const point of readHistory(store, call)) {
+      const isEarlierClaim = last !== undefined && point.generation < last.generation;
+      if (isEarlierClaim && (await findForeignSegments(store, last!, call)) !== undefined) return;
       first ??= point;
       const parts = await this.#unlessLost(point, readParts(store, point, call));
       const key = parts?.find(({ partitions }) => partitions.some(isOwn))?.key;
@@ -79,14 +83,15 @@ export class SavedLog {
       const part = await this.#unlessLost(point, readObject(store, partSchema, key, call));
       const saved = part?.partitions.find(isOwn);
       const { timeMs } = point.stale.find(isOwn) ?? point;
-      if (saved !== undefined)
-        yield {
-          ...saved,
-          pointKey: point.key,
-          generation: point.generation,
-          timeMs,
-          isNewest: point === first,
-        };
+      if (saved === undefined) continue;
+      last = {
+        ...saved,
+        pointKey: point.key,
+        generation: point.generation,
+        timeMs,
+        isNewest: point === first,
+      };
+      yield last;
     }
   }
 
@@ -95,9 +100,12 @@ export class SavedLog {
     const found: RemoteSegment[] = [];
     let misses = 0;
     this.#names ??= await this.#listSegments();
+    const { store, signal } = this.#download;
+    const newest = await this.newest();
+    const isForeign = newest && (await findForeignSegments(store, newest, { signal }));
     for (const name of this.#names) {
       const segment = name.startOffset < toOffset ? await this.#describe(name) : undefined;
-      if (segment === undefined) continue;
+      if (segment === undefined || isForeign?.(segment) === true) continue;
       if (segment.endOffset >= fromOffset) found.push(segment);
       else if (++misses === MISSES_MAX) break;
     }

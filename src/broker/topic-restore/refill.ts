@@ -1,7 +1,11 @@
 /** A leader that was elected with an empty disk continues behind the records in the bucket. */
 import { unlessLost } from "../../backup/format/framing.ts";
 import type { PartitionBackup } from "../../backup/format/schemas.ts";
-import { withLaterSegments, withoutExpired } from "../../backup/topic-restore/later-segments.ts";
+import {
+  withLaterSegments,
+  withoutExpired,
+  type SavedPartition,
+} from "../../backup/topic-restore/later-segments.ts";
 import { emptyPartition } from "../../backup/topic-restore/saved-point.ts";
 import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
 import { withTieredProducers } from "../../backup/topic-restore/tiered-producers.ts";
@@ -23,7 +27,7 @@ const DAMAGE_CODES: ReadonlySet<string> = new Set([
   "STORAGE_FILE_DAMAGED",
 ]);
 
-interface SavedState extends PartitionBackup {
+interface SavedState extends SavedPartition {
   /** The cluster was restored from this state, and that restore has discarded all later segments. */
   readonly isOrigin?: true;
 }
@@ -67,7 +71,8 @@ async function readNewestState(
     await policy.checkWritable();
     if (usesOnlySegments) return emptyPartition(partition.topicId, partition.partition);
     const { newest, originKey } = await points.latest(clusterId);
-    if (newest?.has(partition) === true) return newest.partition(partition);
+    if (newest?.has(partition) === true)
+      return { ...newest.partition(partition), generation: newest.point.generation };
     const origin = originKey === undefined ? undefined : await unlessLost(points.read(originKey));
     if (origin?.has(partition) === true) return { ...origin.partition(partition), isOrigin: true };
     return emptyPartition(partition.topicId, partition.partition);
