@@ -11,6 +11,11 @@ import { throwOnError } from "../errors.ts";
 import { describeLogDirsCall } from "./log-dirs.ts";
 import { brokerIds } from "./requests/routes.ts";
 
+interface BackupCallOptions extends CallOptions {
+  /** The broker to ask, if it is running. */
+  readonly brokerId?: number | undefined;
+}
+
 /** The settings and recovery points of the backup; `undefined` if no broker makes backups. */
 export function describeBackup(
   cluster: Cluster,
@@ -27,7 +32,7 @@ export function describeBackup(
 export async function requestBackup(
   cluster: Cluster,
   request: Partial<BackupRequest>,
-  options: CallOptions = {},
+  options: BackupCallOptions = {},
 ): Promise<BackupResponse> {
   const response = await askBrokers(cluster, request, options);
   if (response !== undefined) return response;
@@ -42,14 +47,14 @@ export async function requestBackup(
 async function askBrokers(
   cluster: Cluster,
   request: Partial<BackupRequest>,
-  options: CallOptions,
+  options: BackupCallOptions,
 ): Promise<BackupResponse | undefined> {
   const body = {
     topics: [],
     backup: { ...request, operationId: randomUuid(cluster.platform.random) },
   };
   const unsupported = new Set<number>();
-  let chosen: number | undefined;
+  let chosen = options.brokerId;
   for (;;) {
     const deadline = cluster.deadline(options);
     const response = await deadline.retry(async () => {

@@ -175,7 +175,9 @@ export function runningRestores(reports: readonly (BucketReport | undefined)[]):
 /** Asks all running brokers. A broker without a bucket has no report. */
 export async function bucketReports(
   cluster: Cluster,
-): Promise<{ readonly broker: string; readonly bucket: BucketReport | undefined }[]> {
+): Promise<
+  { readonly id: number; readonly broker: string; readonly bucket: BucketReport | undefined }[]
+> {
   const deadline = cluster.deadline();
   const answers = await everyBroker(cluster, deadline, async (connection) => {
     const { bucket } = await describeLogDirsAt(
@@ -185,17 +187,35 @@ export async function bucketReports(
     );
     return { broker: connection.where, bucket };
   });
-  return answers.map(([, answer]) => answer);
+  return answers.map(([id, answer]) => ({ ...answer, id }));
 }
 
+/** During an upgrade a broker of the earlier version makes the plan, because all brokers can carry out its plans. */
 async function prepare(
   cluster: Cluster,
   choice: RestoreChoice,
   { isDryRun }: { readonly isDryRun: boolean },
 ): Promise<TopicRestorePlan> {
   const restore = { replace: false, skipDamaged: false, ...choice };
-  return (await requestBackup(cluster, { action: BackupAction.PREPARE_RESTORE, restore, isDryRun }))
-    .plan;
+  const request = { action: BackupAction.PREPARE_RESTORE, restore, isDryRun };
+  const earlier = (await bucketReports(cluster)).find(
+    ({ bucket }) => bucket?.restore.isSupported === true && !bucket.restore.supportsGaps,
+  );
+  if (earlier === undefined) return (await requestBackup(cluster, request)).plan;
+  const cause = `${earlier.broker} runs an earlier version of Moldau`;
+  try {
+    const { plan } = await requestBackup(cluster, request, { brokerId: earlier.id });
+    const warning = `Because ${cause}, the topic gets the state of recovery point ${plan.point}, even if you have asked for a later time. The plan may not name all differences, and deny rules, share groups and stream programs do not follow the topic. To avoid that, upgrade all nodes first.`;
+    return { ...plan, warnings: [...plan.warnings, warning] };
+  } catch (error) {
+    if (!(error instanceof MoldauError) || !(restore.replace || restore.skipDamaged)) throw error;
+    throw new MoldauError(error.message, {
+      code: error.code,
+      cause: error,
+      remedy:
+        `For --replace and --skip-damaged, upgrade all nodes: ${cause}. ${error.remedy ?? ""}`.trim(),
+    });
+  }
 }
 
 /** Apache Kafka or an older version would serve its partitions of the topic empty. */
