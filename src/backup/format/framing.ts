@@ -25,10 +25,14 @@ export function encodeObject<M extends AnyMessage>(schema: M, value: InputOf<M>)
   return frameObject(schema, [encodeMessage(schema, FORMAT_VERSION, value)]);
 }
 
-export function frameObject(schema: AnyMessage, body: readonly Buffer[]): Buffer {
+export function frameObject(
+  schema: AnyMessage,
+  body: readonly Buffer[],
+  version = FORMAT_VERSION,
+): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(HEAD_BYTES), ...body]);
   bytes.writeInt16BE(schema.traits.apiKey ?? -1, TYPE_AT);
-  bytes.writeInt16BE(FORMAT_VERSION, VERSION_AT);
+  bytes.writeInt16BE(version, VERSION_AT);
   bytes.writeUInt32BE(crc32c(bytes.subarray(TYPE_AT)));
   return bytes;
 }

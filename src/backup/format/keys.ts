@@ -16,6 +16,9 @@ export const DAMAGED_PREFIX = "moldau/damaged/";
 /** Marks a location that `backup copy` has written. */
 export const COPY_KEY = "moldau/copy";
 
+/** Earlier versions take this object for the newest point; see `broker/backup/rollback-guard.ts`. */
+export const ROLLBACK_GUARD_KEY = `${POINTS_PREFIX}999999-999999999999-stops-earlier-versions.metadata`;
+
 /** The generation of a cluster that was never restored. */
 export const FIRST_GENERATION = 1;
 
@@ -68,7 +71,7 @@ export function dataKey(number: PointNumber, id: string, kind: DataKind): string
 /** Parses the key of a point, a draft or a data object. Returns `undefined` for any other key. */
 export function parseNumberedKey(key: string): (PointNumber & { readonly id: string }) | undefined {
   const [, generation, sequence, id] = NUMBERED_KEY.exec(key) ?? [];
-  if (id === undefined) return undefined;
+  if (id === undefined || key === ROLLBACK_GUARD_KEY) return undefined;
   return { generation: Number(generation), sequence: Number(sequence), id };
 }
 

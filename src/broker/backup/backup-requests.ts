@@ -8,6 +8,7 @@ import { notInBackup } from "../../backup/history/history.ts";
 import { checkHoldName, holdPoint, releaseHold } from "../../backup/history/holds.ts";
 import { MANUAL_REQUEST, requestReason } from "../../backup/history/thinning.ts";
 import { MoldauError } from "../../core/errors.ts";
+import { isObjectMissing } from "../../platform/object-store.ts";
 import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { TopicRestores } from "../topic-restore/topic-restores.ts";
@@ -49,6 +50,8 @@ export class BackupRequests {
   /** A broker with a wrong bucket must not tell a user that the backup lacks a topic or a point. */
   async #explain(error: unknown): Promise<never> {
     const { metadata, policy } = this.#context;
+    const isDamaged = error instanceof MoldauError && error.code === "BACKUP_DAMAGED";
+    if (isDamaged || isObjectMissing(error)) this.#maker.suspectLoss();
     const isNotFound = error instanceof MoldauError && error.code === "BACKUP_NOT_FOUND";
     if (isNotFound && metadata.image.topic(REMOTE_LOG_METADATA_TOPIC) !== undefined)
       await policy.checkWritable();
@@ -106,6 +109,7 @@ export class BackupRequests {
       topics: requestedFor === MANUAL_REQUEST ? [...metadata.image.topicsByName.keys()] : topics,
       requestedFor,
     });
+    if (damagedTopics.length > 0) this.#maker.suspectLoss();
     const reasons = [requestReason(requestedFor), "newest"];
     const state = { isComplete: true, isExpiring: false, remainingMs, events: [], holds: [] };
     return {

@@ -121,6 +121,10 @@ export class BrokerBackup {
       onHistory: (state) => {
         if (this.#selfCheck.noteHistory(state)) this.#verification?.wake();
       },
+      onLoss: (key) => {
+        this.#selfCheck.noteLoss(key);
+        this.#verification?.wake();
+      },
       send: this.#send,
       isBusy: () => this.steps.isBusy,
       damagedKeys: () => this.#selfCheck.damagedKeys,

@@ -5,6 +5,7 @@ import { logDefaultsOf } from "../../backup/format/log-defaults.ts";
 import { readPoint } from "../../backup/format/points.ts";
 import { isComplete, type RecoveryPoint } from "../../backup/format/schemas.ts";
 import { logEvents } from "../../backup/history/event-log.ts";
+import { Reason } from "../../backup/history/events.ts";
 import { holdKey, type Hold } from "../../backup/history/holds.ts";
 import { LOSS_KEPT_DAYS } from "../../backup/history/retention.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
@@ -21,6 +22,7 @@ import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { CutCoordinator, type CutOptions, type SendStep } from "./cut-coordinator.ts";
 import type { CutVerdict } from "./cut-verdict.ts";
+import { RollbackGuard } from "./rollback-guard.ts";
 
 /** The backoff between attempts at a point that a client waits for. */
 const RETRY_PAUSES_MS = [100, 300, 1000, 2000, 4000, 8000];
@@ -42,6 +44,8 @@ export interface PointMakerOptions {
   readonly known: Pick<KnownPoint, "under" | "advance">;
   /** Called after each listing of the points. */
   readonly onHistory?: (state: HistoryState) => void;
+  /** Called if an object may be lost that the verification does not know of. A key is given if the loss is certain. */
+  readonly onLoss?: (key?: string) => void;
   readonly send: SendStep;
   /** Whether this broker takes part in an attempt. */
   readonly isBusy: () => boolean;
@@ -65,6 +69,7 @@ export class PointMaker {
   readonly timeline: TimelineWriter;
   readonly #context: BackupContext;
   readonly #options: PointMakerOptions;
+  readonly #guard: RollbackGuard;
   #newest: StoredPoint | undefined;
   #complete: { readonly key: string; readonly timeMs: number | undefined } | undefined;
   #known: PointNumber | undefined;
@@ -78,6 +83,7 @@ export class PointMaker {
     this.#context = context;
     this.#options = options;
     this.neededSegments = new NeededSegments(context);
+    this.#guard = new RollbackGuard(context, options.send);
     this.removal = new PointRemoval(context);
     this.timeline = new TimelineWriter(context);
   }
@@ -180,11 +186,17 @@ export class PointMaker {
     }
   }
 
+  /** Has all points verified, because a request has missed an object. */
+  suspectLoss(): void {
+    this.#options.onLoss?.();
+  }
+
   async removeOld(signal: AbortSignal): Promise<void> {
     const { logger, store, policy } = this.#context;
     const newest = this.#newest;
     if (newest === undefined || this.#isBroken) return;
     this.#missingKeys = await this.removal.runIfDue(newest, signal);
+    await this.#guard.writeIfDue(newest.point, signal);
     await this.timeline.removeIfDue(newest.point, signal);
     for (const hold of this.#obsoleteHolds.splice(0)) {
       await policy.checkWritable();
@@ -193,6 +205,9 @@ export class PointMaker {
     if (newest.point.sequence % POINTS_PER_MARK_REMOVAL === 0)
       await removeReleaseMarks(this.#context, newest, { signal });
     if (this.#missingKeys.length === 0 || newest.key !== this.#newest?.key) return;
+    const known = new Set(this.#options.damagedKeys());
+    const unknown = this.#missingKeys.find((key) => !known.has(key));
+    if (unknown !== undefined) this.#options.onLoss?.(unknown);
     logger.warn(
       `${store.url} has lost ${summarizeList(this.#missingKeys)}, so the next recovery point copies their content again`,
       {
@@ -211,6 +226,7 @@ export class PointMaker {
   }: PointOptions): Promise<StoredPoint> {
     const { periodMs, retentionMs } = this.#context;
     const { send, onPoint } = this.#options;
+    if (avoidedPacks.length > 0 && requestedFor !== undefined) this.suspectLoss();
     const fresh = await this.plan("fresh", signal);
     const plan = { ...fresh, missingKeys: [...fresh.missingKeys, ...avoidedPacks] };
     return new CutCoordinator(this.#context, { plan, allowsStale, send, signal }).run(
@@ -245,6 +261,7 @@ export class PointMaker {
               `the timeline lacks recovery point ${plan.sequence}: ${error.message}`,
             );
           });
+        if (cut.changes.some(({ reason }) => reason === Reason.BACKUP_DAMAGED)) this.suspectLoss();
         onPoint();
         return stored;
       },

@@ -88,11 +88,22 @@ const stepResult = struct("BackupStepResult", {
   hasCompacted: bool("0+", { tag: 21, taggedVersions: "0+" }),
   /** The time on the broker's clock at the end of the step, or 0. */
   clockMs: int64("0+", { tag: 22, taggedVersions: "0+" }),
+  /** False in the answers of the versions that the rollback guard stops. */
+  knowsGuard: bool("0+", { tag: 23, taggedVersions: "0+" }),
 });
 export type StepResult = ValueOf<typeof stepResult>;
 
 export function emptyStepResult(status: number, failure = ""): StepResult {
-  return { status, failure, reports: [], parts: [], times: [], hasCompacted: false, clockMs: 0 };
+  return {
+    status,
+    failure,
+    reports: [],
+    parts: [],
+    times: [],
+    hasCompacted: false,
+    clockMs: 0,
+    knowsGuard: true,
+  };
 }
 
 /** The tag is far above Kafka's own tags, which count up from 0. */

@@ -3,6 +3,7 @@ import {
   HEARTBEATS_PREFIX,
   POINTS_PREFIX,
   RELEASES_PREFIX,
+  ROLLBACK_GUARD_KEY,
   TIMES_PREFIX,
 } from "../../backup/format/keys.ts";
 import { SegmentState, type TopicIdPartition } from "../../tiering/catalogue/remote-segment.ts";
@@ -44,7 +45,9 @@ export function findOrphan({
     if ((sequenceOf(url, TIMES_PREFIX) ?? -Infinity) >= firstTimes) needed.add(url);
     if (kept.includes(sequenceOf(url, RELEASES_PREFIX) ?? -1)) needed.add(url);
   }
-  const lasting = [CLAIMS_PREFIX, HEARTBEATS_PREFIX].map((prefix) => `${BUCKET}/${prefix}`);
+  const lasting = [CLAIMS_PREFIX, HEARTBEATS_PREFIX, ROLLBACK_GUARD_KEY].map(
+    (prefix) => `${BUCKET}/${prefix}`,
+  );
   const orphan = urls.find(
     (url) => !needed.has(url) && !lasting.some((one) => url.startsWith(one)),
   );

@@ -98,3 +98,19 @@ test("after a repair from a copy that is older than an erasure, the broker asks 
     await operator.ok(forget);
     assert.ok(!hasRecord());
   }));
+
+for (const kind of ["metadata", "contents", "part", "pack"]) {
+  test(`health does not wait for the next verification once a broker has missed a ${kind} object`, () =>
+    withOperator({}, async (operator, tiered, backup) => {
+      await backup.write("first");
+      await backup.next(3);
+      const keys = backup.keys("moldau/data/").filter((key) => key.endsWith(kind));
+      for (const key of keys) {
+        await backup.store.delete(key);
+        tiered.bucket.plan({ operation: "put", key, times: Infinity });
+      }
+      await operator.run("backup now");
+      await tiered.cluster.pause(1000);
+      assert.match((await operator.run("cluster health")).stdout, /backup is damaged/);
+    }));
+}

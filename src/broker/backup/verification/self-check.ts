@@ -104,6 +104,12 @@ export class SelfCheck {
     return isDue;
   }
 
+  /** Another task has missed an object, so the next round verifies all points. With its key, health fails at once. */
+  noteLoss(key?: string): void {
+    this.#isFullRoundDue = true;
+    if (key !== undefined) void this.#known?.noteDamage(`${key} is missing`);
+  }
+
   /** The objects on which the next recovery point must not be built. */
   get damagedKeys(): string[] {
     return this.#damaged.filter(({ kind }) => kind !== "segment").map(({ id }) => id);

@@ -56,7 +56,7 @@ export class BackupWatch {
     if (operation !== "put" && operation !== "delete") return;
     if (host.startsWith(CLONE_PREFIX) || !url.startsWith(`${BUCKET}/`))
       history.violate("own-bucket", `${host} must not ${operation} ${url}`);
-    if (operation !== "put" || !url.startsWith(POINTS_URL)) return;
+    if (operation !== "put" || !url.startsWith(POINTS_URL) || !url.endsWith(".point")) return;
     this.#checkPoints().catch((thrown: unknown) =>
       history.violate("whole-points", messageOf(thrown)),
     );
