@@ -26,3 +26,11 @@ test("a stored point is known under its own claim, unless its file is damaged", 
   for (const length of [0, 5, sample.length - 1])
     assert.equal(open(sample.subarray(0, length)).under(CLAIM), undefined);
 });
+
+test("a stored note of damage is read with its point", () => {
+  const { disk } = new SimWorld({ seed: 1 }).host("node").start().platform;
+  const sample = readFileSync(new URL("backup-history-damage.txt", SAMPLE), "utf8");
+  writeFileAtomically(disk, "/backup-history", Buffer.from(sample, "base64"));
+  const known = new KnownPoint(disk, "");
+  assert.deepEqual([known.damage, known.under(CLAIM)?.point.sequence], ["a pack is missing", 7]);
+});

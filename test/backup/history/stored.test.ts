@@ -4,6 +4,7 @@ import { newestClaims, readClaim, readHeartbeats } from "../../../src/backup/for
 import { describePoints } from "../../../src/backup/history/described-points.ts";
 import { listHolds } from "../../../src/backup/history/holds.ts";
 import { currentClusterId } from "../../../src/backup/restore/successor.ts";
+import { listTimeline, readTimes } from "../../../src/backup/timeline/timeline-objects.ts";
 import { verifyBackup } from "../../../src/backup/verification/verify.ts";
 import { savedProtection } from "../../../src/controller/protection-file.ts";
 import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
@@ -114,3 +115,16 @@ test("a time between stored points without a timeline names the records that may
     const { plan } = await restoreNode(tiered, 1, { point: { atMs } });
     assert.partialDeepStrictEqual(plan.differences, [{ kind: "time-inexact", toMs: atMs }]);
   }));
+
+test("the stored bucket of a cluster that was restored to a time has its cut and the epochs of its timeline", () =>
+  withSample(async (tiered, { store }) => {
+    const { restoredCut } = await readClaim(store, (await newestClaims(store))[0]!);
+    assert.equal(restoredCut, "1.1-1.2@1700000001459");
+    const { key } = (await listTimeline(store)).findLast(({ generation }) => generation === 1)!;
+    assert.partialDeepStrictEqual((await readTimes(store, key))?.partitions, [
+      { endOffset: 3, lastEpoch: 0 },
+    ]);
+    await restoreNode(tiered);
+    await tiered.start();
+    await assertOffsets(tiered, 0, 2);
+  }, "format-0-cut"));
