@@ -46,9 +46,9 @@ for (let calls = 0; calls < 120; calls += 8) {
       };
       await crashed;
       tiered.cluster.kill(running);
-      // The interrupted process has reported its failed call.
-      tiered.cluster.errors.splice(0);
       await tiered.start();
+      for (const line of tiered.cluster.errors.splice(0))
+        assert.match(line, /damaged|interrupted$|has ended$/);
       await tiered.cluster.pause(10 * 60_000);
       await tiered.offloaded();
       const reader = await Reader.of(tiered);
