@@ -20,6 +20,15 @@ import { Receiver } from "./source.ts";
 
 /** Ends the source header of a record that the branches without state have not read directly. */
 const MARK = " all";
+/**
+ * Follows the timestamp of a record that is sent again for a rebuild. The program forgets the end of the rebuild
+ * once it has read its sources that far, although such records may still be in the repartition.
+ */
+const AGAIN = " again";
+
+export function isSentAgain({ headers }: Item): boolean {
+  return headers.text(SOURCE_HEADER)?.includes(AGAIN) === true;
+}
 
 /** Plain data is never empty, so no bytes stand for a value that has to be decoded again. */
 const plainOrEmpty: RowCodec = {
@@ -80,8 +89,9 @@ export class MovedSender extends Sender {
 
   protected override headersOf(item: Item): Output["headers"] {
     const origin = item.origin!;
+    const again = this.task.precedesReset(origin) ? AGAIN : "";
     const value = Buffer.from(
-      `${item.topic} ${item.partition} ${item.offset} ${origin.timestamp}${this.#mark}`,
+      `${item.topic} ${item.partition} ${item.offset} ${origin.timestamp}${again}${this.#mark}`,
     );
     const headers = [...super.headersOf(item), { key: SOURCE_HEADER, value }];
     for (const header of item.headers) if (SCHEMA_HEADERS.has(header.key)) headers.push(header);

@@ -12,7 +12,7 @@ import {
 } from "../task/contract.ts";
 import type { StepOrder } from "../topology/step-order.ts";
 import { copyValue, findSharedInstance } from "./copy-value.ts";
-import { isMissing, type Item, type KeyedItem } from "./item.ts";
+import { isMissing, type Item, type KeyedItem, type Origin } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import { isTriggered } from "./sort-time.ts";
 import { UNKNOWN_BOUNDS, type OutputBounds } from "./stream-time.ts";
@@ -42,6 +42,8 @@ export interface TaskContext {
   topicOf(planned: string): string;
   /** The part of a record's id that distinguishes a repartition topic from earlier topics with its name. */
   idSuffixOf(topic: string): string;
+  /** Whether the program had read this source record before a reset of single steps. */
+  precedesReset(record: Omit<Origin, "headers">): boolean;
   /** The codec as the program's client uses it. */
   codecAt(codec: AnyCodec): AnyCodec;
   /**

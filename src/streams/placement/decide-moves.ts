@@ -1,17 +1,17 @@
+import { moveName } from "../../client/admin/stream-programs/program-names.ts";
 import { largest } from "../../core/lists.ts";
 import { createKeyForm } from "../keys/key-form.ts";
 import { RegistryKeys } from "../keys/registry-keys.ts";
-import type { Manifest } from "../manifest/manifest.ts";
+import type { InternalTopic, Manifest } from "../manifest/manifest.ts";
 import { refusal, resetRemedy } from "../manifest/refusal.ts";
 import { needsAllBranches, needsGate } from "../topology/joint-effects.ts";
-import { moveName } from "../topology/moved-sources.ts";
 import type { KeyGroup, Plan, SourceMove, WatchedSource } from "../topology/plan.ts";
 import { deviates, type Partitioner } from "./partitioner-sample.ts";
 import type { KeyHash } from "./partitioners.ts";
 
 export interface SourceFacts {
   readonly partitionsOf: (source: string) => number;
-  readonly previous?: Pick<Manifest, "inputs" | "topics" | "rebuilds"> | undefined;
+  readonly previous?: Pick<Manifest, "inputs" | "topics" | "retired" | "rebuilds"> | undefined;
   readonly partitioners?: ReadonlyMap<string, Partitioner>;
   /** The sources of which the program has committed keys that murmur2 puts into other partitions. */
   readonly misplaced?: readonly string[];
@@ -47,7 +47,7 @@ export function storedMoves(plan: Plan, manifest: SourceFacts["previous"]): Sour
   return plan.keyGroups
     .flatMap(({ sources }) => sources)
     .flatMap(({ name: topic }): SourceMove | [] => {
-      const found = manifest?.topics.find(({ format }) => format["moves"] === topic);
+      const found = manifest && findMoveTopic(manifest, topic);
       if (found === undefined) return [];
       const isCanonical = found.name.startsWith(moveName({ topic, isCanonical: true }));
       const { allBranches, sourceKeys } = found.format;
@@ -60,6 +60,21 @@ export function storedMoves(plan: Plan, manifest: SourceFacts["previous"]): Sour
         hash: found.format["hash"] === "crc32" ? "crc32" : "murmur2",
       };
     });
+}
+
+/**
+ * A move also outlasts a reset that names it. Otherwise its branches without state would count as kept, and skip
+ * the records that were still in the deleted repartition.
+ */
+function findMoveTopic(
+  { topics, retired, rebuilds }: NonNullable<SourceFacts["previous"]>,
+  source: string,
+): InternalTopic | undefined {
+  const pending = rebuilds?.generations.flatMap(({ id, pending: sources }) => (sources ? id : []));
+  const named = retired.filter(({ step }) =>
+    rebuilds?.steps.some(({ name, reset }) => name === step && pending?.includes(reset)),
+  );
+  return [...topics, ...named.toReversed()].find(({ format }) => format["moves"] === source);
 }
 
 const UNCHANGED: Placement = { moves: [], watched: [] };

@@ -3,7 +3,9 @@
  * stages, sorters and the encoding of keys depend on all steps, and must stay as the kept state knows them.
  */
 import { Generations, type StepRun } from "../../client/admin/stream-programs/generations.ts";
+import { moveName } from "../../client/admin/stream-programs/program-names.ts";
 import type { OutlineStep, Rebuilds } from "../../client/admin/stream-programs/rebuild-format.ts";
+import { jointResetCommand } from "../../client/admin/stream-programs/split-failures.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import { topicsBefore } from "../topology/compile.ts";
 import { allInputsOf, Graph, type Step } from "../topology/graph.ts";
@@ -49,6 +51,14 @@ export function withRebuilds(plan: Plan, previous: Manifest | undefined): Plan {
       rebuilds: nextRecords(plan, generations, stored, previous),
     },
   };
+}
+
+/** The command that removes the copies of a source's move, if it has any. */
+export function resetOfCopies(plan: Plan, source: string): string | undefined {
+  const move = plan.moved?.moves.find(({ topic }) => topic === source);
+  const copies = plan.repartitions.filter(({ format }) => format["moves"] === source);
+  if (move === undefined || copies.length < 2) return undefined;
+  return jointResetCommand(plan.name, outlineOf(plan), [moveName(move)]);
 }
 
 class PlanCopier {

@@ -29,8 +29,8 @@ export interface Failure {
   readonly policy: "onError" | "onDecodeError";
   /** Whether the record is a committed change of a table, which no policy may skip. */
   readonly isTableChange?: boolean;
-  /** A step in which the record cannot be undone, so that no policy may skip it. */
-  readonly keptStep?: string | undefined;
+  /** A step in which the record cannot be undone, so that no policy may skip it. The command `reset` changes that. */
+  readonly keptStep?: { readonly id: string; readonly reset?: string | undefined } | undefined;
 }
 
 /** A step failed on a record, and the program has stopped. `cause` is the error that the step threw. */
@@ -69,8 +69,12 @@ export function createStepError(failure: Failure): StepError {
 function remedyOf({ policy, isTableChange, keptStep }: Failure): string {
   if (isTableChange === true)
     return "Correct the callback so that it accepts this row, and start the program again. onError does not apply, because the result would no longer match its tables.";
-  if (keptStep !== undefined)
-    return `Correct the callback or catch the error in it, and start the program again. onError does not apply, because the record would still count in "${keptStep}".`;
+  if (keptStep !== undefined) {
+    const { id, reset } = keptStep;
+    const alternative =
+      reset === undefined ? "" : ` It applies again if you rebuild all branches with \`${reset}\`.`;
+    return `Correct the callback or catch the error in it, and start the program again. onError does not apply, because the record would still count in "${id}".${alternative}`;
+  }
   return `Correct the program, or set ${policy} to "skip" or { deadLetter: "topic" } to continue after the record.`;
 }
 

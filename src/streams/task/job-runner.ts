@@ -2,11 +2,13 @@ import { codecAt } from "../../client/topics/codec.ts";
 import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import { TaskKeys } from "../keys/task-keys.ts";
-import { isMoved, sourceOf, type Item } from "../operators/item.ts";
+import { isMoved, sourceOf, type Item, type Origin } from "../operators/item.ts";
 import { MapAsync } from "../operators/map-async.ts";
+import { isSentAgain } from "../operators/moved-source.ts";
 import type { Job, Operator, TaskContext } from "../operators/operator.ts";
 import { encodePlainData } from "../operators/plain-data.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
+import { resetOfCopies } from "../rebuild/rebuilt-plan.ts";
 import { rebuildEndOf } from "../rebuild/skipped-input.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { Store, WorkingState } from "../state/state.ts";
@@ -244,6 +246,10 @@ export class JobRunner implements TaskContext {
     return topicId === undefined ? "" : `~${topicId.slice(0, ID_SUFFIX_LENGTH)}`;
   }
 
+  precedesReset(record: Omit<Origin, "headers">): boolean {
+    return record.offset < rebuildEndOf(this.#options.plan, record);
+  }
+
   codecAt(codec: AnyCodec): AnyCodec {
     if (codec.forClient === undefined) return codec;
     const bound = this.#codecs.get(codec) ?? codecAt(codec, this.platform);
@@ -307,16 +313,19 @@ export class JobRunner implements TaskContext {
   }
 
   /** A step in which a failed record would still count, because a move has split its job. */
-  #keptStep({ place }: Operator, { origin }: Item): string | undefined {
-    if (!isMoved(origin)) return undefined;
+  #keptStep({ place }: Operator, item: Item): Failure["keptStep"] {
+    if (!isMoved(item.origin)) return undefined;
     const { plan, stage } = this.#options;
-    const source = sourceOf(origin)!;
-    // The steps that a reset has kept do not get this record again.
-    if (source.offset < rebuildEndOf(plan, source)) return undefined;
+    const source = sourceOf(item.origin)!;
     const start = stage.steps.find(({ id }) => id === place.id)!;
     // The unmatched record of an outer join is a later result, also without a move.
     if (start.traits.defers === "outOfOrder") return undefined;
-    return findKeptEffect(plan, start, source.topic)?.id;
+    const own = findKeptEffect(plan, start, source.topic, "copy");
+    if (own !== undefined) return { id: own.id };
+    // The steps that a reset has kept do not get this record again.
+    if (this.precedesReset(source) || isSentAgain(item)) return undefined;
+    const other = findKeptEffect(plan, start, source.topic, "program");
+    return other && { id: other.id, reset: resetOfCopies(plan, source.topic) };
   }
 
   #awaitOutputs(job: Job): void {

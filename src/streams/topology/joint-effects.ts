@@ -36,8 +36,14 @@ export function needsGate(declared: Plan, source: string): boolean {
 /**
  * Finds a step that keeps its effect if a job fails that has begun at `start` with a record of a moved source.
  * A declared repartition, a call, and a step that defers all its results end the effects that belong together.
+ * With the scope "copy", the steps after other copies of the move do not count.
  */
-export function findKeptEffect({ steps }: Plan, start: Step, source: string): Step | undefined {
+export function findKeptEffect(
+  { steps }: Plan,
+  start: Step,
+  source: string,
+  scope: "copy" | "program",
+): Step | undefined {
   const inputsOf = (step: Step): readonly Step[] =>
     step.kind === "receive" && !receivesMove(step) ? [] : recordInputsOf(step);
   const isBoundary = ({ kind }: Step): boolean => ["mapAsync", "final", "hold"].includes(kind);
@@ -45,7 +51,10 @@ export function findKeptEffect({ steps }: Plan, start: Step, source: string): St
   const after = (first: readonly Step[]): Set<Step> =>
     reachable(first.flatMap(readersOf), (step) => (isBoundary(step) ? [] : readersOf(step)));
   const before = [...reachable([start], (step) => (isBoundary(step) ? [] : inputsOf(step)))];
-  const roots = before.filter(({ kind, topic }) => kind === "mapAsync" || topic === source);
+  const roots = before.filter(
+    ({ kind, topic, format }) =>
+      kind === "mapAsync" || (scope === "copy" ? format?.["moves"] : topic) === source,
+  );
   const undone = after([start]).add(start);
   return [...after(roots)].find(
     (step) => hasEffect(step) && !undone.has(step) && !readersOf(step).some(receivesMove),

@@ -1,4 +1,5 @@
 /** Adds the repartitions that a program needs because of the way in which its sources are partitioned. */
+import { moveName } from "../../client/admin/stream-programs/program-names.ts";
 import {
   MovedBranch,
   MovedReceiver,
@@ -13,10 +14,6 @@ import { compile, isKeyed } from "./compile.ts";
 import { Graph, upstreamOf, type Step } from "./graph.ts";
 import { needsAllBranches, needsGate } from "./joint-effects.ts";
 import type { Plan, SourceMove } from "./plan.ts";
-
-export function moveName({ topic, isCanonical }: Omit<SourceMove, "partitions">): string {
-  return `${topic}.moved${isCanonical ? "-canonical" : ""}`;
-}
 
 function isTableSource({ stages }: Plan, source: string): boolean {
   return stages.some(({ inputs }) =>

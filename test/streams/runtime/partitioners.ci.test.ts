@@ -233,6 +233,10 @@ test("a reset of one step behind a gate keeps the other", async () => {
   await send(2, "crc32");
   await deployment.refused(version("sums", 10), "STEP_FAILED", /still count in "counts"/);
   await deployment.expect(version("sums", 10, 0), 100);
+  await send(2, "crc32");
+  await deployment.resetAfter(version("sums", 10), "STEP_FAILED");
+  await send(2, "crc32");
+  await deployment.expect(version("counts", 10), 3);
 });
 
 test("a reset of one step remembers that CRC-32 has placed the rows", async () => {

@@ -97,7 +97,14 @@ async function moveProgram(
       ...changesOf(name, moves, "reset"),
       ...topics.map(topicDeletion),
       ...states.changes,
-      { kind: "group", name, action: "reset", differences: [], note: states.note },
+      {
+        kind: "group",
+        name,
+        action: "reset",
+        differences: [],
+        loss: part?.warnings,
+        note: states.note,
+      },
     ],
     subjectsOf: (change) =>
       change.kind === "group"

@@ -40,7 +40,7 @@ export function decideScope(
     });
   }
   const id = largest(rebuilds.generations.map((generation) => generation.id)) + 1;
-  const dependents = findDependents(outline, names);
+  const dependents = findDependents(outline, names).names;
   const after = new Generations(outline, {
     generations: [...rebuilds.generations, { id, from: [], pending: [] }],
     steps: [...named.values()].map((step) =>
@@ -89,7 +89,11 @@ export function describeRepeatedCall(call: StepRun): { message: string; remedy: 
   };
 }
 
-function findDependents(outline: readonly OutlineStep[], names: readonly string[]): Set<string> {
+/** The named steps and all steps downstream of them. */
+export function findDependents(
+  outline: readonly OutlineStep[],
+  names: readonly string[],
+): Record<"ids" | "names", Set<string>> {
   const ids = new Set<string>();
   const found = new Set(names);
   for (const { id, name, inputs } of outline) {
@@ -97,7 +101,7 @@ function findDependents(outline: readonly OutlineStep[], names: readonly string[
     ids.add(id);
     if (name !== undefined) found.add(name);
   }
-  return found;
+  return { ids, names: found };
 }
 
 export function offsetIn(

@@ -16,3 +16,8 @@ export function possiblePrograms(topics: Pick<ReadonlySet<string>, "has" | "keys
     .filter((name) => topics.has(statusTopicOf(name)))
     .sort();
 }
+
+/** The name of the step that repartitions a source automatically. */
+export function moveName(move: { readonly topic: string; readonly isCanonical: boolean }): string {
+  return `${move.topic}.moved${move.isCanonical ? "-canonical" : ""}`;
+}

@@ -20,11 +20,14 @@ import {
   saveLimits,
   writeKeys,
 } from "./reset-program.ts";
+import { describeSplitFailures } from "./split-failures.ts";
 import { offsetCopyKey, readStoredManifest, type StoredManifest } from "./stored-manifest.ts";
 
 export interface StepReset extends RebuildScope {
   /** The steps that the operator has named. */
   readonly names: readonly string[];
+  /** How the reset changes the handling of failed records. */
+  readonly warnings: readonly string[];
   readonly manifest: StoredManifest;
   readonly keptTopics: readonly string[];
   readonly deletedTopics: readonly string[];
@@ -73,6 +76,7 @@ export async function planStepReset(
   return {
     ...scope,
     names,
+    warnings: describeSplitFailures(name, manifest.steps, scope),
     manifest,
     keptTopics,
     deletedTopics: program.internalTopics.filter((topic) => !keptTopics.includes(topic)),
