@@ -50,6 +50,10 @@ const verification = struct("BackupVerification", {
   retainedPartitions: array("0+", "string"),
   /** The number of objects that the timeline has lost. No point needs them. */
   lostTimes: int32("0+", { tag: 0, taggedVersions: "0+" }),
+  /** The number of erasures before the verification that found the damage, or −1 if none has found any. */
+  erasuresAtDamage: int32("0+", { tag: 1, taggedVersions: "0+", default: -1 }),
+  /** The number of erasures that the broker knows of now. */
+  erasures: int32("0+", { tag: 2, taggedVersions: "0+" }),
 });
 export type VerificationReport = ValueOf<typeof verification>;
 

@@ -48,6 +48,8 @@ export interface CopyOutcome extends Pass, Readonly<CopyCounts> {
   readonly isPruned: boolean;
   /** Whether the packs of the target may still have records that were erased from the source. */
   readonly isErasurePending?: boolean;
+  /** The lost points that a repair leaves out although the copy has them, because they predate an erasure. */
+  readonly withheldKeys?: readonly string[];
 }
 
 /** Writes the points last, so that the target can be restored even if the copy is interrupted. */

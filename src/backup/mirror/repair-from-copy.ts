@@ -1,8 +1,9 @@
 import { MoldauError } from "../../core/errors.ts";
 import { repeatErasure } from "../erasure/repeated-erasure.ts";
 import { listClaims } from "../format/claims.ts";
+import { unlessLost } from "../format/framing.ts";
 import { claimKey, POINTS_PREFIX } from "../format/keys.ts";
-import { listPointKeys } from "../format/points.ts";
+import { listPointKeys, readPoint } from "../format/points.ts";
 import { listHistory } from "../history/history.ts";
 import { copyTimeline } from "../timeline/timeline-objects.ts";
 import { listHolds } from "../history/holds.ts";
@@ -151,7 +152,25 @@ async function putBack(options: CopyOptions, written: Map<Item, number>): Promis
       return {
         ...pass,
         ...counts,
+        withheldKeys: await findWithheld(
+          from,
+          pass.damaged.filter((item) => !isOffered(item)),
+          pass.inventory.erasures,
+        ),
         damaged: pass.damaged.filter(({ problem }) => problem !== undefined),
       };
   }
+}
+
+async function findWithheld(
+  { store }: BucketAccess,
+  points: readonly Item[],
+  erasures: number,
+): Promise<string[]> {
+  const keys: string[] = [];
+  for (const { id } of points) {
+    const point = await unlessLost(readPoint(store, id));
+    if (point !== undefined && point.erasures < erasures) keys.push(id);
+  }
+  return keys;
 }

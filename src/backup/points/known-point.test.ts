@@ -34,3 +34,11 @@ test("a stored note of damage is read with its point", () => {
   const known = new KnownPoint(disk, "");
   assert.deepEqual([known.damage, known.under(CLAIM)?.point.sequence], ["a pack is missing", 7]);
 });
+
+test("the stored damage of a restore is read without a point", () => {
+  const { disk } = new SimWorld({ seed: 1 }).host("node").start().platform;
+  const sample = readFileSync(new URL("backup-history-restored.txt", SAMPLE), "utf8");
+  writeFileAtomically(disk, "/backup-history", Buffer.from(sample, "base64"));
+  const known = new KnownPoint(disk, "");
+  assert.deepEqual([known.damage, known.under(CLAIM)], ["a segment is missing", undefined]);
+});

@@ -1,8 +1,21 @@
-import { DiskError, writeFileAtomicallyAsync, type Disk } from "../../platform/disk.ts";
+import {
+  DiskError,
+  writeFileAtomically,
+  writeFileAtomicallyAsync,
+  type Disk,
+} from "../../platform/disk.ts";
 import { decodeIfIntact, encodeObject } from "../format/framing.ts";
 import { claimKey, type ClaimName } from "../format/keys.ts";
 import { knownPointSchema, pointSchema } from "../format/schemas.ts";
 import type { KeyedPoint } from "./kept-points.ts";
+
+const FILE = "backup-history";
+
+/** Makes a restored broker, which knows no point yet, report damage until it has verified the backup. */
+export function inheritDamage(disk: Disk, directory: string, damage: string): void {
+  const saved = { claim: "", key: "", point: Buffer.alloc(0), damage };
+  writeFileAtomically(disk, `${directory}/${FILE}`, encodeObject(knownPointSchema, saved));
+}
 
 /**
  * The newest point that this broker has seen, in the file `backup-history` beside the metadata log. The point
@@ -19,7 +32,7 @@ export class KnownPoint {
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
-    this.#path = `${directory}/backup-history`;
+    this.#path = `${directory}/${FILE}`;
     if (disk.status(this.#path) === undefined) return;
     const saved = decodeIfIntact(knownPointSchema, disk.readFile(this.#path));
     const point = saved && decodeIfIntact(pointSchema, saved.point);

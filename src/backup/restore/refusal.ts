@@ -7,6 +7,6 @@ export function restoreRefused(message: string, remedy: string): MoldauError {
 export function damagedPack(url: string, key: string): MoldauError {
   return new MoldauError(`${key} in ${url} is missing or damaged`, {
     code: "BACKUP_DAMAGED",
-    remedy: "Put the object back, try another --point, or give up its records with --skip-damaged.",
+    remedy: `If you have a copy of the backup, run "moldau backup copy COPY ${url} --repair". Otherwise try another --point, or give up the records with --skip-damaged.`,
   });
 }

@@ -8,6 +8,7 @@ import { BucketScene, keyOf, withDefaults } from "../points/bucket-scene.fixture
 import {
   PAYMENTS,
   savePoint,
+  saveSegmentKeys,
   settingRecord,
   topicRecords,
   type SavedTopics,
@@ -114,6 +115,35 @@ test("the plan names the work after the newest point, and a comparison that is n
     savePoint(scene, 2, { keeps: [1] });
     scene.set(keyOf("metadata", 2));
     assert.equal(await review(scene, "1.1"), "more-readers *");
+  }));
+
+async function messages({ context }: BucketScene): Promise<string> {
+  const plan = await planRestore(context.store, "1.1");
+  const { differences } = await reviewRestore(context, plan, { isReadOnly: true, brokerCount: 1 });
+  return differences.map(({ message }) => message).join("\n");
+}
+
+test("the plan prints each run of lost segments with its offsets and remedies", () =>
+  BucketScene.run(async (scene) => {
+    const tiered = [0, 1, 2, 3].map((offset) => segmentOf(offset, [0]));
+    savePoint(scene, 1, { partitions: [{ tiered }] });
+    saveSegmentKeys(scene, tiered[2]!);
+    assert.match(
+      await messages(scene),
+      /offsets 0 to 1 of orders-0.*--repair.*orders:0 --before 2".*\n.*offsets 3 to 3 of orders-0/,
+    );
+  }));
+
+test("the plan advises the restore of an erased topic only if another point has it", () =>
+  BucketScene.run(async (scene) => {
+    const erased = { forgottenTopicIds: [ORDERS.topicId] };
+    savePoint(scene, 1, erased);
+    savePoint(scene, 2, { ...erased, keeps: [1] });
+    assert.match(await messages(scene), /No other point has it/);
+    savePoint(scene, 3, { keeps: [2, 1] });
+    assert.match(await messages(scene), /moldau topic restore orders --groups/);
+    scene.set(keyOf("metadata", 3));
+    assert.match(await messages(scene), /No other readable point has it/);
   }));
 
 test("earlier protection counts, unless the same cluster has given it up", () =>

@@ -2,17 +2,18 @@
 import { savedProtection } from "../../controller/protection-file.ts";
 import { countText } from "../../core/quantity-text.ts";
 import { resumeCleanupCommand } from "../../core/restored-topic.ts";
+import { topicPartitionName } from "../../core/topic-partition.ts";
 import { lostProtection, type Protection } from "../../metadata/protection.ts";
 import {
   differenceOf,
   type DifferenceKind,
   type RestoreDifference,
 } from "../../protocol/restore-difference.ts";
-import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
 import { unlessLost } from "../format/framing.ts";
 import { isCutName } from "../timeline/cut-choice.ts";
 import { readImage, type BucketReader } from "../topic-restore/saved-point.ts";
 import { historyProtection } from "./history-protection.ts";
+import { erasedTopics, unreadableRecords } from "./lost-records.ts";
 import type { WantedPoint } from "./point-choice.ts";
 import type { RestorePlan } from "./restore-plan.ts";
 import { applicationTopics } from "./restored-cleanup.ts";
@@ -50,7 +51,8 @@ export async function reviewRestore(
   const differences = [
     ...(plan.differences ?? []),
     ...(options.point === undefined ? unsavedWork(plan) : []),
-    ...missingRecords(plan).map(withEffectOnGroups),
+    ...[...missingRecords(plan), ...unreadableRecords(reader.store, plan)].map(withEffectOnGroups),
+    ...(await erasedTopics(reader.store, plan)),
     ...changedTransactions(plan),
     ...(await laterChanges(reader, plan)),
     ...addedProtection(plan, protection),
@@ -75,7 +77,7 @@ function* unsavedWork({ point, image }: RestorePlan): Generator<RestoreDifferenc
 }
 
 function missingRecords(plan: RestorePlan): RestoreDifference[] {
-  const { point, image, missingKeys, missingPacks } = plan;
+  const { point, image, missingPacks } = plan;
   const nameOf = (topicId: string): string => image.topicById(topicId)?.name ?? topicId;
   const stale = point.stale.map(({ topicId, partition, timeMs: fromMs }) => {
     const subject = nameOf(topicId);
@@ -83,33 +85,17 @@ function missingRecords(plan: RestorePlan): RestoreDifference[] {
     const message = `Partitions of ${subject} could not be copied for this point, and ${state}.`;
     return { subject, partition, fromMs, toMs: point.timeMs, message };
   });
-  const forgotten = plan.forgottenTopics.map((subject) => ({
-    subject,
-    message: `The topic ${subject} is not restored, because it was erased from this point. If a later point has it, run afterwards: moldau topic restore ${subject} --groups`,
-  }));
-  const lostIds = new Set(missingKeys.map((key) => parseObjectKey(key)?.segment.id));
-  const unreadable = plan.segments
-    .filter(({ id }) => lostIds.has(id))
-    .map(({ topic: subject, partition, startOffset: fromOffset, endOffset }) => ({
-      subject,
-      partition,
-      fromOffset,
-      toOffset: endOffset + 1,
-      message: `Tiered records of ${subject} cannot be read, because their objects are missing.`,
-    }));
   const lostPacks = new Set(missingPacks);
   // Only the download shows whether the log can continue after the gap.
   const skipped = [...plan.partitions.values()].flatMap(
     ({ topicId, partition, copies, endOffset: toOffset }) => {
       const fromOffset = copies.find(({ pack }) => lostPacks.has(pack))?.startOffset;
       const subject = nameOf(topicId);
-      const message = `Copied records of ${subject} are left out, because their objects are missing.`;
+      const message = `Copied records of ${subject} are left out, because their objects are missing. They are within the offsets ${fromOffset} to ${toOffset - 1} of ${topicPartitionName(subject, partition)}.`;
       return fromOffset === undefined ? [] : { subject, partition, fromOffset, toOffset, message };
     },
   );
-  return [...stale, ...forgotten, ...unreadable, ...skipped].map((fields) =>
-    differenceOf("records-missing", fields),
-  );
+  return [...stale, ...skipped].map((fields) => differenceOf("records-missing", fields));
 }
 
 function withEffectOnGroups(missing: RestoreDifference): RestoreDifference {

@@ -2,7 +2,11 @@ import { loadNodeConfig } from "../../config/node-config.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import type { Platform } from "../../platform/platform.ts";
+import { storageSettingsOf } from "../../storage/storage-settings.ts";
+import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
+import { damageMarkKey } from "../format/keys.ts";
 import { logDefaultsOf, type LogDefaults } from "../format/log-defaults.ts";
+import { inheritDamage } from "../points/known-point.ts";
 import { decideKeptDefaults } from "./kept-defaults.ts";
 import { damagedPack } from "./refusal.ts";
 import type { RestorePlan } from "./restore-plan.ts";
@@ -83,6 +87,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     const quorum = isLate ? undefined : node.quorum;
     await writeNode({ ...node, quorum }, { clusterId, cluster, plan, protection, logs, logger });
   }
+  if (!isReadOnly) await passOnDamage(options, plan, logs.damagedPacks);
   // Claim the bucket last, so that a failed restore leaves it to the old cluster.
   if (owner !== undefined)
     await takeBucket(
@@ -92,6 +97,23 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     );
   for (const node of nodes) finishNode(node, isReadOnly);
   return { ...target, protection, differences, clusterId, keptDefaults, skipped: logs.skipped };
+}
+
+/** Prevents a green health check between the start of the new cluster and its first verification. */
+async function passOnDamage(
+  { store, nodes }: RestoreOptions,
+  { missingKeys, missingPacks }: RestorePlan,
+  damagedPacks: ReadonlySet<string>,
+): Promise<void> {
+  const [example] = [...missingKeys, ...missingPacks, ...damagedPacks];
+  if (example === undefined) return;
+  const unlisted = new Set(missingPacks);
+  // A listing does not reveal damage within an object, so the verification needs a mark.
+  for (const key of [...damagedPacks].filter((pack) => !unlisted.has(pack)))
+    await store.put(damageMarkKey(parseObjectKey(key)?.segment.id ?? key), new Uint8Array());
+  const damage = `${example} was missing or damaged during the restore`;
+  for (const { platform, config } of nodes.filter(isBroker))
+    inheritDamage(platform.disk, storageSettingsOf(config).metadataLogDir, damage);
 }
 
 function findKeptDefaults(

@@ -29,6 +29,8 @@ export interface SkippedRecords {
 
 /** Fills empty logs. Their committed bytes depend only on the point and the claim, so replicas on different machines are equal. */
 export class RestoredLogs {
+  /** The objects that a download has found missing or damaged. */
+  readonly damagedPacks = new Set<string>();
   /** Called for each copy that was downloaded. */
   onCopy: ((sizeBytes: number) => void) | undefined;
   readonly #store: ObjectStore;
@@ -148,6 +150,7 @@ export class RestoredLogs {
     for (const copy of saved.copies) {
       const bytes = await unlessLost(readCopy(this.#store, copy));
       this.onCopy?.(copy.sizeBytes);
+      if (bytes === undefined) this.damagedPacks.add(copy.pack);
       if (bytes === undefined) {
         if (!this.#skipsDamaged) throw damagedPack(this.#store.url, copy.pack);
         const { topic, partition } = log;

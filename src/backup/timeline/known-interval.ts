@@ -34,6 +34,8 @@ export interface PartitionGrowth extends Growth, PartitionId {
 export interface KnownInterval extends Interval<PartitionGrowth> {
   readonly before: KnownState;
   readonly after: KnownState;
+  /** Whether the timeline has no object for the end of the interval, although the cluster may have changed. */
+  readonly lacksEnd: boolean;
   /** Whether any producer of the cluster has used transactions. */
   readonly hasTransactions: boolean;
 }
@@ -107,8 +109,9 @@ async function statesAround(
   reader: PointReader,
   { earlier, later }: PointPair,
   timeMs: number,
-): Promise<Pick<KnownInterval, "before" | "after">> {
-  const names = (await listTimeline(reader.store)).filter(
+): Promise<Pick<KnownInterval, "before" | "after" | "lacksEnd">> {
+  const timeline = await listTimeline(reader.store);
+  const names = timeline.filter(
     (name) =>
       comparePoints(name, earlier.point) >= 0 &&
       comparePoints(name, later.point) <= 0 &&
@@ -118,25 +121,54 @@ async function statesAround(
   // If a clock went back, the first time that it passed the wanted time counts.
   const index = names.findIndex((name) => name.timeMs > timeMs);
   const following = names.splice(index < 0 ? names.length : index);
-  const before = await firstReadable(reader, names.reverse(), earlier);
-  const after = await firstReadable(reader, following, later);
+  const before =
+    (await firstReadable(reader, names.reverse())) ?? (await stateOfPoint(reader, earlier));
+  const stored = await firstReadable(reader, following);
+  const after = stored ?? (await stateOfPoint(reader, later));
   const previous = parseTimesKey(after.previousKey);
   const isUnchanged =
     previous !== undefined &&
     comparePoints(previous, before) <= 0 &&
     timeMs <= after.unchangedUntilMs;
-  return { before, after: isUnchanged || timeMs === before.timeMs ? before : after };
+  if (isUnchanged || timeMs === before.timeMs) return { before, after: before, lacksEnd: false };
+  const lacksEnd =
+    stored === undefined &&
+    (following.length > 0 || !(await wasIdle(reader, timeline, { before, after })));
+  return { before, after, lacksEnd };
+}
+
+/** An idle cluster adds no objects to the timeline, so their absence alone does not show a loss. */
+async function wasIdle(
+  { store }: PointReader,
+  timeline: readonly TimesName[],
+  { before, after }: Pick<KnownInterval, "before" | "after">,
+): Promise<boolean> {
+  const own = timeline.filter(({ generation }) => generation === before.generation);
+  const next = own.find((name) => comparePoints(name, after) > 0);
+  const previous = parseTimesKey((next && (await readTimes(store, next.key)))?.previousKey ?? "");
+  if (previous !== undefined) return comparePoints(previous, before) <= 0;
+  const befores = byPartition(before);
+  return (
+    own.some((name) => comparePoints(name, before) <= 0) &&
+    before.settingsDigest === after.settingsDigest &&
+    after.partitions.every(
+      (each) => each.endOffset === (befores.get(partitionIdKey(each))?.endOffset ?? 0),
+    )
+  );
 }
 
 async function firstReadable(
-  { store, clock }: PointReader,
+  { store }: PointReader,
   names: readonly TimesName[],
-  kept: SavedPoint,
-): Promise<KnownState> {
+): Promise<KnownState | undefined> {
   for (const name of names) {
     const times = await readTimes(store, name.key);
     if (times !== undefined) return { ...name, ...times };
   }
+  return undefined;
+}
+
+async function stateOfPoint({ clock }: PointReader, kept: SavedPoint): Promise<KnownState> {
   const partitions = [...kept.image.topicsById.values()]
     .flatMap((topic) => kept.partitions(topic))
     .filter((saved) => kept.has(saved))

@@ -30,7 +30,7 @@ export interface PossibleSettings {
 export async function readPossibleSettings(
   reader: PointReader,
   pair: PointPair,
-  { before, after }: KnownInterval,
+  { before, after, lacksEnd }: KnownInterval,
   { timeMs, includesStart = false }: { readonly timeMs: number; readonly includesStart?: boolean },
 ): Promise<PossibleSettings> {
   const hasChanges = after !== before && after.settings.length > 0;
@@ -61,7 +61,11 @@ export async function readPossibleSettings(
       .slice(certain, possible)
       .flatMap(({ records }) => records.map((record) => decodeClusterRecord(record)))
       .flatMap(({ kind, value }) => (kind === "AccessControlEntryRecord" ? value : [])),
-    hasGap: first === undefined || last === undefined || (!isListed && lacksChanges(before, after)),
+    hasGap:
+      lacksEnd ||
+      first === undefined ||
+      last === undefined ||
+      (!isListed && lacksChanges(before, after)),
   };
 }
 

@@ -137,6 +137,8 @@ export class Erasure {
     const warnings = await segments.run({ usage, hasTopic });
     await eraseUnusedBytes(context, { clean, usage }, signal);
     if (isGeneral) pushAll(warnings, await segments.warnOfUnknown({ usage, hasTopic }));
+    // The listing tells the verification of the erasure, which may have ended the damage that it reports.
+    await this.#maker.plan("cached", signal);
     return warnings;
   }
 

@@ -33,6 +33,8 @@ test("a broker without tiered partitions or a backup reports neutral values", ()
       example: "",
       retainedPartitions: [],
       lostTimes: 0,
+      erasuresAtDamage: -1,
+      erasures: 0,
     },
     restore: {
       isSupported: false,

@@ -16,6 +16,8 @@ const NOT_VERIFIED: VerificationReport = {
   example: "",
   retainedPartitions: [],
   lostTimes: 0,
+  erasuresAtDamage: -1,
+  erasures: 0,
 };
 
 /** The backup metrics that go into a report. */

@@ -92,6 +92,36 @@ test("a time has its own ACLs, users and settings, and without the timeline only
     assert.deepEqual(stateOf((await planRestore(backup.store, point.name)).image), stateOf(image));
   }));
 
+test("a plan warns that ACLs are unknown if their times are lost, but not if the cluster was idle", () =>
+  withOperator(OPTIONS, async (operator, tiered, backup) => {
+    const warns = async (atMs: number): Promise<boolean> =>
+      (await operator.ok(`topic restore orders --at s@${atMs} --as copy --dry-run`)).includes(
+        "undone in between is unknown",
+      );
+    await using kafka = await operator.connect();
+    await operator.ok("acl create eve read topic:orders");
+    await backup.next();
+    const idleMs = await moment(tiered);
+    await backup.next();
+    assert.equal(await warns(idleMs), false);
+    await operator.ok("acl create eve read topic:orders --deny --yes");
+    await backup.write("a");
+    const atMs = await moment(tiered);
+    await kafka.admin.deleteAcls([{ permission: "deny" }]);
+    await backup.next();
+    assert.deepEqual([await warns(idleMs), await warns(atMs)], [false, false]);
+    const key = backup.keys(".times").sort().at(-1)!;
+    await backup.store.put(key, Buffer.from("damaged"));
+    assert.ok(await warns(atMs), "a damaged object must cause the warning");
+    await backup.store.delete(key);
+    assert.ok(await warns(atMs), "the loss of the last object must cause the warning");
+    await backup.write("b");
+    await backup.next();
+    assert.ok(await warns(atMs), "a gap must cause the warning");
+    for (const each of backup.keys(".times")) await backup.store.delete(each);
+    assert.deepEqual([await warns(idleMs), await warns(atMs)], [true, true]);
+  }));
+
 test("a topic that was deleted just before the time returns with its deny rules", () =>
   withOperator(OPTIONS, async (operator, tiered, backup) => {
     await change(operator, 0);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
 import { OBJECT_KINDS } from "../../../src/tiering/objects/object-keys.ts";
+import { untilHealth } from "../../tiering/health.fixture.ts";
 import { changeObject, offsetsFrom, Reader, transact } from "../../tiering/reader.fixture.ts";
 import { UNTIERED, withBackup, type Backup } from "../points/backed-up-cluster.fixture.ts";
 import { assertOffsets, destroy, replace, restoreNode } from "./lost-cluster.fixture.ts";
@@ -48,6 +49,30 @@ test("without a tiered segment the others are read, and backups go on", () =>
     assert.equal((await reader.fetch(0)).error, "KAFKA_STORAGE_ERROR");
     assert.deepEqual(await reader.read(10, 20), offsetsFrom(10, 20));
   }));
+
+for (const [kind, state] of [
+  [".log", "missing"],
+  [".pack", "missing"],
+  [".pack", "damaged"],
+] as const) {
+  test(`after a restore with a ${state} ${kind}, health fails from the start until the repair`, () =>
+    withBackup({}, async (tiered, backup) => {
+      await tiered.writeSegments(1);
+      await tiered.offloaded();
+      await backup.write("local");
+      const { copies } = await backup.partition(await backup.next());
+      destroy(tiered);
+      const key = kind === ".log" ? backup.keys(kind)[0]! : copies[0]!.pack;
+      const bytes = await backup.store.get(key);
+      if (state === "missing") await backup.store.delete(key);
+      else await backup.store.put(key, Buffer.alloc(bytes.length));
+      await replace(tiered, { skipsDamaged: kind === ".pack" });
+      assert.equal(tiered.node().broker.backup?.figures().verification?.damagedObjects, 1);
+      await untilHealth(tiered, "backup", /^failed: .*\d recovery points? cannot be restored/);
+      await backup.store.put(key, bytes);
+      await untilHealth(tiered, "backup", /^warning: cleanup is suspended/);
+    }));
+}
 
 for (const kind of [".metadata", ".contents", ".part", ".pack"]) {
   test(`a point without its ${kind} is refused before the bucket is claimed, and an earlier one is restored`, () =>

@@ -16,6 +16,7 @@ import {
   loseAndRepair,
   REPAIR,
 } from "./lost-objects.fixture.ts";
+import { untilVerified } from "./verified-cluster.fixture.ts";
 
 test("a cluster whose bucket is emptied spares its copy, and is repaired from it", () =>
   loseAndRepair(1, "running", /./));
@@ -58,6 +59,34 @@ test("without backups, health names lost segments until their records are delete
     await untilHealth(tiered, "bucket", /^failed: .*record delete orders:0 --before 10/);
     await operator.ok("record delete orders:0 --before 10 --yes");
     await untilHealth(tiered, "bucket", /^ok/);
+  }));
+
+test("forget --damaged prints the deletion that it needs, and health does not repeat the forgotten damage", () =>
+  withOperator({ brokers: 3 }, async (operator, tiered, backup) => {
+    const forget = "backup forget --damaged --yes";
+    await tiered.writeSegments(2);
+    await tiered.offloaded();
+    await backup.next();
+    lose(tiered, /0{20}-.*log/);
+    await operator.fails(forget, /moldau record delete orders:0 --before 10/);
+    for (const id of tiered.brokerIds) await untilVerified(tiered, { damagedObjects: 1 }, id);
+    await operator.ok("record delete orders:0 --before 10 --yes");
+    await operator.ok(forget);
+    assert.match((await operator.run("cluster health")).stdout, /being checked again/);
+    await assertHealthy(operator, tiered);
+  }));
+
+test("a repair says that the copy has a lost point only from before an erasure", () =>
+  withOperator({}, async (operator, tiered, backup) => {
+    await backup.write("personal");
+    await operator.ok("backup now");
+    const key = backup.keys(".point").sort().at(-1)!;
+    await operator.ok(COPY);
+    await tiered.deleteTopic();
+    await operator.ok("backup forget --topic orders --yes");
+    await backup.store.delete(key);
+    await operator.run(COPY.replace("--prune", "--skip-damaged"));
+    await operator.fails(REPAIR, /only from before an erasure/);
   }));
 
 test("health warns of a gap in the timeline, also after a restart, until it is repaired", () =>

@@ -65,6 +65,8 @@ test("local segments stay until the first round has found the backup whole", () 
       example: "",
       retainedPartitions: [],
       lostTimes: 0,
+      erasuresAtDamage: -1,
+      erasures: 0,
       repairedObjects: 0,
     });
     assert.deepEqual([retainedFrom(), lines], [Infinity, []]);

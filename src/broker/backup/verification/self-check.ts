@@ -56,6 +56,7 @@ export class SelfCheck {
   #unlisted: readonly Item[] = [];
   #damagedPoints: readonly string[] = [];
   #verifiedAtMs: number | undefined;
+  #erasuresAtDamage = -1;
   #repairedObjects = 0;
   #hasNotedVersions = false;
   readonly #known: KnownPoint | undefined;
@@ -94,7 +95,9 @@ export class SelfCheck {
     this.#isTimelineDue ||= state.newest?.key !== before.newest?.key;
     if (isWatched) this.#watchedPoints--;
     const mayBeAccepted =
-      this.#damaged.length > 0 && state.newest?.point.erasures !== before.newest?.point.erasures;
+      this.#damaged.length > 0 &&
+      (state.newest?.point.erasures ?? 0) !== this.#erasuresAtDamage &&
+      state.newest?.key !== before.newest?.key;
     const isDue =
       isWatched ||
       mayBeAccepted ||
@@ -135,6 +138,8 @@ export class SelfCheck {
         .filter((replica) => this.#lost.retainedFrom(replica) < Infinity)
         .map(({ log }) => log.name),
       lostTimes: this.#timeline.lostObjects,
+      erasuresAtDamage: this.#erasuresAtDamage,
+      erasures: this.#history.newest?.point.erasures ?? 0,
       repairedObjects: this.#repairedObjects,
     };
   }
@@ -273,6 +278,7 @@ export class SelfCheck {
       );
     } else if (this.#damaged.length > 0) logger.info(`the backup in ${store.url} is intact again`);
     this.#damaged = damaged;
+    this.#erasuresAtDamage = damaged.length === 0 ? -1 : result.inventory.erasures;
     const read = new Set<Item>(result.read);
     this.#unlisted = damaged.filter((item) => item.kind !== "description" && !read.has(item));
     this.#turns.update(damaged);

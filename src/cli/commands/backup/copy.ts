@@ -69,7 +69,7 @@ export function run(
         ? damageError(
             to,
             outcome,
-            'The copy has no intact version either. "moldau cluster health" says how to accept the loss.',
+            `${explainUnrepaired(outcome)} "moldau cluster health" says how to accept the loss.`,
           )
         : damageError(
             from,
@@ -78,6 +78,13 @@ export function run(
           );
     }),
   );
+}
+
+function explainUnrepaired({ damaged, withheldKeys = [] }: CopyOutcome): string {
+  if (withheldKeys.length === 0) return "The copy has no intact version either.";
+  const rest =
+    damaged.length > withheldKeys.length ? " It has no intact version of the other objects." : "";
+  return `The copy has ${formatPoints(pointNames(withheldKeys))} only from before an erasure, and a repair must not bring erased records back.${rest}`;
 }
 
 /** The target may belong to another account, so it can have its own keys. */

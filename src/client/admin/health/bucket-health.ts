@@ -1,7 +1,7 @@
 import { largest, smallest } from "../../../core/lists.ts";
 import { bytesText, countText, durationText } from "../../../core/quantity-text.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
-import type { BucketReport } from "../../../protocol/bucket-report.ts";
+import type { BucketReport, VerificationReport } from "../../../protocol/bucket-report.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
 import {
   brokersText,
@@ -116,16 +116,25 @@ function verificationText(reports: readonly Report[]): string {
 }
 
 function damagedBackup(reports: readonly Report[]): HealthProblem[] {
-  const [worst] = reports
-    .map(({ verification }) => verification)
-    .sort((a, b) => b.damagedObjects - a.damagedObjects);
+  const results = reports.map(({ verification }) => verification);
+  const erasures = largest(results.map((result) => result.erasures));
+  const isOutdated = ({ erasuresAtDamage }: VerificationReport): boolean =>
+    erasuresAtDamage >= 0 && erasuresAtDamage < erasures;
+  const damageOf = (result: VerificationReport): number =>
+    isOutdated(result) ? 0 : result.damagedObjects;
+  const [worst] = results.sort((a, b) => damageOf(b) - damageOf(a));
   if (worst === undefined) return [];
   const retained = reports.flatMap(({ id, verification }) =>
     verification.retainedPartitions.map((name) => `${name} on broker ${id}`),
   );
   const lostTimes = largest(reports.map(({ verification }) => verification.lostTimes));
   return [
-    ...failIf(worst.damagedObjects > 0, {
+    ...failIf(damageOf(worst) === 0 && results.some(isOutdated), {
+      title: "The backup is being checked again",
+      why: "It was damaged before the last `moldau backup forget`, and not all brokers have verified it since.",
+      remedy: "Wait for the result, for example with `moldau cluster health --wait 10m`.",
+    }),
+    ...failIf(damageOf(worst) > 0, {
       title: "The backup is damaged",
       why: `${worst.damagedPoints.length > 0 ? countText(worst.damagedPoints.length, "recovery point") : "Some recovery points"} cannot be restored in full because of ${countText(worst.damagedObjects, "object")}: ${worst.example}.`,
       remedy:
