@@ -5,6 +5,7 @@ import type { Scene } from "./scene.ts";
 import { EVENTS, TOPICS } from "./shop.ts";
 import { since } from "./timeline.ts";
 import { restoreCopy } from "./topic-restore.ts";
+import { planWithoutTimes } from "./unnoticed-loss.ts";
 import { report } from "./violation.ts";
 
 /** Before and after the requested time, both users may read everything. */
@@ -29,6 +30,7 @@ export async function changeAccess(scene: Scene): Promise<void> {
   const wish = await noteTime(scene);
   await open();
   await goUnnoticed(scene);
+  await planWithoutTimes(scene, wish.at);
   if (random.chance(0.6)) return restoreCluster(scene, wish);
   await restoreCopy(scene, random.pick(TOPICS), wish);
   await close();

@@ -10,6 +10,7 @@ import { TOPICS, TOTALS } from "./shop.ts";
 import { GATEWAY_HOST, REGISTRY_HOST } from "./site.ts";
 import { instant } from "./timeline.ts";
 import { checkRestored } from "./topic-checks.ts";
+import { hideSegments } from "./unnoticed-loss.ts";
 
 /** Every restore needs more calls than these. */
 const DISK_CALLS_MAX = 100;
@@ -39,12 +40,16 @@ export async function restoreCluster(scene: Scene, noted: NotedTime | undefined)
   const differences = differencesIn(
     await shell.ok(`${line} --dry-run --differences`, optionsOn(scene, first!)),
   );
+  const endLoss = scene.random.chance(0.3)
+    ? await hideSegments(scene, () => shell.run(`${line} --dry-run`, optionsOn(scene, first!)))
+    : undefined;
   const { stderr } = await restoreMachine(scene, line, first!);
   const advised = /other machines with (--point \S+)\. /.exec(stderr)?.[1];
   for (const address of others)
     await restoreMachine(scene, `restore ${BUCKET} ${advised}`, address);
   site.clusterId = /Restored as cluster (\S+),/.exec(stderr)![1]!;
   await site.inTime("the start of the restored cluster", site.startAll());
+  await endLoss?.();
   await registry.start();
 
   const names = [...TOPICS, TOTALS, SCHEMAS];
