@@ -32,6 +32,7 @@ const threadPrograms = [
   join(root, "src", "broker", "produce", "scan-thread.ts"),
   join(root, "src", "server", "network-threads", "network-thread.ts"),
   join(root, "src", "registry", "work", "schema-thread.ts"),
+  join(root, "src", "platform", "node", "buckets", "small-file-thread.ts"),
   join(cli, "console", "process", "watchdog-thread.ts"),
 ];
 /** The oldest Node that runs the package. */

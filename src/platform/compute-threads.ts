@@ -1,4 +1,4 @@
-/** A function that threads run. It changes nothing, so its caller can do the work itself if a thread ends. */
+/** A function that threads run. It may be repeated, so its caller can do the work itself if a thread ends. */
 export interface ThreadProgram<Job, Result> {
   /** The module of a real thread. It posts one message when it is ready, and then the result of each job. */
   entry(): URL;

@@ -18,7 +18,16 @@ import { Calls } from "../../../src/platform/node/buckets/calls.ts";
 import { MARKER, UPLOADS } from "../../../src/platform/node/buckets/folder-files.ts";
 import { FolderThread, STEP_TIMEOUT_MS } from "../../../src/platform/node/buckets/folder-thread.ts";
 import { nodeObjectStores } from "../../../src/platform/node/buckets/object-stores.ts";
-import { OpenFile } from "../../../src/platform/node/buckets/open-file.ts";
+import { SMALL_FILE_BYTES } from "../../../src/platform/node/buckets/small-file-jobs.ts";
+import {
+  BUSY_UPLOADS,
+  PERIOD_MS,
+  SmallFiles,
+} from "../../../src/platform/node/buckets/small-files.ts";
+import { FolderStore } from "../../../src/platform/node/buckets/folder-store.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { nodeComputeThreads } from "../../../src/platform/node/compute-threads.ts";
+import type { ComputeThreads } from "../../../src/platform/compute-threads.ts";
 import { listKeys, type ObjectStore } from "../../../src/platform/object-store.ts";
 import {
   keysIn,
@@ -138,34 +147,97 @@ test("a listing of wanted keys looks only at their files", async (t) => {
   assert.deepEqual(await store.list("a/", { wanted }), await store.list("a/1"));
 });
 
-test("closing a file again does not close the next file with its descriptor", async () => {
-  const first = await OpenFile.open(import.meta.filename, "r");
-  await first.close();
-  const second = await OpenFile.open(import.meta.filename, "r");
-  await first.close();
-  assert.equal(await second.sizeBytes(), statSync(import.meta.filename).size);
-  await second.close();
+/** A store whose thread for small files is running. `results` has the results of that thread. */
+async function busyStore(t: TestContext, root: string) {
+  const ready = Promise.withResolvers<() => void>();
+  const results: unknown[] = [];
+  const start: ComputeThreads["start"] = (program, listener) =>
+    nodeComputeThreads.start(program, {
+      onEnd: ready.reject,
+      onReady() {
+        listener.onReady();
+        ready.resolve(() => listener.onEnd(new Error("the thread has ended")));
+      },
+      onResult(result) {
+        results.push(result);
+        listener.onResult(result);
+      },
+    });
+  // Time stands still, so the thread starts and stays on a machine of any speed.
+  const clock = {
+    ...nodeClock,
+    monotonicMs: () => 0,
+    setTimer: () => ({ cancel: () => undefined }),
+  };
+  const store = new FolderStore({ kind: "folder", root, prefix: "", mayBeNew: true }, clock, {
+    start,
+  });
+  t.after(() => store.close());
+  await Promise.all(Array.from({ length: BUSY_UPLOADS }, () => store.put("t/a", BYTES)));
+  return { store, results, endThread: await ready.promise };
+}
+
+test("the thread for small files gives the same results and errors as the pool", async (t) => {
+  const { root, open } = newFolder(t);
+  const { store, results, endThread } = await busyStore(t, root);
+  const plain = open();
+  const check = async (folder: string, sizeBytes: number): Promise<void> => {
+    const key = `${folder}/${sizeBytes}`;
+    const bytes = Buffer.alloc(sizeBytes, key);
+    await store.put(key, bytes);
+    assert.deepEqual([await plain.get(key), await store.get(key)], [bytes, bytes]);
+    assert.equal(statSync(join(root, key)).mode, statSync(join(root, "t/a")).mode);
+    for (const position of [0, 3, sizeBytes + 1]) {
+      const range = { position, length: 5 };
+      assert.deepEqual(await store.get(key, { range }), bytes.subarray(position, position + 5));
+    }
+  };
+  const sizes = [0, 1, 7, SMALL_FILE_BYTES, SMALL_FILE_BYTES + 1];
+  await Promise.all(
+    ["t", "new/folder"].flatMap((folder) => sizes.map((size) => check(folder, size))),
+  );
+  assert.ok(results.flat().filter((result) => result !== undefined).length > 40);
+  await assert.rejects(store.get("t/missing"), { kind: "not-found" });
+  await assert.rejects(store.get("t"), { kind: "not-found" });
+  assert.deepEqual(readdirSync(join(root, UPLOADS)), []);
+  renameSync(join(root, MARKER), join(root, "away"));
+  await assertGone(store);
+  renameSync(join(root, "away"), join(root, MARKER));
+  await store.put("t/a", BYTES);
+  endThread();
+  await check("t", 9);
 });
 
-test("a shared step waits for calls that will need it, but only for a limited time", async () => {
-  const delayMs = 20;
-  const syncsOf = async (stepMs: number): Promise<number> => {
-    const clock = new SimClock();
-    const thread = new FolderThread(clock, delayMs);
-    const step = (): Promise<void> =>
-      new Promise((resolve) => void clock.setTimer(stepMs, resolve));
-    let syncs = 0;
-    const uploads = [1, 4, 4, 4].map((steps) =>
-      new Calls().run("write", {}, async (call) => {
-        for (let done = 0; done < steps; done++) await thread.run(call, step);
-        await thread.share(call, "folder", () => (syncs++, step()));
-      }),
-    );
-    await Promise.all([...uploads, clock.advance(20 * stepMs)]);
-    return syncs;
-  };
-  assert.equal(await syncsOf(1), 1);
-  assert.ok((await syncsOf(delayMs)) > 1);
+test("the thread for small files skips failed calls, outlasts a job that hangs, and ends when it is idle", async () => {
+  const clock = new SimClock();
+  const turns = new FolderThread(clock);
+  const events: unknown[] = [];
+  let answer = (): void => undefined;
+  const files = new SmallFiles(clock, {
+    start(program, listener) {
+      listener.onReady();
+      return {
+        post(job) {
+          events.push(job);
+          answer = () => listener.onResult(program.run(job));
+        },
+        stop: () => void events.push("stop"),
+      };
+    },
+  });
+  const unwritable = { path: "", upload: "", bytes: BYTES };
+  const write = (): Promise<boolean> =>
+    new Calls().run("write", {}, (call) => files.write(turns, call, unwritable));
+  for (let count = 1; count < BUSY_UPLOADS; count++) assert.equal(await write(), false);
+  const fails = (): Promise<void> => assert.rejects(write(), /has not answered/);
+  await Promise.all([
+    fails(),
+    clock.advance(1).then(() => Promise.all([fails(), clock.advance(STEP_TIMEOUT_MS)])),
+  ]);
+  assert.deepEqual(events, [{ writes: [unwritable] }]);
+  answer();
+  await clock.advance(2 * PERIOD_MS);
+  assert.deepEqual(events.slice(1), ["stop"]);
 });
 
 test("a volume that hangs takes one thread, and its calls fail until it answers", async () => {

@@ -1,8 +1,18 @@
 import { randomUUID } from "node:crypto";
-import { mkdir, readdir, rename, rmdir, stat, unlink } from "node:fs/promises";
+import {
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  rename,
+  rmdir,
+  stat,
+  unlink,
+} from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { bucketUrl, type FolderLocation } from "../../../core/bucket-location.ts";
 import type { Clock } from "../../clock.ts";
+import type { ComputeThreads } from "../../compute-threads.ts";
 import {
   bufferFor,
   type CallOptions,
@@ -30,7 +40,8 @@ import {
 import { FolderListing } from "./folder-listing.ts";
 import { FolderMount } from "./folder-mount.ts";
 import { FolderThread } from "./folder-thread.ts";
-import { OpenFile } from "./open-file.ts";
+import { SMALL_FILE_BYTES } from "./small-file-jobs.ts";
+import { SmallFiles } from "./small-files.ts";
 
 const PIECE_BYTES = 1024 * 1024;
 /** The buffer of such a range is allocated without asking for the size of the file. */
@@ -40,8 +51,7 @@ const UNSYNCED_BYTES_MAX = 32 * PIECE_BYTES;
 /** An unfinished upload that was not written to for this long belongs to a process that has ended. */
 const UPLOAD_IDLE_MS_MAX = 3_600_000;
 const RENAME_ATTEMPTS_MAX = 10;
-/** How long the sync of a folder waits for other uploads that are under way. */
-const SYNC_DELAY_MS_MAX = 20;
+const WHOLE_FILE = { position: 0, length: Infinity };
 
 /** Objects as files, laid out as by the folder backend of Aiven's plugin. Several processes may share the folder. */
 export class FolderStore implements ObjectStore {
@@ -54,9 +64,10 @@ export class FolderStore implements ObjectStore {
   readonly #listing: FolderListing;
   readonly #reads: FolderThread;
   readonly #writes: FolderThread;
+  readonly #smallFiles: SmallFiles;
   #sweptAtMs = -Infinity;
 
-  constructor(location: FolderLocation, clock: Clock) {
+  constructor(location: FolderLocation, clock: Clock, threads: Pick<ComputeThreads, "start">) {
     const folder = { ...location, root: resolve(location.root) };
     this.url = bucketUrl(location);
     this.#root = folder.root;
@@ -65,7 +76,8 @@ export class FolderStore implements ObjectStore {
     this.#mount = new FolderMount(folder);
     this.#listing = new FolderListing(folder);
     this.#reads = new FolderThread(clock);
-    this.#writes = new FolderThread(clock, SYNC_DELAY_MS_MAX);
+    this.#writes = new FolderThread(clock);
+    this.#smallFiles = new SmallFiles(clock, threads);
   }
 
   async put(
@@ -74,32 +86,12 @@ export class FolderStore implements ObjectStore {
     options: CallOptions = {},
   ): Promise<void> {
     const path = this.#pathOf(key);
-    const upload = join(this.#root, UPLOADS, randomUUID());
+    const source = sourceOf(content);
     await this.#calls.run(`write ${path}`, options, async (call) => {
-      let opening: Promise<OpenFile> | undefined;
-      try {
-        await this.#writes.share(call, UPLOADS, () => this.#prepareUploads(call));
-        const file = await this.#writes.run(
-          call,
-          () => (opening = OpenFile.open(upload, "wx", FILE_MODE)),
-        );
-        await this.#fill(call, file, sourceOf(content));
-        await this.#writes.run(call, async () => {
-          await file.datasync();
-          await file.close();
-        });
-        // A rename changes the folder of the uploads, which some file systems would write with each sync.
-        await this.#writes.run(call, () => this.#publish(call, { upload, path }));
-        await this.#writes.share(call, dirname(path), () => this.#syncFolders(call, path));
-      } catch (thrown) {
-        if (opening !== undefined) {
-          this.#writes.cleanUp(async () => {
-            await (await opening)?.close();
-            await unlink(upload);
-          });
-        }
-        throw thrown;
-      }
+      await this.#writes.share(call, UPLOADS, () => this.#prepareUploads(call));
+      if (source.sizeBytes > SMALL_FILE_BYTES) await this.#write(call, path, source);
+      else await this.#writeSmall(call, path, source);
+      await this.#writes.share(call, dirname(path), () => this.#syncFolders(call, path));
     });
   }
 
@@ -107,6 +99,8 @@ export class FolderStore implements ObjectStore {
     const path = this.#pathOf(key);
     return this.#calls.run(`read ${path}`, options, async (call) => {
       const checkMount = async (): Promise<void> => void (await this.#mount.check(call.what));
+      const small = await this.#readSmall(call, path, options);
+      if (small !== undefined) return this.#reads.share(call, MARKER, checkMount).then(() => small);
       const reading = this.#reads.run(call, async () => {
         const bytes = await unlessMissing(readRange(call, path, options));
         if (bytes !== undefined) return bytes;
@@ -152,6 +146,7 @@ export class FolderStore implements ObjectStore {
 
   close(): void {
     this.#calls.close();
+    this.#smallFiles.close();
   }
 
   #pathOf(key: string): string {
@@ -164,6 +159,13 @@ export class FolderStore implements ObjectStore {
     for (let folder = dirname(path); folder !== this.#root; folder = dirname(folder)) yield folder;
   }
 
+  async #readSmall(call: Call, path: string, { range }: GetOptions): Promise<Buffer | undefined> {
+    if ((range?.length ?? 0) > SMALL_FILE_BYTES) return undefined;
+    const { position, length } = range ?? WHOLE_FILE;
+    const bytes = await this.#smallFiles.read(this.#reads, call, { path, position, length });
+    return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
   async #prepareUploads(call: Call): Promise<void> {
     await this.#mount.prepare(call.what);
     const uploads = join(this.#root, UPLOADS);
@@ -174,13 +176,57 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  async #fill(call: Call, file: OpenFile, source: ObjectSource): Promise<void> {
+  #newUpload(): string {
+    return join(this.#root, UPLOADS, randomUUID());
+  }
+
+  async #writeSmall(call: Call, path: string, source: ObjectSource): Promise<void> {
+    const bytes = Buffer.allocUnsafeSlow(source.sizeBytes);
+    if (bytes.length > 0) await source.read(bytes, 0);
+    const file = { path, upload: this.#newUpload(), bytes };
+    if (!(await this.#smallFiles.write(this.#writes, call, file)))
+      await this.#write(call, path, sourceOf(bytes));
+  }
+
+  async #write(call: Call, path: string, source: ObjectSource): Promise<void> {
+    const upload = this.#newUpload();
+    let opening: Promise<FileHandle> | undefined;
+    try {
+      const file = await this.#writes.run(call, () => (opening = this.#create(call, upload)));
+      await this.#fill(call, file, source);
+      await this.#writes.run(call, async () => {
+        await file.datasync();
+        await file.close();
+      });
+      // A rename changes the folder of the uploads, which some file systems would write with each sync.
+      await this.#writes.run(call, () => this.#publish(call, { upload, path }));
+    } catch (thrown) {
+      if (opening !== undefined) {
+        this.#writes.cleanUp(async () => {
+          await (await opening)?.close();
+          await unlink(upload);
+        });
+      }
+      throw thrown;
+    }
+  }
+
+  async #create(call: Call, upload: string): Promise<FileHandle> {
+    try {
+      return await open(upload, "wx", FILE_MODE);
+    } catch (thrown) {
+      await this.#mount.check(call.what);
+      throw thrown;
+    }
+  }
+
+  async #fill(call: Call, file: FileHandle, source: ObjectSource): Promise<void> {
     const buffer = Buffer.allocUnsafe(Math.min(PIECE_BYTES, source.sizeBytes));
     for (let position = 0; position < source.sizeBytes; position += PIECE_BYTES) {
       const piece = buffer.subarray(0, source.sizeBytes - position);
       await source.read(piece, position);
       await this.#writes.run(call, async () => {
-        await file.append(piece);
+        for (let at = 0; at < piece.length;) at += (await file.write(piece, at)).bytesWritten;
         if ((position + piece.length) % UNSYNCED_BYTES_MAX === 0) await file.datasync();
       });
     }
@@ -214,18 +260,22 @@ export class FolderStore implements ObjectStore {
 }
 
 async function readRange(call: Call, path: string, { range, into }: GetOptions): Promise<Buffer> {
-  const { position, length } = range ?? { position: 0, length: Infinity };
-  const file = await OpenFile.open(path, "r");
+  const { position, length } = range ?? WHOLE_FILE;
+  const file = await open(path, "r");
   try {
     // Each call waits for a turn of the event loop, and so would one for the size.
     const hasRoom = length <= (into?.length ?? SMALL_READ_BYTES);
     const sizeBytes = hasRoom
       ? length
-      : Math.max(0, Math.min(length, (await file.sizeBytes()) - position));
+      : Math.max(0, Math.min(length, (await file.stat()).size - position));
     checkGetSize(call.what, sizeBytes);
-    const bytes = await file.read(bufferFor(sizeBytes, into), position);
-    if (bytes.length < sizeBytes && !hasRoom)
-      throw new Error("the file became shorter while it was read");
+    const bytes = bufferFor(sizeBytes, into);
+    for (let at = 0; at < sizeBytes;) {
+      const { bytesRead } = await file.read(bytes, at, sizeBytes - at, position + at);
+      if (bytesRead === 0 && hasRoom) return bytes.subarray(0, at);
+      if (bytesRead === 0) throw new Error("the file became shorter while it was read");
+      at += bytesRead;
+    }
     return bytes;
   } finally {
     await file.close();

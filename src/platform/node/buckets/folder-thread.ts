@@ -2,7 +2,7 @@ import { messageOf } from "../../../core/errors.ts";
 import { Semaphore } from "../../../core/semaphore.ts";
 import type { Clock } from "../../clock.ts";
 import { ObjectStoreError } from "../../object-store.ts";
-import { untilAborted, yieldToEventLoop } from "../../waiting.ts";
+import { untilAborted } from "../../waiting.ts";
 import type { Call } from "./calls.ts";
 import { codeOf } from "./folder-files.ts";
 
@@ -14,30 +14,23 @@ export const STEP_TIMEOUT_MS = 60_000;
  */
 export class FolderThread {
   readonly #clock: Clock;
-  readonly #shareDelayMs: number;
   readonly #turns = new Semaphore(1);
   readonly #calls = new Set<Call>();
   /** The shared steps that have not begun, by their names. */
   readonly #shared = new Map<string, Promise<void>>();
-  /** The steps of single calls that have not begun. */
-  #queuedSteps = 0;
   #isHanging = false;
 
-  /** @param shareDelayMs how long a shared step lets other steps go first, so that their calls can share it too */
-  constructor(clock: Clock, shareDelayMs = 0) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#shareDelayMs = shareDelayMs;
   }
 
   run<T>(call: Call, step: () => Promise<T>): Promise<T> {
-    return this.#await(call, () => {
-      this.#queuedSteps++;
-      return this.#turns.run(() => {
-        this.#queuedSteps--;
+    return this.#await(call, () =>
+      this.#turns.run(() => {
         call.signal.throwIfAborted();
         return this.#watch(step);
-      });
-    });
+      }),
+    );
   }
 
   /**
@@ -55,16 +48,10 @@ export class FolderThread {
   async #runShared(name: string, step: () => Promise<void>): Promise<void> {
     // An idle thread must not begin the step before `share` has noted it.
     await Promise.resolve();
-    const untilMs = this.#clock.monotonicMs() + this.#shareDelayMs;
-    const takeTurn = async (): Promise<boolean> => {
-      // The call whose step has just ended may want to join.
-      if (this.#shareDelayMs > 0) await yieldToEventLoop(this.#clock);
-      if (this.#queuedSteps > 0 && this.#clock.monotonicMs() < untilMs) return false;
+    await this.#turns.run(() => {
       this.#shared.delete(name);
-      await this.#watch(step);
-      return true;
-    };
-    for (let hasRun = false; !hasRun;) hasRun = await this.#turns.run(takeTurn);
+      return this.#watch(step);
+    });
   }
 
   async #await<T>(call: Call, enqueue: () => Promise<T>): Promise<T> {

@@ -1,6 +1,7 @@
 import { type BucketLocation, bucketUrl } from "../../../core/bucket-location.ts";
 import type { ObjectStore, ObjectStores } from "../../object-store.ts";
 import { nodeClock } from "../clock.ts";
+import { nodeComputeThreads } from "../compute-threads.ts";
 
 /** S3 and folders. The first call to a store loads its code. */
 export const nodeObjectStores: ObjectStores = {
@@ -28,7 +29,11 @@ async function load(location: BucketLocation, closed: AbortSignal): Promise<Obje
   const store =
     location.kind === "s3"
       ? new (await import("./s3-store.ts")).S3Store(location, process.env, nodeClock)
-      : new (await import("./folder-store.ts")).FolderStore(location, nodeClock);
+      : new (await import("./folder-store.ts")).FolderStore(
+          location,
+          nodeClock,
+          nodeComputeThreads,
+        );
   if (closed.aborted) store.close();
   else closed.addEventListener("abort", () => store.close());
   return store;
