@@ -96,6 +96,7 @@ export interface MoveRisk {
     | "below-min-insync"
     | "single-replica"
     | "fewer-racks"
+    | "low-space"
     | "unknown-sizes"
     | "broker-left-out"
     | "uneven";

@@ -1,0 +1,251 @@
+/**
+ * Evens out bins by moves and swaps that each lower the cost in `Shares`.
+ *
+ * Starting takes more than continuing: a bin must be outside the tolerance, and a step must help even if the sizes are
+ * a little different. The search ends when no step helps at all. So a second run finds nothing, although it has no
+ * memory of the first one and the partitions have grown.
+ */
+import { searchExactly, type Admits } from "./exact-search.ts";
+import { Grade, hasRoom, setBins, Shares, type Bin, type Item } from "./shares.ts";
+
+/** The most passes over all replicas in one descent, and the most descents. */
+const PASSES_MAX = 200;
+const DESCENTS_MAX = 4;
+/** A smaller gain is a rounding error. */
+const GAIN_MIN = 1e-12;
+
+/** A step must help even if the loads of the bins and the sizes of the partitions are wrong by these fractions. */
+interface Margin {
+  readonly load: number;
+  readonly size: number;
+}
+const TO_START: Margin = { load: 0.015, size: 0.025 };
+const TO_CONTINUE: Margin = { load: 0, size: 0.01 };
+
+type MoveFilter = (item: Item, from: Bin, to: Bin) => boolean;
+
+/** Changes the bins of the items. Replicas in other bins stay, and no partition gets fewer racks. */
+export function balance(bins: readonly Bin[], items: readonly Item[], admits: Admits): void {
+  if (bins.length > 1) new Balancer(bins, items, admits).run();
+}
+
+class Balancer {
+  readonly #shares: Shares;
+  readonly #bins: ReadonlySet<Bin>;
+  readonly #items: readonly Item[];
+  readonly #largestFirst: readonly Item[];
+  readonly #smallestFirst: readonly Item[];
+  readonly #admits: Admits;
+  /** The bins with a cost. A step between two other bins cannot improve the distribution. */
+  #costly: ReadonlySet<Bin> = new Set();
+  #grade: number = Grade.EVEN;
+  #margin = TO_START;
+
+  constructor(bins: readonly Bin[], items: readonly Item[], admits: Admits) {
+    this.#shares = new Shares(bins, items.length);
+    this.#bins = new Set(bins);
+    this.#items = items;
+    this.#largestFirst = items.toSorted((a, b) => b.bytes - a.bytes);
+    this.#smallestFirst = items.toSorted((a, b) => a.bytes - b.bytes);
+    this.#admits = admits;
+  }
+
+  run(): void {
+    this.#assess();
+    if (this.#grade === Grade.EVEN) return;
+    this.#moveSurplus();
+    this.#descend();
+    if (this.#margin === TO_CONTINUE && this.#search("cost")) this.#descend();
+    for (let descent = 0; descent < DESCENTS_MAX; descent++) {
+      if (this.#grade === Grade.EVEN || !this.#search("grade")) return;
+      this.#descend();
+    }
+  }
+
+  /** Moves that take no bin across the mean come first, because no later move has to make up for them. */
+  #moveSurplus(): void {
+    const shares = this.#shares;
+    const { meanBytes, meanCount } = shares;
+    const isSurplus: MoveFilter = ({ bytes }, from, to) =>
+      from.bytes - bytes >= meanBytes && to.bytes + bytes <= meanBytes;
+    const isNeeded = (from: Bin, to: Bin): boolean =>
+      shares.bytesCost(from.bytes) + shares.bytesCost(to.bytes) > 0;
+    this.#moveEach(
+      this.#items,
+      (item, from, to) =>
+        isSurplus(item, from, to) &&
+        from.count > meanCount &&
+        to.count < meanCount &&
+        isNeeded(from, to),
+    );
+    this.#moveEach(
+      this.#largestFirst,
+      (item, from, to) => isSurplus(item, from, to) && isNeeded(from, to),
+    );
+    this.#moveEach(
+      this.#smallestFirst,
+      (_, from, to) => from.count > meanCount && to.count < meanCount,
+    );
+  }
+
+  #descend(): void {
+    for (let pass = 0; pass < PASSES_MAX; pass++) {
+      if (!this.#moveEach(this.#smallestFirst, () => true) && !this.#swapEach()) return;
+    }
+  }
+
+  #search(improves: "grade" | "cost"): boolean {
+    if (!searchExactly(this.#shares, this.#largestFirst, this.#admits, improves)) return false;
+    this.#margin = TO_CONTINUE;
+    this.#assess();
+    return true;
+  }
+
+  #assess(): void {
+    const shares = this.#shares;
+    const isCostly = (bin: Bin): boolean =>
+      this.#margin === TO_START
+        ? shares.gradeOf(bin.bytes, bin.count, bin.singles) !== Grade.EVEN
+        : shares.costOf(bin) > 0;
+    this.#grade = shares.grade();
+    this.#costly = new Set(shares.bins.filter(isCostly));
+  }
+
+  /** Makes the best move of each partition, and returns whether there was any. */
+  #moveEach(items: readonly Item[], filter: MoveFilter): boolean {
+    let hasMoved = false;
+    for (const item of items) {
+      let best: readonly [Bin, Bin] | undefined;
+      let bestGain = GAIN_MIN;
+      for (const from of item.bins) {
+        if (!this.#bins.has(from)) continue;
+        // A move that is only planned may have become unnecessary.
+        const triesAll = this.#costly.has(from) || !item.homes.includes(from);
+        for (const to of triesAll ? this.#bins : this.#costly) {
+          if (!filter(item, from, to) || !this.#allows(item, from, to)) continue;
+          const gain = this.#gain(item, from, to, undefined);
+          if (gain > bestGain) [best, bestGain] = [[from, to], gain];
+        }
+      }
+      if (best === undefined) continue;
+      this.#move(item, best[0], best[1]);
+      hasMoved = true;
+    }
+    return hasMoved;
+  }
+
+  /** Swaps replicas between all pairs of bins, and returns whether it has swapped any. */
+  #swapEach(): boolean {
+    const held = new Map(this.#shares.bins.map((bin): [Bin, Item[]] => [bin, []]));
+    for (const item of this.#smallestFirst) for (const bin of item.bins) held.get(bin)?.push(item);
+    const movable = (from: Bin, to: Bin): Item[] =>
+      held.get(from)!.filter((item) => item.bins.includes(from) && this.#allows(item, from, to));
+    const emptiestFirst = this.#shares.bins.toSorted((a, b) => a.bytes - b.bytes);
+    let swaps = 0;
+    for (const from of emptiestFirst.toReversed()) {
+      for (const to of emptiestFirst) {
+        if (!this.#costly.has(from) && !this.#costly.has(to)) continue;
+        if (from.bytes > to.bytes)
+          swaps += this.#swap(from, to, movable(from, to), movable(to, from));
+        if (this.#shares.singlesExcess(from.singles) === 0) continue;
+        const singles = movable(from, to).filter(({ isSingle }) => isSingle);
+        swaps += this.#swap(
+          from,
+          to,
+          singles,
+          movable(to, from).filter(({ isSingle }) => !isSingle),
+        );
+      }
+    }
+    return swaps > 0;
+  }
+
+  /** Swaps items for partners, which are sorted by size, and returns the number of swaps. */
+  #swap(from: Bin, to: Bin, items: readonly Item[], partners: Item[]): number {
+    const bestSwap = (item: Item): { item: Item; index: number; gain: number } => {
+      const above = firstAtLeast(partners, item.bytes - (from.bytes - to.bytes) / 2);
+      const best = { item, index: -1, gain: GAIN_MIN };
+      for (let index = Math.max(0, above - 1); index <= above && index < partners.length; index++) {
+        const gain = this.#gain(item, from, to, partners[index]);
+        if (gain > best.gain) [best.index, best.gain] = [index, gain];
+      }
+      return best;
+    };
+    const useful = items.map(bestSwap).filter(({ index }) => index >= 0);
+    let swaps = 0;
+    for (const { item } of useful.sort((a, b) => b.gain - a.gain)) {
+      const { index } = bestSwap(item);
+      const partner = partners[index];
+      if (partner === undefined || !hasRoom(to, item) || !hasRoom(from, partner)) continue;
+      partners.splice(index, 1);
+      this.#move(item, from, to);
+      this.#move(partner, to, from);
+      swaps++;
+    }
+    return swaps;
+  }
+
+  #allows(item: Item, from: Bin, to: Bin): boolean {
+    if (item.isFixed || item.bins.includes(to) || !hasRoom(to, item)) return false;
+    if (!item.homes.includes(to) && !this.#admits(to, item)) return false;
+    if (from.rack === to.rack) return true;
+    let gainsRack = true;
+    for (const bin of item.bins) {
+      if (bin !== from && bin.rack === from.rack) return true;
+      if (bin.rack === to.rack) gainsRack = false;
+    }
+    return gainsRack;
+  }
+
+  /** How much the cost falls if `item` moves, and `partner` moves in the opposite direction. */
+  #gain(item: Item, from: Bin, to: Bin, partner: Item | undefined): number {
+    const shares = this.#shares;
+    const bytes = item.bytes - (partner?.bytes ?? 0);
+    const count = partner === undefined ? 1 : 0;
+    const singles = Number(item.isSingle) - Number(partner?.isSingle ?? false);
+    const errorBytes = this.#margin.size * (item.bytes + (partner?.bytes ?? 0));
+    let gain = Math.min(
+      this.#bytesGain(from, to, bytes - errorBytes),
+      this.#bytesGain(from, to, bytes + errorBytes),
+    );
+    gain += shares.copyCost(item, from) - shares.copyCost(item, to);
+    if (partner !== undefined)
+      gain += shares.copyCost(partner, to) - shares.copyCost(partner, from);
+    gain += shares.countCost(from.count, from.singles) + shares.countCost(to.count, to.singles);
+    if (gain <= 0) return 0;
+    gain -= shares.countCost(from.count - count, from.singles - singles);
+    gain -= shares.countCost(to.count + count, to.singles + singles);
+    if (gain <= 0) return 0;
+    const grade = Math.max(
+      shares.gradeOf(from.bytes - bytes, from.count - count, from.singles - singles),
+      shares.gradeOf(to.bytes + bytes, to.count + count, to.singles + singles),
+    );
+    return grade > this.#grade ? 0 : gain;
+  }
+
+  #bytesGain(from: Bin, to: Bin, bytes: number): number {
+    const shares = this.#shares;
+    const errorBytes = Math.sign(bytes) * this.#margin.load * shares.scaleBytes;
+    const source = from.bytes - errorBytes;
+    const target = to.bytes + errorBytes;
+    const before = shares.bytesCost(source) + shares.bytesCost(target);
+    return before - shares.bytesCost(source - bytes) - shares.bytesCost(target + bytes);
+  }
+
+  #move(item: Item, from: Bin, to: Bin): void {
+    setBins(item, item.bins.with(item.bins.indexOf(from), to));
+    this.#margin = TO_CONTINUE;
+    this.#assess();
+  }
+}
+
+function firstAtLeast(smallestFirst: readonly Item[], bytes: number): number {
+  let low = 0;
+  let high = smallestFirst.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (smallestFirst[middle]!.bytes < bytes) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,115 @@
+/** Tries all placements of the largest partitions, because single moves and swaps miss solutions if partitions are few. */
+import {
+  addLoad,
+  Grade,
+  hasRoom,
+  rackCount,
+  setBins,
+  sumOf,
+  type Bin,
+  type Item,
+  type Shares,
+} from "./shares.ts";
+
+/** The search takes as many partitions as have at most this number of placements together. */
+const PLACEMENTS_MAX = 600_000;
+const PLACEMENTS_PER_PARTITION_MAX = 500;
+
+export type Admits = (bin: Bin, item: Item) => boolean;
+
+interface Choice {
+  readonly item: Item;
+  readonly placements: readonly (readonly Bin[])[];
+}
+
+/**
+ * Applies the placement with the best grade and then the lowest cost, if its bytes are even. Returns whether it has
+ * found one that improves the grade or, if `improves` allows that, only the cost.
+ */
+export function searchExactly(
+  shares: Shares,
+  largestFirst: readonly Item[],
+  admits: Admits,
+  improves: "grade" | "cost",
+): boolean {
+  const choices = choicesOf(shares.bins, largestFirst, admits);
+  const copyCost = (item: Item, bins: readonly Bin[]): number =>
+    sumOf(bins, (bin) => shares.copyCost(item, bin));
+  let bestGrade = shares.grade();
+  let bestCost =
+    improves === "grade" || bestGrade === Grade.UNEVEN_BYTES
+      ? -Infinity
+      : sumOf(shares.bins, (bin) => shares.costOf(bin)) +
+        sumOf(choices, ({ item }) => copyCost(item, item.bins));
+  const present = choices.map(({ item }): readonly Bin[] => [...item.bins]);
+  const tried = [...present];
+  let best = present;
+
+  const visit = (index: number, bytesLeft: number, copied: number): void => {
+    // No completion is better than one that brings each bin as near to the mean as the remaining partitions allow.
+    let grade: number = Grade.EVEN;
+    let cost = copied;
+    for (const bin of shares.bins) {
+      const bytes = nearest(shares.meanBytes, bin.bytes, bytesLeft);
+      const count = nearest(shares.meanCount, bin.count, choices.length - index);
+      grade = Math.max(grade, shares.gradeOf(bytes, count, bin.singles));
+      cost += shares.bytesCost(bytes) + shares.countCost(count, bin.singles);
+      if (grade > bestGrade || (grade === bestGrade && cost >= bestCost)) return;
+    }
+    if (index === choices.length) {
+      [best, bestGrade, bestCost] = [[...tried], grade, cost];
+      return;
+    }
+    const { item, placements } = choices[index]!;
+    for (const bins of placements) {
+      if (!bins.every((bin) => hasRoom(bin, item))) continue;
+      tried[index] = bins;
+      for (const bin of bins) addLoad(bin, item, 1);
+      visit(index + 1, bytesLeft - item.bytes, copied + copyCost(item, bins));
+      for (const bin of bins) addLoad(bin, item, -1);
+    }
+  };
+
+  for (const { item } of choices) setBins(item, []);
+  visit(
+    0,
+    sumOf(choices, ({ item }) => item.bytes),
+    0,
+  );
+  for (const [index, { item }] of choices.entries()) setBins(item, best[index]!);
+  return best !== present;
+}
+
+function nearest(wanted: number, low: number, range: number): number {
+  return Math.min(Math.max(wanted, low), low + range);
+}
+
+function choicesOf(bins: readonly Bin[], largestFirst: readonly Item[], admits: Admits): Choice[] {
+  const choices: Choice[] = [];
+  let product = 1;
+  for (const item of largestFirst) {
+    const outside = item.bins.filter((bin) => !bins.includes(bin));
+    const size = item.bins.length - outside.length;
+    let count = 1;
+    for (let taken = 0; taken < size; taken++)
+      count = (count * (bins.length - taken)) / (taken + 1);
+    // Fixed partitions count too, so that a search during the moves tries nothing that the first search has not tried.
+    product *= count;
+    if (product > PLACEMENTS_MAX || count > PLACEMENTS_PER_PARTITION_MAX) break;
+    if (item.isFixed || count === 1) continue;
+    const admitted = bins.filter((bin) => item.homes.includes(bin) || admits(bin, item));
+    const placements = subsets(admitted, size)
+      .map((chosen) => [...outside, ...chosen])
+      .filter((chosen) => rackCount(chosen) >= rackCount(item.bins));
+    choices.push({ item, placements });
+  }
+  return choices;
+}
+
+function subsets(bins: readonly Bin[], size: number): Bin[][] {
+  if (size === 0) return [[]];
+  if (size > bins.length) return [];
+  return bins.flatMap((bin, index) =>
+    subsets(bins.slice(index + 1), size - 1).map((rest) => [bin, ...rest]),
+  );
+}

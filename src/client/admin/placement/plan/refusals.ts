@@ -1,0 +1,113 @@
+/** The reasons why a goal cannot be reached. */
+import { bytesText, countText } from "../../../../core/quantity-text.ts";
+import { kafkaError, type KafkaError } from "../../../errors.ts";
+import { idsOf, type Draft, type DraftPartition } from "./draft.ts";
+import type { MoveGoal } from "./plan-types.ts";
+
+/** Checks the brokers, topics and numbers that a goal names. */
+export function refusedGoal(draft: Draft, goal: MoveGoal): KafkaError | undefined {
+  switch (goal.kind) {
+    case "add":
+      return refusedTargets(draft, goal.brokers);
+    case "remove":
+      return missingBroker(draft, goal.brokers);
+    case "replace":
+      return missingBroker(draft, [goal.broker]) ?? refusedTargets(draft, [goal.by]);
+    case "move":
+      return refusedTargets(draft, goal.to) ?? missingTopic(draft, goal.topics);
+    case "resize":
+      return missingTopic(draft, goal.topics) ?? refusedFactor(draft, goal.replicas);
+    case "balance":
+      return undefined;
+  }
+}
+
+function missingBroker({ brokers }: Draft, ids: readonly number[]): KafkaError | undefined {
+  const missing = ids.find((id) => !brokers.has(id));
+  if (missing === undefined) return undefined;
+  const registered = [...brokers.values()].filter(({ isRegistered }) => isRegistered);
+  return kafkaError(`there is no broker ${missing}`, {
+    code: "BROKER_ID_NOT_REGISTERED",
+    remedy: `These are registered: ${idsOf(registered).join(", ")}.`,
+  });
+}
+
+function refusedTargets(draft: Draft, ids: readonly number[]): KafkaError | undefined {
+  const closed = ids.map((id) => draft.brokers.get(id)).find((broker) => broker?.isOpen === false);
+  if (closed === undefined) return missingBroker(draft, ids);
+  if (!closed.isLive) {
+    return kafkaError(`broker ${closed.id} is not in service`, {
+      code: "BROKER_NOT_AVAILABLE",
+      remedy: "Start it first.",
+    });
+  }
+  return kafkaError(
+    `broker ${closed.id} takes no replicas, because its log directories are cordoned or offline`,
+    {
+      code: "INVALID_REPLICA_ASSIGNMENT",
+      remedy: "Delete its setting cordoned.log.dirs, or repair the directories.",
+    },
+  );
+}
+
+function missingTopic({ partitions }: Draft, topics: readonly string[]): KafkaError | undefined {
+  const known = new Set(partitions.map(({ observed }) => observed.topic));
+  const missing = topics.find((topic) => !known.has(topic));
+  if (missing === undefined) return undefined;
+  return kafkaError(`there is no topic ${missing}`, { code: "UNKNOWN_TOPIC_OR_PARTITION" });
+}
+
+function refusedFactor({ brokers }: Draft, replicas: number): KafkaError | undefined {
+  const code = "INVALID_REPLICATION_FACTOR";
+  if (!Number.isInteger(replicas) || replicas < 1) {
+    return kafkaError(`a partition cannot have ${replicas} replicas`, { code });
+  }
+  const live = [...brokers.values()].filter(({ isLive }) => isLive).length;
+  if (replicas <= live) return undefined;
+  return kafkaError(`${replicas} replicas need as many brokers, and ${live} are in service`, {
+    code,
+  });
+}
+
+export function noLeader({ name }: DraftPartition): KafkaError {
+  return kafkaError(`${name} has no leader, so its records cannot be copied`, {
+    code: "LEADER_NOT_AVAILABLE",
+    remedy: "Start the broker that has them again.",
+  });
+}
+
+export function noSpace({ name, bytes }: DraftPartition, brokers: readonly number[]): KafkaError {
+  return kafkaError(
+    `${name} needs ${bytesText(bytes)}, which would not be free on broker ${brokers.join(" or ")}`,
+    {
+      code: "INVALID_REPLICA_ASSIGNMENT",
+      remedy: "Add a broker or disk space, or delete records first.",
+    },
+  );
+}
+
+/** @param most the number of brokers that can take replicas */
+export function tooFewBrokers(
+  draft: Draft,
+  goal: MoveGoal,
+  { name, homes, observed }: DraftPartition,
+  most: number,
+): KafkaError {
+  const code = "INVALID_REPLICATION_FACTOR";
+  const brokers = countText(most, "broker");
+  const cordoned = idsOf(
+    [...draft.brokers.values()].filter(({ isLive, isAssignable }) => isLive && !isAssignable),
+  )
+    .filter((id) => goal.kind !== "remove" || !goal.brokers.includes(id))
+    .map((id) => `; broker ${id} is cordoned`)
+    .join("");
+  if (goal.kind === "resize") {
+    return kafkaError(`${goal.replicas} replicas do not fit on ${brokers}${cordoned}`, { code });
+  }
+  const message =
+    goal.kind === "move"
+      ? `${observed.topic} has ${homes.length} replicas, which do not fit on ${brokers}`
+      : `${name} has ${homes.length} replicas, and only ${brokers} would be left${cordoned}`;
+  const remedy = `Lower the replication factor first: moldau topic alter ${observed.topic} --replicas ${most}`;
+  return kafkaError(message, most === 0 ? { code } : { code, remedy });
+}

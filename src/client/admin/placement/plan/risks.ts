@@ -1,0 +1,78 @@
+/** The consequences and shortcomings of a plan that its user should know. */
+import { bytesText, countText } from "../../../../core/quantity-text.ts";
+import { isNewOn, type Draft, type DraftBroker, type DraftPartition } from "./draft.ts";
+import { leaderCounts, unevenLeaders } from "./leaders.ts";
+import type { MoveRisk } from "./plan-types.ts";
+import { Grade, rackCount, Shares } from "./shares.ts";
+
+/** Names each risk once for a topic or a broker. */
+export function risksOfMoves(changed: readonly DraftPartition[]): MoveRisk[] {
+  const risks = new Map<string, MoveRisk>();
+  const add = (kind: MoveRisk["kind"], message: string): void => {
+    risks.set(message, { kind, message });
+  };
+  for (const partition of changed) {
+    const { homes, bins } = partition;
+    const { topic, minInsyncReplicas } = partition.observed;
+    if (bins.length < homes.length) {
+      const result = `${topic} will have ${countText(bins.length, "replica")}`;
+      if (minInsyncReplicas === null) {
+        add(
+          "below-min-insync",
+          `${result}, which may be fewer than its min.insync.replicas; that setting is unknown`,
+        );
+      } else if (bins.length < minInsyncReplicas) {
+        add(
+          "below-min-insync",
+          `${result}, which is fewer than its min.insync.replicas=${minInsyncReplicas}`,
+        );
+      }
+      if (bins.length === 1)
+        add("single-replica", `${result}, so the loss of one disk loses its records`);
+    }
+    const racksBefore = rackCount(homes.filter(({ rack }) => rack !== null));
+    if (rackCount(bins) < Math.min(racksBefore, bins.length)) {
+      add("fewer-racks", `partitions of ${topic} will have their replicas in fewer racks`);
+    }
+    for (const broker of bins.filter((bin) => isNewOn(partition, bin))) {
+      if (broker.roomBytes < 0)
+        add("low-space", `broker ${broker.id} will have little free disk space`);
+      if (!partition.isSizeKnown || broker.roomBytes === Infinity) {
+        add(
+          "unknown-sizes",
+          `sizes or free space are unknown, so the new replicas may not fit on broker ${broker.id}`,
+        );
+      }
+    }
+  }
+  return [...risks.values()];
+}
+
+/** Says which of the `judged` brokers do not get an equal share, and what the balancing has left out. */
+export function shortcomingsOf(draft: Draft, judged: readonly DraftBroker[]): MoveRisk[] {
+  const risks: MoveRisk[] = [];
+  const brokers = [...draft.brokers.values()];
+  for (const { id, isLive } of brokers.filter(({ isOpen }) => !isOpen)) {
+    const reason = isLive ? "its log directories are cordoned or offline" : "it is not in service";
+    risks.push({ kind: "broker-left-out", message: `broker ${id} is left out, because ${reason}` });
+  }
+  const unknown = draft.partitions.filter(({ isSizeKnown }) => !isSizeKnown).length;
+  if (unknown > 0) {
+    const message = `the size of ${countText(unknown, "partition")} is unknown, so the bytes may stay uneven`;
+    risks.push({ kind: "unknown-sizes", message });
+  }
+  const open = brokers.filter(({ isOpen }) => isOpen);
+  const shares = new Shares(open, draft.partitions.length);
+  const leaders = leaderCounts(draft, open);
+  const uneven = unevenLeaders(leaders);
+  for (const broker of judged) {
+    const grade = shares.gradeOf(broker.bytes, broker.count, 0);
+    if (grade === Grade.EVEN && !uneven.includes(broker)) continue;
+    let load = countText(leaders.get(broker) ?? 0, "leader");
+    if (grade === Grade.UNEVEN_COUNTS) load = countText(broker.count, "replica");
+    if (grade === Grade.UNEVEN_BYTES) load = bytesText(broker.bytes);
+    const message = `with ${load}, broker ${broker.id} stays more than 10 % from the mean; no better plan was found for these partitions, racks and disks`;
+    risks.push({ kind: "uneven", message });
+  }
+  return risks;
+}

@@ -1,0 +1,142 @@
+/** Measures how evenly replicas are distributed over bins, which are brokers or the log directories of one broker. */
+
+/** A bin is even if its load is within this fraction of the mean. */
+const TOLERANCE = 0.1;
+/** Once replicas move, they aim for this fraction, so that a little growth does not cause the next moves. */
+const AIM = 0.05;
+/** Beyond this fraction, even bytes matter more than even counts. */
+const BYTES_FIRST = 0.08;
+/** Deviations are fractions of at least this size, so that a few records cause no moves. */
+const SCALE_MIN_BYTES = 10 * 1024;
+/** The cost of copying as many bytes as the mean bin has, and the cost of any move. */
+const COPY_COST = 0.002;
+const MOVE_COST = 1e-9;
+
+export interface Bin {
+  readonly rack: string | null;
+  bytes: number;
+  count: number;
+  /** The number of partitions that have no other replica, so that the bin has to lead them. */
+  singles: number;
+  /** The bytes that may still be copied here. A replica that leaves frees nothing, because all moves run at once. */
+  roomBytes: number;
+}
+
+/** A partition with its replicas. */
+export interface Item<B extends Bin = Bin> {
+  readonly bytes: number;
+  readonly isSingle: boolean;
+  readonly isFixed: boolean;
+  /** The bins that have the partition without this plan. */
+  readonly homes: readonly B[];
+  readonly bins: B[];
+}
+
+/** Adds a replica to the load of a bin, or subtracts it. */
+export function addLoad(bin: Bin, item: Item, sign: 1 | -1): void {
+  bin.bytes += sign * item.bytes;
+  bin.count += sign;
+  if (item.isSingle) bin.singles += sign;
+  if (!item.homes.includes(bin)) bin.roomBytes -= sign * item.bytes;
+}
+
+export function setBins<B extends Bin>(item: Item<B>, bins: readonly B[]): void {
+  for (const bin of item.bins) addLoad(bin, item, -1);
+  item.bins.length = 0;
+  for (const bin of bins) {
+    item.bins.push(bin);
+    addLoad(bin, item, 1);
+  }
+}
+
+export function hasRoom(bin: Bin, item: Item): boolean {
+  return item.bytes <= Math.max(0, bin.roomBytes) || item.homes.includes(bin);
+}
+
+export function rackCount(bins: readonly Bin[]): number {
+  return new Set(bins.map(({ rack }) => rack)).size;
+}
+
+export function sumOf<T>(values: Iterable<T>, amountOf: (value: T) => number): number {
+  let sum = 0;
+  for (const value of values) sum += amountOf(value);
+  return sum;
+}
+
+/** How far a count is outside the tolerance. The whole numbers next to the mean are always inside. */
+export function countExcess(count: number, mean: number, tolerance = TOLERANCE): number {
+  const low = Math.min(Math.floor(mean), Math.ceil(mean - mean * tolerance));
+  const high = Math.max(Math.ceil(mean), Math.floor(mean + mean * tolerance));
+  return Math.max(0, low - count, count - high);
+}
+
+/** The state of a bin, or of the worst of several bins. A lower grade is better. */
+export const Grade = { EVEN: 0, UNEVEN_COUNTS: 1, UNEVEN_BYTES: 2 } as const;
+
+/** The equal share of each bin, and the cost of deviating from it. The costs are convex. */
+export class Shares {
+  readonly bins: readonly Bin[];
+  readonly meanBytes: number;
+  readonly meanCount: number;
+  readonly scaleBytes: number;
+  readonly #meanLeaders: number;
+
+  constructor(bins: readonly Bin[], partitions: number) {
+    this.bins = bins;
+    this.meanBytes = sumOf(bins, ({ bytes }) => bytes) / bins.length;
+    this.meanCount = sumOf(bins, ({ count }) => count) / bins.length;
+    this.scaleBytes = Math.max(this.meanBytes, SCALE_MIN_BYTES);
+    this.#meanLeaders = partitions / bins.length;
+  }
+
+  grade(): number {
+    let worst: number = Grade.EVEN;
+    for (const { bytes, count, singles } of this.bins) {
+      worst = Math.max(worst, this.gradeOf(bytes, count, singles));
+    }
+    return worst;
+  }
+
+  gradeOf(bytes: number, count: number, singles: number): number {
+    if (Math.abs(bytes - this.meanBytes) > TOLERANCE * this.scaleBytes) return Grade.UNEVEN_BYTES;
+    const excess = countExcess(count, this.meanCount) + this.singlesExcess(singles);
+    return excess > 0 ? Grade.UNEVEN_COUNTS : Grade.EVEN;
+  }
+
+  singlesExcess(singles: number): number {
+    return singles > this.#meanLeaders ? countExcess(singles, this.#meanLeaders) : 0;
+  }
+
+  costOf({ bytes, count, singles }: Bin): number {
+    return this.bytesCost(bytes) + this.countCost(count, singles);
+  }
+
+  /**
+   * The slopes here and in `countCost` set the priorities: the tolerance for bytes, the tolerance for counts, the aim
+   * for bytes, the aim for counts, and last `COPY_COST`. The squares even out bins that cannot reach the tolerance.
+   */
+  bytesCost(bytes: number): number {
+    const deviation = Math.abs(bytes - this.meanBytes) / this.scaleBytes;
+    if (deviation <= AIM) return 0;
+    const excess = Math.max(0, deviation - TOLERANCE);
+    const inside = 0.01 * (deviation - AIM) + Math.max(0, deviation - BYTES_FIRST);
+    return inside + excess + 0.1 * excess * excess;
+  }
+
+  countCost(count: number, singles: number): number {
+    const scale = Math.max(1, this.meanCount);
+    const excess = (countExcess(count, this.meanCount) + this.singlesExcess(singles)) / scale;
+    const beyondAim = countExcess(count, this.meanCount, AIM) / scale;
+    return 0.003 * beyondAim + 0.05 * (excess + excess * excess);
+  }
+
+  copyCost(item: Item, bin: Bin): number {
+    return item.homes.includes(bin) ? 0 : MOVE_COST + (COPY_COST * item.bytes) / this.scaleBytes;
+  }
+
+  /** Orders the bins for a new replica: a large one goes where few bytes are, and a small one where few replicas are. */
+  crowding(bin: Bin, item: Item): number {
+    const byCount = bin.count / Math.max(1, this.meanCount) ** 2;
+    return (item.bytes * bin.bytes) / this.scaleBytes ** 2 + 0.1 * byCount;
+  }
+}
