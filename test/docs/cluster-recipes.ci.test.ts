@@ -39,6 +39,7 @@ test("a cluster of three starts, restarts node by node, and gains and loses a br
   }
 
   const fourth = await operator.start(4, ...markedBlock("broker-settings").split("\n"));
+  await operator.follow("add-node");
   await operator.follow("move-replicas");
   assert.deepEqual((await firstPartition(operator)).isr, [2, 3, 4]);
   await operator.follow("remove-broker");

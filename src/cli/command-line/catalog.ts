@@ -102,9 +102,10 @@ const rows: readonly Row[] = [
   {
     section: "cluster",
     words: "cluster",
-    about: "show the nodes; describe, health, moves, cancel, features, api-versions",
+    about: "show the nodes; describe, health, balance, moves, cancel, features",
     from: cluster,
   },
+  { section: "cluster", words: "node nodes", about: "add, remove, replace", from: cluster },
   {
     section: "cluster",
     words: "broker brokers",

@@ -74,7 +74,26 @@ export async function carryOut<C extends Change>(
   options: ChangeOptions,
   plan: Plan<C>,
 ): Promise<ExitCode> {
-  const open = plan.changes.filter(({ settled }) => settled === undefined);
+  const early = await confirmPlan(terminal, options, plan);
+  if (early !== undefined) return early;
+  if ((await plan.prepare?.()) === false) return ExitCode.failed;
+  const open = openChanges(plan);
+  return reportOutcomes(terminal, options, plan, open.length === 0 ? [] : await plan.apply(open));
+}
+
+type ShownPlan<C extends Change> = Omit<Plan<C>, "apply" | "prepare">;
+
+function openChanges<C extends Change>({ changes }: ShownPlan<C>): C[] {
+  return changes.filter(({ settled }) => settled === undefined);
+}
+
+/** Shows a plan and asks for confirmation if needed. Returns an exit code if the command ends here. */
+export async function confirmPlan<C extends Change>(
+  terminal: Terminal,
+  options: ChangeOptions,
+  plan: ShownPlan<C>,
+): Promise<ExitCode | undefined> {
+  const open = openChanges(plan);
   const forPeople = readByPeople(terminal, options);
   const losses = new Set(open.flatMap(({ loss }) => loss ?? []));
   const { yellow } = paintFor(terminal, terminal.stderr);
@@ -105,8 +124,17 @@ export async function carryOut<C extends Change>(
   } else if (plan.isShownFirst === true && forPeople) {
     await write(terminal.stderr, planText(terminal, plan));
   }
-  if ((await plan.prepare?.()) === false) return ExitCode.failed;
-  const outcomes = open.length === 0 ? [] : await plan.apply(open);
+  return undefined;
+}
+
+/** Prints the outcomes of the changes that are not settled. Returns the exit code. */
+export async function reportOutcomes<C extends Change>(
+  terminal: Terminal,
+  options: ChangeOptions,
+  plan: ShownPlan<C>,
+  outcomes: readonly Outcome[],
+): Promise<ExitCode> {
+  const open = openChanges(plan);
   const outcomeOf = new Map(open.map((change, index) => [change, outcomes[index]]));
   const items = plan.changes.map((change) => {
     const outcome = outcomeOf.get(change) ?? {};
@@ -178,7 +206,7 @@ async function showItems(
 
 function planText<C extends Change>(
   terminal: Terminal,
-  plan: Plan<C>,
+  plan: ShownPlan<C>,
   items: readonly ChangeItem[] = plan.changes.map((change) => itemOf(change, "planned", {})),
   wide = false,
 ): string {

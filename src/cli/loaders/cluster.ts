@@ -34,6 +34,19 @@ export const clusterCommands: readonly CommandSpec[] = [
     specs.clusterApiVersions,
     async () => (await import("../commands/cluster/cluster.ts")).runApiVersions,
   ),
+  withCode(
+    specs.clusterBalance,
+    async () => (await import("../commands/cluster/broker-share.ts")).runBalance,
+  ),
+  withCode(specs.nodeAdd, async () => (await import("../commands/cluster/node-change.ts")).runAdd),
+  withCode(
+    specs.nodeRemove,
+    async () => (await import("../commands/cluster/node-change.ts")).runRemove,
+  ),
+  withCode(
+    specs.nodeReplace,
+    async () => (await import("../commands/cluster/node-change.ts")).runReplace,
+  ),
   withCode(specs.brokerList, async () => (await import("../commands/cluster/broker.ts")).runList),
   withCode(
     specs.brokerDescribe,

@@ -1,4 +1,14 @@
-import { choice, list, nullable, object, optional, shape, text, type ItemOf } from "./shape.ts";
+import {
+  choice,
+  integer,
+  list,
+  nullable,
+  object,
+  optional,
+  shape,
+  text,
+  type ItemOf,
+} from "./shape.ts";
 
 export const CHANGE_ACTIONS = [
   "create",
@@ -36,6 +46,7 @@ export const changeShape = shape("Change", "one change, done or planned", {
     ),
     "changed fields",
   ),
+  copyBytes: optional(nullable(integer("the bytes that a move copies; null if unknown"))),
   undoCommands: optional(list(text(""), "the commands that undo the change from the backup")),
   error: optional(text("why it failed")),
   code: optional(text("the code of the error")),

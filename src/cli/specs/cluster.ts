@@ -73,10 +73,22 @@ export const clusterMoves = command({
 
 export const clusterCancel = command({
   name: "cluster cancel",
-  about: "Cancel moves; the partitions keep their old replicas",
+  about: "Cancel moves, and remove the throttles of moves that have ended",
   args: [{ name: "[topic...]", about: "only the moves of these topics", completes: "topics" }],
   options: { ...changeOptions, ...common },
   examples: [["moldau cluster cancel", "all moves in progress"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const clusterBalance = command({
+  name: "cluster balance",
+  about: "Even out bytes, replicas and leaders over brokers and log directories",
+  options: moveOptions,
+  examples: [
+    ["moldau cluster balance --dry-run", "show the moves and their bytes"],
+    ["moldau cluster balance --throttle 10MiB", "move slowly, and wait"],
+  ],
   changes: true,
   shape: changeShape,
 });
@@ -100,6 +112,55 @@ export const clusterApiVersions = command({
     ["moldau cluster api-versions --broker 1 -o spreadsheet", "one broker, for a spreadsheet"],
   ],
   shape: async () => (await shapes()).apiVersionsShape,
+});
+
+export const nodeAdd = command({
+  name: "node add",
+  about: "Give a node that has joined its vote and its share of the replicas",
+  args: [
+    {
+      name: "<id>",
+      about: "id of the node; id@host:port for a dedicated controller",
+      completes: "brokers",
+    },
+  ],
+  options: moveOptions,
+  examples: [
+    ["moldau node add 4", "in all roles that node 4 has"],
+    ["moldau node add 5@five:9093", "a dedicated controller"],
+  ],
+  changes: true,
+  shape: changeShape,
+});
+
+export const nodeRemove = command({
+  name: "node remove",
+  about: "Take the replicas and the vote from a node, and unregister it once it has stopped",
+  args: [{ name: "<id>", about: "id of the node", completes: "brokers" }],
+  options: moveOptions,
+  examples: [["moldau node remove 4", "before it is stopped, and once more after that"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const nodeReplace = command({
+  name: "node replace",
+  about: "Give the replicas and the vote of a node to its successor",
+  args: [
+    { name: "<old>", about: "id of the node to replace", completes: "brokers" },
+    {
+      name: "[new]",
+      about: "its successor, as in node add (default: the same id)",
+      completes: "brokers",
+    },
+  ],
+  options: moveOptions,
+  examples: [
+    ["moldau node replace 3 4", "node 4 takes over from node 3"],
+    ["moldau node replace 3", "node 3 has started with a new disk"],
+  ],
+  changes: true,
+  shape: changeShape,
 });
 
 export const brokerList = command({

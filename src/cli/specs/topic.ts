@@ -158,6 +158,7 @@ export const topicAlter = command({
       completes: "topic-configs",
     }),
     "if-exists": flag({ about: "ignore topics that do not exist" }),
+    ...waitOptions,
     ...changeOptions,
     ...outputOptions,
     ...connectionOptions,

@@ -210,6 +210,8 @@ const known: Readonly<Record<string, Known>> = {
   INVALID_DECLARATION: { code: "MLD2001", exitCode: ExitCode.usage },
   CHANGE_REFUSED: { code: "MLD3018" },
   CHANGE_SKIPPED: { code: "MLD3019" },
+  NODE_CHANGE_REFUSED: { code: "MLD3030" },
+  MOVE_INCOMPLETE: { code: "MLD3031" },
   INVALID_ARGUMENT: { code: "MLD2002", exitCode: ExitCode.usage },
   INVALID_ADDRESS: { code: "MLD2002", exitCode: ExitCode.usage },
 };

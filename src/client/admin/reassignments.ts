@@ -13,8 +13,10 @@ import {
 import {
   listPartitionReassignmentsRequest,
   listPartitionReassignmentsResponse,
+  type ListPartitionReassignmentsResponse,
 } from "../../protocol/messages/list-partition-reassignments.ts";
 import { apiCall } from "../../wire/api-call.ts";
+import type { BrokerConnection } from "../../wire/connection.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
 import { checkList } from "./check-list.ts";
@@ -237,6 +239,24 @@ export async function listPartitionReassignments(
     ({ errorCode, errorMessage }) =>
       throwOnError(errorCode, { api: "ListPartitionReassignments" }, errorMessage),
   );
+  return reassignmentsOf(response);
+}
+
+/** Asks the controller for all reassignments in progress, once and through this connection. */
+export async function listReassignmentsAt(
+  connection: BrokerConnection,
+  bounds: { readonly timeoutMs: number },
+): Promise<readonly OngoingReassignment[]> {
+  const response = await connection.request(
+    listReassignmentsCall,
+    { ...bounds, topics: null },
+    bounds,
+  );
+  throwOnError(response.errorCode, { api: "ListPartitionReassignments" }, response.errorMessage);
+  return reassignmentsOf(response);
+}
+
+function reassignmentsOf(response: ListPartitionReassignmentsResponse): OngoingReassignment[] {
   return response.topics.flatMap(({ name: topic, partitions: ongoing }) =>
     ongoing.map(({ partitionIndex: partition, replicas, addingReplicas, removingReplicas }) => ({
       topic,

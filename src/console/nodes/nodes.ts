@@ -7,16 +7,16 @@ import { nodesOf, type NodeDescription } from "../../client/admin/placement/node
 import {
   cancelMoves,
   movesUnderWay,
-  planMoves,
-  startMoves,
   type MoveRequest,
   type MovingPartition,
 } from "../../client/admin/placement/partition-moves.ts";
-import {
-  clearThrottle,
-  throttleMoves,
-  throttleOf,
-} from "../../client/admin/placement/replication-throttle.ts";
+import { clearThrottle, throttleOf } from "../../client/admin/placement/replication-throttle.ts";
+import { JobRunner } from "../../client/admin/placement/loop/job-runner.ts";
+import { stepsOf } from "../../client/admin/placement/loop/job.ts";
+import { runningTransfers } from "../../client/admin/placement/loop/observation.ts";
+import { isBroker } from "../../client/admin/placement/loop/decide-job.ts";
+import { Observer } from "../../client/admin/placement/loop/observer.ts";
+import { MoveThrottles } from "../../client/admin/placement/throttles/move-throttles.ts";
 import type { QuorumReplica } from "../../client/admin/quorum.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { DENIAL_KEPT_MS } from "../sessions/user-rights.ts";
@@ -41,8 +41,10 @@ const soon = { timeoutMs: 2000 };
 export class Nodes {
   readonly #kafka: Kafka;
   #known: { readonly untilMs: number; readonly value: Promise<NodesInfo> } | undefined;
-  /** Topics whose moves this console has limited. */
-  readonly #throttled = new Set<string>();
+  readonly #observer: Observer;
+  readonly #throttles: MoveThrottles;
+  /** Whether this console has set a throttle that it has not removed yet. */
+  #isThrottling = false;
   /** When the brokers were last asked whether the user may describe the cluster. */
   #checkedMs = -Infinity;
   #facts: ClusterFacts | undefined;
@@ -50,6 +52,8 @@ export class Nodes {
 
   constructor(kafka: Kafka) {
     this.#kafka = kafka;
+    this.#observer = new Observer(kafka.cluster);
+    this.#throttles = new MoveThrottles(kafka.cluster);
   }
 
   /** Asks all nodes for their state. */
@@ -131,14 +135,34 @@ export class Nodes {
     { dryRun, bytesPerSecond }: { dryRun: boolean; bytesPerSecond: number | undefined },
   ): Promise<MovePlan> {
     const { cluster } = this.#kafka;
-    const moves = await planMoves(cluster, request, bounds);
-    const outcomes = dryRun ? [] : await startMoves(cluster, moves, { ...bounds, bytesPerSecond });
-    if (!dryRun && bytesPerSecond !== undefined) this.#limited(moves);
+    const runner = new JobRunner(
+      cluster,
+      request,
+      { bytesPerSecond, waits: false },
+      this.#throttles,
+    );
+    const planned = await runner.plan();
+    if (request.kind === "remove") {
+      const missing = request.brokers.find((id) => !isBroker(planned.observed, id));
+      if (missing !== undefined)
+        throw new BadRequest(
+          `There is no broker ${missing}.`,
+          undefined,
+          "BROKER_ID_NOT_REGISTERED",
+        );
+    }
+    const result = dryRun ? undefined : await runner.run(planned);
+    if (!dryRun && bytesPerSecond !== undefined) this.#limited();
     this.#known = undefined;
+    if (result !== undefined && typeof result.end !== "string") throw result.end;
+    const steps =
+      result?.steps ?? stepsOf(planned.plan).map((step) => ({ step, state: "planned" }));
     return {
       applied: !dryRun,
-      rows: moves.map(({ topic, partition, before, replicas }, index) => {
-        const error = outcomes[index]?.error;
+      rows: steps.flatMap(({ step, state }) => {
+        if (step.kind !== "move") return [];
+        const { topic, partition, before, replicas } = step;
+        const error = typeof state === "string" ? undefined : state;
         return {
           topic,
           partition,
@@ -163,18 +187,16 @@ export class Nodes {
   /** Changes the limit of the moves under way; null removes it. */
   async throttle(bytesPerSecond: number | null): Promise<void> {
     const { cluster } = this.#kafka;
-    const moving = await movesUnderWay(cluster, null, bounds);
+    const observed = await this.#observer.observe(bounds);
+    const moving = runningTransfers(observed);
     if (bytesPerSecond === null) {
-      await this.#clear(moving);
+      const released = await this.#throttles.release(observed, []);
+      // If no move has a limit of its own, the user means the limit of another tool.
+      if (released.length === 0)
+        await clearThrottle(cluster, [...new Set(moving.map(({ topic }) => topic))], bounds);
     } else {
-      const wanted = moving.map((one) => ({ ...one, replicas: one.targetReplicas }));
-      await throttleMoves(
-        cluster,
-        { wanted, current: moving, ongoing: moving },
-        bytesPerSecond,
-        bounds,
-      );
-      this.#limited(moving);
+      await this.#throttles.hold(observed, moving, bytesPerSecond);
+      this.#limited();
     }
     this.#known = undefined;
   }
@@ -198,32 +220,33 @@ export class Nodes {
   }
 
   close(): void {
+    this.#isThrottling = false;
     this.#timer?.cancel();
   }
 
-  #limited(moves: readonly { readonly topic: string }[]): void {
-    for (const { topic } of moves) this.#throttled.add(topic);
+  #limited(): void {
+    this.#isThrottling = true;
     this.#check();
   }
 
   /** Removes the limit when no partition moves any more. */
   #check(): void {
     this.#timer?.cancel();
-    if (this.#throttled.size === 0) return;
+    if (!this.#isThrottling) return;
     const { cluster } = this.#kafka;
     this.#timer = cluster.platform.clock.setTimer(CHECK_MS, () => {
       movesUnderWay(cluster, null, bounds)
-        .then((moving) => (moving.length === 0 ? this.#clear([]) : undefined))
+        .then((moving) => (moving.length === 0 ? this.#release() : undefined))
         // The cluster does not answer at the moment.
         .catch(() => undefined)
         .finally(() => this.#check());
     });
   }
 
-  async #clear(moving: readonly MovingPartition[]): Promise<void> {
-    const topics = new Set([...this.#throttled, ...moving.map(({ topic }) => topic)]);
-    await clearThrottle(this.#kafka.cluster, [...topics], bounds);
-    this.#throttled.clear();
+  async #release(): Promise<void> {
+    const observed = await this.#observer.observe(bounds);
+    await this.#throttles.release(observed);
+    this.#isThrottling = runningTransfers(observed).length > 0;
     this.#known = undefined;
   }
 }

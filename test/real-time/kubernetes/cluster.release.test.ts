@@ -177,7 +177,9 @@ step(
 step("a broker is removed only when it has no replicas", async () => {
   await assert.rejects(upgrade("replicas=3"), /pre-upgrade/);
   assert.match(host.logOf("kafka-check-upgrade"), /removes broker 3, which still has replicas/);
+  assert.match(host.logOf("kafka-check-upgrade"), /admin node remove 3/);
   await whileProducing(() => recipe("remove-broker"));
+  assert.doesNotMatch(await admin("cluster health -o id"), /moves-left/);
   assert.equal(await admin("broker list -o id"), "0\n1\n2");
 });
 

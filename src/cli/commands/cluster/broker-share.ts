@@ -1,29 +1,29 @@
-import { describeCluster, unregisterBroker } from "../../../client/admin/brokers.ts";
-import { planMoves } from "../../../client/admin/placement/partition-moves.ts";
+import { isBroker } from "../../../client/admin/placement/loop/decide-job.ts";
+import { Observer } from "../../../client/admin/placement/loop/observer.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { notFound } from "../../parsing/name-patterns.ts";
 import type { Options } from "../../specs/command-spec.ts";
-import type { brokerAdd, brokerRemove } from "../../specs/cluster.ts";
-import { ExitCode } from "../../terminal/exit-code.ts";
+import type { brokerAdd, brokerRemove, clusterBalance } from "../../specs/cluster.ts";
+import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import { write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut } from "../change-plan.ts";
-import { moveReplicas, movesOf } from "./move-replicas.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { runJob } from "./move-replicas.ts";
 
-/** The registered brokers of the arguments. */
-async function find(cluster: Cluster, args: readonly string[]) {
+/** The ids of the brokers that the arguments name. */
+async function find(cluster: Cluster, args: readonly string[]): Promise<number[]> {
   const wrong = args.find((arg) => !/^\d+$/.test(arg));
   if (wrong !== undefined) {
     throw usageProblem(`"${wrong}" is not a broker id`, "see: moldau broker list");
   }
-  const { brokers } = await describeCluster(cluster, { includeFencedBrokers: true });
-  return args.map((arg) => {
-    const broker = brokers.find(({ id }) => id === Number(arg));
-    const ids = brokers.map(({ id }) => String(id));
-    if (broker === undefined) throw notFound("broker", arg, ids);
-    return broker;
-  });
+  const observed = await new Observer(cluster).observe();
+  const missing = args.find((arg) => !isBroker(observed, Number(arg)));
+  if (missing === undefined) return [...new Set(args.map(Number))];
+  throw notFound(
+    "broker",
+    missing,
+    observed.brokers.map(({ id }) => String(id)),
+  );
 }
 
 /** `moldau broker add`: a broker that has just joined gets its share of the replicas. */
@@ -33,12 +33,14 @@ export function runAdd(
   options: Options<typeof brokerAdd>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
-    const brokers = (await find(cluster, args)).map(({ id }) => id);
-    return carryOut(terminal, options, {
-      changes: movesOf(await planMoves(cluster, { kind: "add", brokers })),
-      apply: (moves) => moveReplicas(terminal, options, cluster, moves),
-      empty: "The replicas are already evenly distributed.",
-    });
+    const brokers = await find(cluster, args);
+    return runJob(
+      terminal,
+      options,
+      cluster,
+      { kind: "add", brokers },
+      "The replicas are already evenly distributed, as far as their sizes and racks allow.",
+    );
   });
 }
 
@@ -49,21 +51,24 @@ export function runRemove(
   options: Options<typeof brokerRemove>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
-    const named = await find(cluster, args);
-    const brokers = named.map(({ id }) => id);
-    const code = await carryOut(terminal, options, {
-      changes: movesOf(await planMoves(cluster, { kind: "remove", brokers })),
-      apply: (moves) => moveReplicas(terminal, options, cluster, moves),
-      empty: `No partition has a replica on ${args.join(", ")}.`,
-    });
-    if (code !== ExitCode.ok || options["dry-run"] || options["no-wait"]) return code;
-    for (const { id, isFenced } of named) {
-      if (isFenced) await unregisterBroker(cluster, id);
-      const next = isFenced
-        ? `Broker ${id} is not part of the cluster any more.`
-        : `Broker ${id} has no replicas now. Stop it, then run this command again to unregister it.`;
-      await write(terminal.stderr, `${next}\n`);
-    }
-    return code;
+    const brokers = await find(cluster, args);
+    return runJob(
+      terminal,
+      options,
+      cluster,
+      { kind: "remove", brokers },
+      `No partition has a replica on ${args.join(", ")}.`,
+    );
   });
+}
+
+/** `moldau cluster balance`: evens out bytes, replicas and leaders over brokers and log directories. */
+export function runBalance(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof clusterBalance>,
+): Promise<ExitCode> {
+  return withCluster(terminal, options, (cluster) =>
+    runJob(terminal, options, cluster, { kind: "balance" }, "No move would improve the balance."),
+  );
 }

@@ -1,6 +1,9 @@
 import { ANSWER_MS_MAX, clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
 import { healthOf } from "../../../client/admin/health/cluster-health.ts";
-import type { HealthProblem } from "../../../client/admin/health/health-check.ts";
+import { checkWith, type HealthProblem } from "../../../client/admin/health/health-check.ts";
+import { leftoversOf } from "../../../client/admin/placement/leftovers.ts";
+import { isTransientFailure, Observer } from "../../../client/admin/placement/loop/observer.ts";
+import { expectedError } from "../../../client/admin/requests/settle.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { largest } from "../../../core/lists.ts";
@@ -16,6 +19,7 @@ import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts"
 
 /** Time between two checks with `--wait`. */
 const CHECK_EVERY_MS = 500;
+const LEFTOVERS = "moves-left";
 
 /** `moldau cluster health`. */
 export function run(
@@ -37,6 +41,7 @@ export function run(
       await sleep(clock, CHECK_EVERY_MS);
       items = await examine(cluster, true);
     }
+    if (!isBroken(items)) items = [...items, ...(await examineLeftovers(cluster))];
     const listing = {
       items,
       id: ({ check }: HealthItem) => check,
@@ -77,6 +82,21 @@ async function examine(cluster: Cluster, isWaiting: boolean): Promise<HealthItem
       { check: "brokers", status: "failed", detail: thrown.message, items: [], problems: [] },
     ];
   }
+}
+
+/** Adds a check only if a throttle or a cordon is left. */
+async function examineLeftovers(cluster: Cluster): Promise<HealthItem[]> {
+  if (cluster.isOfControllers) return [];
+  const observed = await new Observer(cluster).observe().catch(expectedError);
+  if (observed instanceof KafkaError) {
+    if (!isTransientFailure(observed)) return [];
+    return [
+      { check: LEFTOVERS, status: "unknown", detail: observed.message, items: [], problems: [] },
+    ];
+  }
+  const problems = leftoversOf(observed).filter(({ severity }) => severity !== "info");
+  if (problems.length === 0) return [];
+  return [{ ...checkWith(LEFTOVERS, problems, []), problems: problems.map(problemText) }];
 }
 
 function problemText({ title, why, remedy, lastSeenMs }: HealthProblem): string {

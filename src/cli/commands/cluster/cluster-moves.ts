@@ -1,10 +1,17 @@
+import { cancelMoves, movesUnderWay } from "../../../client/admin/placement/partition-moves.ts";
+import { named } from "../../../client/admin/health/health-check.ts";
+import { listPartitionReassignments } from "../../../client/admin/reassignments.ts";
+import { alterReplicaLogDirs } from "../../../client/admin/log-dirs.ts";
+import { leftoversOf } from "../../../client/admin/placement/leftovers.ts";
 import {
-  cancelMoves,
-  movesUnderWay,
-  type MovingPartition,
-} from "../../../client/admin/placement/partition-moves.ts";
-import { clearThrottle } from "../../../client/admin/placement/replication-throttle.ts";
-import { topicPartitionName } from "../../../core/topic-partition.ts";
+  nameOf,
+  runningLogDirMoves,
+  type Observation,
+} from "../../../client/admin/placement/loop/observation.ts";
+import { Observer } from "../../../client/admin/placement/loop/observer.ts";
+import { MoveThrottles } from "../../../client/admin/placement/throttles/move-throttles.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { printItems } from "../../output/listing.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
@@ -12,8 +19,8 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { clusterCancel, clusterMoves } from "../../specs/cluster.ts";
 import type { PartitionMoveRow } from "../../shapes/cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
+import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
 
 /** `moldau cluster moves`. */
 export function runMoves(
@@ -52,48 +59,97 @@ export function runMoves(
         { title: "totalBytes", of: ({ totalBytes }) => totalBytes, programsOnly: true },
       ],
     });
+    if (!cluster.isOfControllers) await printRest(terminal, await new Observer(cluster).observe());
     return ExitCode.ok;
   });
 }
 
-interface Cancellation extends Change {
-  readonly move: MovingPartition;
+/** Prints the moves between log directories, and the throttles and cordons that no move needs. */
+async function printRest(terminal: Terminal, observed: Observation): Promise<void> {
+  for (const move of observed.partitions.flatMap(runningLogDirMoves)) {
+    await write(
+      terminal.stderr,
+      `Broker ${move.brokerId} is moving ${nameOf(move)} from ${move.from} to ${move.to}.\n`,
+    );
+  }
+  for (const { title, why, remedy } of leftoversOf(observed)) {
+    await write(terminal.stderr, `note: ${title}. ${why} ${remedy}\n`);
+  }
 }
 
-/** `moldau cluster cancel`: partitions that are moving keep their old replicas. */
+interface Cancellation extends Change, TopicPartition {
+  /** The directory in which a replica stays, if the move is between log directories. */
+  readonly place?: { readonly brokerId: number; readonly path: string };
+}
+
+function cancellationOf(
+  { topic, partition }: TopicPartition,
+  field: string,
+  target: string,
+): Cancellation {
+  const name = topicPartitionName(topic, partition);
+  return {
+    kind: "partition",
+    name,
+    action: "reset",
+    differences: [difference(field, target, null)],
+    topic,
+    partition,
+  };
+}
+
+/** `moldau cluster cancel`: partitions that are moving keep their old replicas and directories. */
 export function runCancel(
   terminal: Terminal,
   topics: readonly string[],
   options: Options<typeof clusterCancel>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
-    const ongoing = await movesUnderWay(cluster);
-    const moves = ongoing.filter(({ topic }) => topics.length === 0 || topics.includes(topic));
-    const changes = moves.map((move): Cancellation => ({
-      kind: "partition",
-      name: topicPartitionName(move.topic, move.partition),
-      action: "reset",
-      differences: [difference("adding", move.addingReplicas.join(), null)],
-      move,
-    }));
-    return carryOut(terminal, options, {
-      changes,
+    // Controllers list neither topics nor log directories.
+    const observer = cluster.isOfControllers ? undefined : new Observer(cluster);
+    const local = (await observer?.observe())?.partitions.flatMap(runningLogDirMoves) ?? [];
+    const changes: Cancellation[] = [
+      ...(await listPartitionReassignments(cluster)).map((move) =>
+        cancellationOf(move, "adding", move.addingReplicas.join()),
+      ),
+      ...local.map((move) => ({
+        ...cancellationOf(move, `directory on broker ${move.brokerId}`, move.to),
+        place: { brokerId: move.brokerId, path: move.from },
+      })),
+    ];
+    const code = await carryOut(terminal, options, {
+      changes: changes.filter(({ topic }) => topics.length === 0 || topics.includes(topic)),
       empty: "No partition is moving.",
-      async apply(open) {
-        const wanted = open.map(({ move }) => move);
-        const outcomes = new Map(
-          (await cancelMoves(cluster, wanted)).map((outcome) => [outcome.name, outcome]),
-        );
-        // Other moves still need their limit.
-        if (moves.length === ongoing.length) {
-          await clearThrottle(cluster, [...new Set(open.map(({ move }) => move.topic))]);
-        }
-        // A move without an outcome has just finished.
-        return open.map(({ name }) => ({
-          error: outcomes.get(name)?.error,
-          unchanged: !outcomes.has(name),
-        }));
-      },
+      apply: (open) => cancel(cluster, open),
     });
+    if (observer === undefined) return code;
+    if (!options["dry-run"]) {
+      const released = await new MoveThrottles(cluster).release(await observer.observe());
+      if (released.length > 0)
+        await write(
+          terminal.stderr,
+          `Removed the throttles of the ended moves of ${named(released)}.\n`,
+        );
+    }
+    await printRest(terminal, await observer.observe());
+    return code;
   });
+}
+
+async function cancel(cluster: Cluster, changes: readonly Cancellation[]): Promise<Outcome[]> {
+  const moves = changes.filter(({ place }) => place === undefined);
+  const cancelled = new Map(
+    (await cancelMoves(cluster, moves)).map((outcome) => [outcome.name, outcome]),
+  );
+  const places = changes.flatMap(({ topic, partition, place }) =>
+    place === undefined ? [] : { topic, partition, ...place },
+  );
+  return [
+    // A move without an outcome has just finished.
+    ...moves.map(({ name }) => ({
+      error: cancelled.get(name)?.error,
+      unchanged: !cancelled.has(name),
+    })),
+    ...(await alterReplicaLogDirs(cluster, places)),
+  ];
 }

@@ -1,91 +1,115 @@
-import {
-  movesUnderWay,
-  startMoves,
-  type MovingPartition,
-  type PartitionMove,
-} from "../../../client/admin/placement/partition-moves.ts";
-import { clearThrottle } from "../../../client/admin/placement/replication-throttle.ts";
+/** Runs a job that moves replicas or changes nodes: its plan, the confirmation, the progress and the result. */
+import type { Copy } from "../../../client/admin/placement/loop/job-progress.ts";
+import { JobRunner, type JobResult } from "../../../client/admin/placement/loop/job-runner.ts";
+import { stepsOf, type Job, type Step } from "../../../client/admin/placement/loop/job.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { topicPartitionName } from "../../../core/topic-partition.ts";
-import { bytesText } from "../../../core/quantity-text.ts";
 import { parseBytes } from "../../../core/byte-units.ts";
-import { sleep } from "../../../platform/waiting.ts";
+import { bytesText } from "../../../core/quantity-text.ts";
 import type { ChangeOptions, waitOptions } from "../../specs/common.ts";
 import type { Values } from "../../specs/option.ts";
+import { escapeMessage } from "../../terminal/control-characters.ts";
+import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
+import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { difference, type Change, type Outcome } from "../change-plan.ts";
+import { confirmPlan, reportOutcomes } from "../change-plan.ts";
+import { changeOf, conclusionOf, planSummary } from "./move-texts.ts";
 
-const CHECK_MS = 500;
+export type MoveOptions = ChangeOptions & Partial<Values<typeof waitOptions>>;
 
-/** A partition that gets other replicas. */
-export interface Move extends Change {
-  readonly partition: PartitionMove;
-}
-
-/** Moves as changes of a plan. */
-export function movesOf(moves: readonly PartitionMove[]): Move[] {
-  return moves.map((partition) => ({
-    kind: "partition",
-    name: topicPartitionName(partition.topic, partition.partition),
-    action: "alter",
-    differences: [difference("replicas", partition.before.join(), partition.replicas.join())],
-    partition,
-  }));
-}
-
-/**
- * Moves replicas and waits until the new ones are in sync, with the progress on a terminal. The brokers go on if this
- * command is stopped; `moldau cluster cancel` stops them.
- */
-export async function moveReplicas(
+/** The brokers continue if this command is stopped. `empty` is the message if there is nothing to change. */
+export async function runJob(
   terminal: Terminal,
-  options: ChangeOptions & Partial<Values<typeof waitOptions>>,
+  options: MoveOptions,
   cluster: Cluster,
-  moves: readonly Move[],
-): Promise<readonly Outcome[]> {
-  const bytesPerSecond = throttleIn(options);
-  const wanted = moves.map(({ partition }) => partition);
-  const outcomes = await startMoves(cluster, wanted, { bytesPerSecond });
-  const started = wanted.filter((_, index) => outcomes[index]?.error === undefined);
-  if (started.length > 0 && !options["no-wait"]) await moved(terminal, cluster, started);
-  if (bytesPerSecond !== undefined && !options["no-wait"]) {
-    await clearThrottle(cluster, [...new Set(wanted.map(({ topic }) => topic))]);
-  }
-  return outcomes.map(({ error }) => ({ error }));
+  job: Job,
+  empty: string,
+): Promise<ExitCode> {
+  const print = linePrinter(terminal);
+  const progress = progressReporter(terminal, "Moving");
+  const runner = new JobRunner(cluster, job, {
+    bytesPerSecond: throttleIn(options),
+    waits: options["no-wait"] !== true,
+    onWait: (reason, copies) =>
+      copies.length === 0 ? print(`waiting: ${reason}`) : progress(...progressOf(copies, reason)),
+    onNote: (note) => print(`note: ${note}`),
+  });
+  const planned = await runner.plan();
+  const { plan } = planned;
+  for (const line of planSummary(plan)) print(line);
+  const steps = stepsOf(plan).filter((step) => isListed(job, step));
+  const losesVoter =
+    job.kind === "nodes" &&
+    job.leaving !== job.joining?.id &&
+    steps.some(({ kind }) => kind === "remove-voter");
+  const early = await confirmPlan(terminal, options, {
+    changes: steps.map((step, index) => ({
+      ...changeOf(step),
+      loss: index === 0 ? plan.warnings : [],
+    })),
+    ...(losesVoter && { question: `Remove node ${job.leaving}, which is a voter of the quorum?` }),
+    empty: plan.waits[0] === undefined ? empty : `The command would wait: ${plan.waits[0]}`,
+  });
+  if (early !== undefined) return early;
+  const result = await runner.run(planned);
+  drawProgress(terminal, "");
+  const code = await reportSteps(terminal, options, job, result, empty);
+  for (const line of conclusionOf(job, result)) print(line);
+  if (typeof result.end !== "string") throw result.end;
+  return code;
+}
+
+/** The commands for brokers and topics list only changes of replicas, which scripts rely on. */
+function isListed(job: Job, step: Step): boolean {
+  return job.kind === "nodes" || job.kind === "balance" || step.kind === "move";
+}
+
+function reportSteps(
+  terminal: Terminal,
+  options: MoveOptions,
+  job: Job,
+  { steps, end }: JobResult,
+  empty: string,
+): Promise<ExitCode> {
+  const listed = steps.filter(
+    ({ step, state }) =>
+      typeof state !== "string" || (isListed(job, step) && (state === "done" || end === "started")),
+  );
+  const changes = listed.map(({ step }) => changeOf(step));
+  const outcomes = listed.map(({ state }) => (typeof state === "string" ? {} : { error: state }));
+  return reportOutcomes(
+    terminal,
+    options,
+    { changes, empty: end === "reached" ? empty : "No change is complete." },
+    outcomes,
+  );
+}
+
+/** Returns a function that prints each line once, in place of the progress bar. */
+function linePrinter(terminal: Terminal): (line: string) => void {
+  const printed = new Set<string>();
+  return (line) => {
+    if (printed.has(line)) return;
+    printed.add(line);
+    drawProgress(terminal, "");
+    terminal.stderr.write(escapeMessage(`${line}\n`));
+  };
 }
 
 /** Bytes per second of `--throttle`. */
-function throttleIn(options: Partial<Values<typeof waitOptions>>): number | undefined {
-  const text = options.throttle;
+function throttleIn({ throttle: text }: MoveOptions): number | undefined {
   if (text === undefined) return undefined;
   const bytes = parseBytes(text);
   if (bytes !== undefined && bytes >= 1) return Math.round(bytes);
   throw usageProblem(`--throttle takes bytes per second such as 10MiB, not "${text}"`);
 }
 
-async function moved(
-  terminal: Terminal,
-  cluster: Cluster,
-  partitions: readonly PartitionMove[],
-): Promise<void> {
-  const isShown = terminal.stderr.isTTY === true;
-  for (;;) {
-    const left = await movesUnderWay(cluster, partitions);
-    if (isShown) terminal.stderr.write(`\r\u001b[K${progressText(partitions.length, left)}`);
-    if (left.length === 0) break;
-    await sleep(terminal.platform.clock, CHECK_MS);
-  }
-  if (isShown) terminal.stderr.write("\r\u001b[K");
-}
-
-function progressText(total: number, left: readonly MovingPartition[]): string {
-  const sum = (of: (one: MovingPartition) => number | null): number =>
-    left.reduce((all, one) => all + (of(one) ?? 0), 0);
-  const bytes = sum(({ totalBytes }) => totalBytes);
-  const copied =
-    bytes === 0
-      ? ""
-      : `, ${bytesText(sum(({ copiedBytes }) => copiedBytes))} of ${bytesText(bytes)} copied for the others`;
-  return `${total - left.length} of ${total} partitions moved${copied}`;
+function progressOf(copies: readonly Copy[], reason: string): [share: number, state: string] {
+  const done = copies.filter(({ isDone }) => isDone).length;
+  const copied = copies.reduce((sum, { copiedBytes }) => sum + copiedBytes, 0);
+  const total = copies.reduce((sum, { totalBytes }) => sum + (totalBytes ?? 0), 0);
+  const isKnown = copies.every(({ totalBytes }) => totalBytes !== null);
+  const bytes = `${bytesText(copied)} of ${isKnown ? bytesText(total) : "an unknown size"}`;
+  const share = isKnown && total > 0 ? copied / total : done / copies.length;
+  return [share, `${bytes}, ${done} of ${copies.length} partitions moved; waiting: ${reason}`];
 }

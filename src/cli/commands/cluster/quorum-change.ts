@@ -2,12 +2,14 @@ import {
   addRaftVoter,
   describeMetadataQuorum,
   latestObserver,
-  removeRaftVoter,
   successorOf,
   type QuorumDescription,
   type QuorumReplica,
-  type VoterKey,
 } from "../../../client/admin/quorum.ts";
+import {
+  removeVoterSafely,
+  voterKeyOf,
+} from "../../../client/admin/placement/loop/remove-voter.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { QuorumVoter } from "../../../config/listeners.ts";
 import { ZERO_UUID } from "../../../core/uuid.ts";
@@ -50,27 +52,23 @@ function additionOf(quorum: QuorumDescription, { id, host, port }: QuorumVoter):
   if (voter === undefined) {
     const observer = latestObserver(observers, id);
     if (observer === undefined) throw notFollowing(id);
-    return changeOf("add", { ...observer, endpoints });
+    return voterChangeOf("add", { ...observer, endpoints });
   }
   const successor = successorOf(quorum, voter);
   if (successor === undefined) {
     if (isSilent(quorum, voter)) throw silentVoter(id);
-    return changeOf("add", voter, { result: "unchanged" });
+    return voterChangeOf("add", voter, { result: "unchanged" });
   }
   if (successor.lastCaughtUpTimestamp === null) throw stillFetching(id);
-  const change = changeOf("add", { ...successor, endpoints });
+  const change = voterChangeOf("add", { ...successor, endpoints });
   const directory = difference("directoryId", voter.directoryId, successor.directoryId);
   return { ...change, differences: [...change.differences, directory], replaced: voter };
 }
 
 /** The entry of a lost disk goes first, because a node has only one. After a failure the same command goes on from there. */
 async function add(cluster: Cluster, { replica, replaced }: VoterChange): Promise<void> {
-  if (replaced !== undefined) await removeRaftVoter(cluster, keyOf(replaced));
-  await addRaftVoter(cluster, { ...keyOf(replica), endpoints: replica.endpoints });
-}
-
-function keyOf({ replicaId, directoryId }: QuorumReplica): VoterKey {
-  return { voterId: replicaId, directoryId: directoryId ?? ZERO_UUID };
+  if (replaced !== undefined) await removeVoterSafely(cluster, replaced);
+  await addRaftVoter(cluster, { ...voterKeyOf(replica), endpoints: replica.endpoints });
 }
 
 function silentVoter(id: number): Problem {
@@ -91,7 +89,7 @@ function stillFetching(id: number): Problem {
 }
 
 /** Reads `4@four:9093`, as in `controller.quorum.voters`. */
-function addressOf(text: string): QuorumVoter {
+export function addressOf(text: string): QuorumVoter {
   const match = /^(\d{1,10})@(.+):(\d{1,5})$/.exec(text);
   const [, id, host = "", port] = match ?? [];
   if (match !== null && Number(port) <= 0xffff) {
@@ -123,12 +121,12 @@ export function runRemove(
       }
       // Voters of a dynamic quorum are known by the directories of their logs.
       if ((voter.directoryId ?? ZERO_UUID) === ZERO_UUID) throw staticVoters();
-      return changeOf("remove", voter);
+      return voterChangeOf("remove", voter);
     });
     return carryOut(terminal, options, {
       changes,
       question: `Remove ${ids.join(", ")} from the voters of the quorum?`,
-      apply: (open) => inTurn(open, ({ replica }) => removeRaftVoter(cluster, keyOf(replica))),
+      apply: (open) => inTurn(open, ({ replica }) => removeVoterSafely(cluster, replica)),
     });
   });
 }
@@ -146,7 +144,7 @@ function idsOf(args: readonly string[]): number[] {
   });
 }
 
-function changeOf(
+export function voterChangeOf(
   action: "add" | "remove",
   replica: QuorumReplica,
   settled?: Change["settled"],

@@ -179,6 +179,9 @@ export async function runAlter(
     const { runResize } = await import("./topic-move.ts");
     return runResize(terminal, args, options, replicas);
   }
+  if (options.throttle !== undefined || options["no-wait"]) {
+    throw usageProblem("--throttle and --no-wait need --replicas");
+  }
   if (partitions === undefined && configs.length === 0) {
     throw usageProblem(
       "there is nothing to alter",

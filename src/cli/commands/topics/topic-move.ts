@@ -1,4 +1,4 @@
-import { planMoves, type MoveRequest } from "../../../client/admin/placement/partition-moves.ts";
+import type { MoveRequest } from "../../../client/admin/placement/partition-moves.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -7,8 +7,7 @@ import { allTopicNames, missingTopic, topicNames } from "../../resources/topics.
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut } from "../change-plan.ts";
-import { moveReplicas, movesOf } from "../cluster/move-replicas.ts";
+import { runJob } from "../cluster/move-replicas.ts";
 
 /** `moldau topic move`: moves the replicas of topics to the brokers of `--to`. */
 export function runMove(
@@ -44,10 +43,6 @@ function move(
     const known = new Set(await allTopicNames(cluster));
     const missing = names.find((name) => !known.has(name));
     if (missing !== undefined) throw await missingTopic(cluster, missing);
-    return carryOut(terminal, options, {
-      changes: movesOf(await planMoves(cluster, requestOf(names))),
-      apply: (moves) => moveReplicas(terminal, options, cluster, moves),
-      empty: "All replicas are already there.",
-    });
+    return runJob(terminal, options, cluster, requestOf(names), "All replicas are already there.");
   });
 }

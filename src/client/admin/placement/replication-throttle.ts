@@ -1,4 +1,4 @@
-/** Limits the replication of partitions that move, with the settings of KIP-73. */
+/** Sets and clears throttles (KIP-73) as `kafka-reassign-partitions` does, regardless of who set them. */
 import { smallest } from "../../../core/lists.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
@@ -7,12 +7,13 @@ import { ConfigResourceType } from "../config-values.ts";
 import { alterConfigs, describeConfigs, type ConfigAlteration } from "../configs.ts";
 import { valueOf } from "../outcome.ts";
 import type { OngoingReassignment } from "../reassignments.ts";
-
-const LEADER_RATE = "leader.replication.throttled.rate";
-const FOLLOWER_RATE = "follower.replication.throttled.rate";
-const LOG_DIRS_RATE = "replica.alter.log.dirs.io.max.bytes.per.second";
-const LEADER_REPLICAS = "leader.replication.throttled.replicas";
-const FOLLOWER_REPLICAS = "follower.replication.throttled.replicas";
+import {
+  FOLLOWER_RATE,
+  FOLLOWER_REPLICAS,
+  LEADER_RATE,
+  LEADER_REPLICAS,
+  LOG_DIRS_RATE,
+} from "./throttles/throttle-list.ts";
 
 type Replicas = TopicPartition & { readonly replicas: readonly number[] };
 

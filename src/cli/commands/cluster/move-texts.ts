@@ -1,0 +1,154 @@
+/** The words for the plan and the result of a job that moves replicas or changes nodes. */
+import { replicasOn } from "../../../client/admin/placement/loop/decide-job.ts";
+import type { JobResult } from "../../../client/admin/placement/loop/job-runner.ts";
+import {
+  stepsOf,
+  type Job,
+  type JobPlan,
+  type Step,
+} from "../../../client/admin/placement/loop/job.ts";
+import {
+  brokerOf,
+  nameOf,
+  type Observation,
+} from "../../../client/admin/placement/loop/observation.ts";
+import { isFetching, voterOf } from "../../../client/admin/placement/loop/voter-steps.ts";
+import type { BrokerLoad } from "../../../client/admin/placement/plan/plan-types.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { difference, type Change } from "../change-plan.ts";
+import { voterChangeOf } from "./quorum-change.ts";
+
+export function changeOf(step: Step): Change {
+  const altered =
+    "topic" in step
+      ? ({ kind: "partition", name: nameOf(step), action: "alter" } as const)
+      : ({ kind: "broker", name: String(step.id), action: "alter" } as const);
+  switch (step.kind) {
+    case "move": {
+      const differences = [difference("replicas", step.before.join(), step.replicas.join())];
+      return { ...altered, differences, details: { copyBytes: step.copyBytes } };
+    }
+    case "log-dir": {
+      const differences = [difference(`directory on broker ${step.brokerId}`, step.from, step.to)];
+      return { ...altered, differences, details: { copyBytes: step.copyBytes } };
+    }
+    case "elect":
+      return { ...altered, differences: [difference("leader", step.before, step.leader)] };
+    case "cordon":
+    case "uncordon":
+      return {
+        ...altered,
+        differences: [difference("cordoned", step.kind !== "cordon", step.kind === "cordon")],
+      };
+    case "unregister":
+      return { ...altered, action: "remove", differences: [] };
+    case "add-voter":
+      return voterChangeOf("add", step.voter);
+    case "remove-voter":
+      return voterChangeOf("remove", step.voter);
+  }
+}
+
+export function planSummary(plan: JobPlan): string[] {
+  const steps = stepsOf(plan);
+  const notes = [...steps.flatMap(notesOf), ...plan.notes].map((note) => `note: ${note}`);
+  const sizes = steps.flatMap((step) => ("copyBytes" in step ? [step.copyBytes] : []));
+  if (sizes.length === 0) return notes;
+  const known = bytesText(sizes.reduce((sum: number, bytes) => sum + (bytes ?? 0), 0));
+  const bytes = sizes.includes(null) ? `at least ${known}` : known;
+  const running = plan.running.length === 0 ? "" : ` (${plan.running.length} already running)`;
+  return [
+    `Plan: ${countText(sizes.length, "move")}${running}, ${bytes} to copy`,
+    ...plan.loads.map(
+      ({ brokerId, before, after }) =>
+        `  broker ${brokerId}: ${loadText(before)} → ${loadText(after)}`,
+    ),
+    ...notes,
+  ];
+}
+
+function notesOf(step: Step): string[] {
+  if (step.kind === "cordon")
+    return [
+      `The plan cordons broker ${step.id}, so that it gets no new replicas. To undo that, run: moldau broker add ${step.id}`,
+    ];
+  if (step.kind === "uncordon") return [`The plan lifts the cordon of broker ${step.id}.`];
+  return step.kind === "unregister"
+    ? [`The plan unregisters broker ${step.id} once it is empty.`]
+    : [];
+}
+
+function loadText({ bytes, replicas, leaders }: BrokerLoad): string {
+  return `${bytes === null ? "unknown size" : bytesText(bytes)}, ${countText(replicas, "replica")}, ${countText(leaders, "leader")}`;
+}
+
+/** Says what the last observation allows the operator to do. */
+export function conclusionOf(job: Job, { end, observed }: JobResult): string[] {
+  if (end === "started") {
+    return [
+      "The change is not complete yet; see moldau cluster moves. To finish it and remove its throttle, run this command again without --no-wait.",
+    ];
+  }
+  const leaving = leavingNodes(job);
+  if (end !== "reached") return leaving.map((id) => unfinishedText(observed, id));
+  const joined =
+    job.kind === "nodes" && job.joining !== undefined ? [joinedText(observed, job.joining.id)] : [];
+  const textOf = job.kind === "nodes" ? leftNodeText : leftBrokerText;
+  return [...joined, ...leaving.map((id) => textOf(observed, id))];
+}
+
+function leavingNodes(job: Job): readonly number[] {
+  if (job.kind === "remove") return job.brokers;
+  return job.kind === "nodes" && job.leaving !== undefined && job.leaving !== job.joining?.id
+    ? [job.leaving]
+    : [];
+}
+
+function unfinishedText(observed: Observation, id: number): string {
+  const cordon =
+    brokerOf(observed, id)?.isCordoned === true
+      ? ` It stays cordoned until you run: moldau broker add ${id}`
+      : "";
+  return `The removal of node ${id} is not complete, so keep the node and its data.${cordon}`;
+}
+
+function joinedText(observed: Observation, id: number): string {
+  const roles: string[] = [];
+  if (voterOf(observed.quorum, id) !== undefined) roles.push("a voter");
+  if (brokerOf(observed, id) !== undefined) {
+    const inSync = replicasOn(observed, id).filter(({ isr }) => isr.includes(id));
+    roles.push(`a broker with ${countText(inSync.length, "replica")} in sync`);
+  }
+  return `Node ${id} is ${roles.join(" and ")}.`;
+}
+
+function leftBrokerText(observed: Observation, id: number): string {
+  const isRegistered = brokerOf(observed, id) !== undefined;
+  const state = isRegistered
+    ? `Broker ${id} has no replicas now.`
+    : `Broker ${id} is not part of the cluster any more.`;
+  if (voterOf(observed.quorum, id) === undefined)
+    return isRegistered ? `${state} ${stopText(observed, id)}` : state;
+  return `${state} Its node is still a voter of the quorum, so keep it running, or run: moldau node remove ${id}`;
+}
+
+function leftNodeText(observed: Observation, id: number): string {
+  if (brokerOf(observed, id) !== undefined) {
+    const vote =
+      voterOf(observed.quorum, id) === undefined
+        ? ""
+        : " It is a voter until then, because it joins the quorum by itself.";
+    return `Node ${id} has no replicas now. ${stopText(observed, id)}${vote}`;
+  }
+  if (isFetching(observed.quorum, id))
+    return `Node ${id} is not a voter now. ${stopText(observed, id)}`;
+  return `Node ${id} is not part of the cluster any more.`;
+}
+
+function stopText(observed: Observation, id: number): string {
+  const risk =
+    brokerOf(observed, id)?.isCordoned === false
+      ? " Keep its data until then: it is not cordoned, so a new topic can still use it."
+      : "";
+  return `Stop it, then run this command again to unregister it.${risk}`;
+}

@@ -1,0 +1,54 @@
+/** Finds the throttles and cordons that are in force although no move needs them. */
+import { brokersText, named, type HealthProblem } from "../health/health-check.ts";
+import { CORDONED_LOG_DIRS, isCordonedAtRunTime, type Observation } from "./loop/observation.ts";
+import { claimKey } from "./throttles/decide-throttles.ts";
+import { throttleStateOf } from "./throttles/move-throttles.ts";
+
+export function leftoversOf(observed: Observation): HealthProblem[] {
+  return [...leftoverThrottles(observed), ...leftoverCordons(observed)];
+}
+
+function leftoverThrottles(observed: Observation): HealthProblem[] {
+  const state = throttleStateOf(observed);
+  const moving = new Set(state.running.map(({ topic }) => topic));
+  const ended = state.lists.filter(
+    ({ topic, owned, claims }) => !moving.has(topic) && owned.length + claims.length > 0,
+  );
+  const why = "A throttled replica that falls behind catches up slowly.";
+  const problems: HealthProblem[] = [];
+  if (ended.length > 0) {
+    problems.push({
+      severity: "warning",
+      title: `A throttle is left from the moves of ${named([...new Set(ended.map(({ topic }) => topic))])}`,
+      why,
+      remedy: "When no move is running and all brokers are up, remove it: moldau cluster cancel",
+    });
+  }
+  const claimed = new Set(state.lists.flatMap(({ claims }) => claims).map(claimKey));
+  const limited = [...state.rates]
+    .filter(([brokerId, rates]) =>
+      [...rates.keys()].some((setting) => !claimed.has(claimKey({ brokerId, setting }))),
+    )
+    .map(([id]) => id);
+  if (limited.length > 0 && moving.size === 0) {
+    problems.push({
+      severity: "info",
+      title: `A throttle on ${brokersText(limited)} belongs to no move`,
+      why,
+      remedy: `If you do not want it, find it with "moldau broker configs ${limited[0]} --set", and remove it with "moldau config unset".`,
+    });
+  }
+  return problems;
+}
+
+function leftoverCordons({ brokers, partitions }: Observation): HealthProblem[] {
+  const emptying = new Set(partitions.flatMap(({ removing }) => removing));
+  return brokers
+    .filter((broker) => isCordonedAtRunTime(broker) && !emptying.has(broker.id))
+    .map(({ id }) => ({
+      severity: "warning",
+      title: `Broker ${id} is cordoned`,
+      why: `It gets no new replicas, because it has ${CORDONED_LOG_DIRS}=*.`,
+      remedy: `Finish its removal with "moldau node remove ${id}", or use it again with "moldau node add ${id}".`,
+    }));
+}

@@ -1,0 +1,250 @@
+/** Derives all that is left to do for a job from one observation. */
+import { largest } from "../../../../core/lists.ts";
+import { countText } from "../../../../core/quantity-text.ts";
+import { named } from "../../health/health-check.ts";
+import { voterStateOf } from "../../health/quorum-health.ts";
+import { decideMoves } from "../plan/decide-moves.ts";
+import type { MoveGoal, ObservedPartition } from "../plan/plan-types.ts";
+import {
+  notReady,
+  refused,
+  type Job,
+  type JobPlan,
+  type NodeStep,
+  type PartitionStep,
+} from "./job.ts";
+import {
+  brokerOf,
+  CORDONED_LOG_DIRS,
+  isCordonedAtRunTime,
+  isMoving,
+  nameOf,
+  runningLogDirMoves,
+  targetOf,
+  type BrokerState,
+  type Observation,
+} from "./observation.ts";
+import {
+  isFetching,
+  joinsByItself,
+  joinSteps,
+  leaveStep,
+  quorumWarnings,
+  voterOf,
+} from "./voter-steps.ts";
+
+type NodesJob = Extract<Job, { readonly kind: "nodes" }>;
+
+/** Throws if the job is refused. */
+export function decideJob(observed: Observation, job: Job): JobPlan {
+  return job.kind === "nodes" ? decideNodes(observed, job) : decideBrokers(observed, job);
+}
+
+function combined(parts: readonly Partial<JobPlan>[]): JobPlan {
+  return {
+    first: parts.flatMap(({ first = [] }) => first),
+    requests: parts.flatMap(({ requests = [] }) => requests),
+    running: parts.flatMap(({ running = [] }) => running),
+    waits: parts.flatMap(({ waits = [] }) => waits),
+    last: parts.flatMap(({ last = [] }) => last),
+    warnings: parts.flatMap(({ warnings = [] }) => warnings),
+    notes: parts.flatMap(({ notes = [] }) => notes),
+    loads: parts.flatMap(({ loads = [] }) => loads),
+  };
+}
+
+function decideNodes(observed: Observation, job: NodesJob): JobPlan {
+  const { joining, leaving } = job;
+  const parts = [decideVoters(observed, job)];
+  const by = joining === undefined ? undefined : brokerOf(observed, joining.id);
+  if (leaving === undefined) {
+    if (by !== undefined) parts.push(decideBrokers(observed, { kind: "add", brokers: [by.id] }));
+  } else if (leaving === joining?.id) {
+    parts.push(decideRefill(observed, leaving));
+  } else if (isBroker(observed, leaving)) {
+    if (joining !== undefined && by === undefined) {
+      throw notReady(
+        `node ${leaving} is a broker, but node ${joining.id} is not`,
+        "Give the new node the same process.roles.",
+      );
+    }
+    const goal: MoveGoal =
+      by === undefined
+        ? { kind: "remove", brokers: [leaving] }
+        : { kind: "replace", broker: leaving, by: by.id };
+    parts.push(decideBrokers(observed, goal));
+  }
+  return combined(parts);
+}
+
+function decideVoters(observed: Observation, { joining, leaving }: NodesJob): Partial<JobPlan> {
+  const { quorum } = observed;
+  if (quorum === null) {
+    throw refused(
+      "the cluster does not describe its quorum, so the roles of its nodes are unknown",
+      "Use moldau broker add and moldau broker remove.",
+    );
+  }
+  const first =
+    joining === undefined ? [] : joinSteps(quorum, joining, brokerOf(observed, joining.id));
+  const joined = joining === undefined ? undefined : voterOf(quorum, joining.id);
+  const isBehind = joined !== undefined && voterStateOf(quorum, joined) !== "in-sync";
+  const waits = isBehind ? [`voter ${joined.replicaId} is copying the metadata log`] : [];
+  const voter =
+    leaving === undefined || leaving === joining?.id ? undefined : voterOf(quorum, leaving);
+  if (voter === undefined) return { first, waits };
+  const { replicaId: id } = voter;
+  const added = first.flatMap((step) => (step.kind === "add-voter" ? [step.voter] : []));
+  if (joining !== undefined && joined === undefined && added.length === 0) {
+    throw refused(
+      `node ${id} is a voter, but node ${joining.id} is not a controller`,
+      "Give the new node the same process.roles.",
+    );
+  }
+  const grown = { ...quorum, voters: [...quorum.voters, ...added] };
+  const removal = leaveStep(grown, voter);
+  const warnings = quorumWarnings(grown, id);
+  // A dead voter only raises the majority, so it goes before the moves, which can take hours.
+  if (!isFetching(quorum, id)) return { first: [...first, removal], waits, warnings };
+  return { first, waits, warnings, last: joinsByItself(brokerOf(observed, id)) ? [] : [removal] };
+}
+
+/** A broker that was unregistered can still have replicas. */
+export function isBroker(observed: Observation, id: number): boolean {
+  return brokerOf(observed, id) !== undefined || replicasOn(observed, id).length > 0;
+}
+
+export function replicasOn({ partitions }: Observation, id: number): ObservedPartition[] {
+  return partitions.filter(({ replicas }) => replicas.includes(id));
+}
+
+/** A broker with a new disk copies its replicas by itself. */
+function decideRefill(observed: Observation, id: number): Partial<JobPlan> {
+  const own = replicasOn(observed, id);
+  const offline = own.filter(({ leader }) => leader === null).map(nameOf);
+  if (offline.length > 0) {
+    throw notReady(
+      `node ${id} cannot copy the partitions that have no leader: ${named(offline)}`,
+      "Follow the advice of moldau cluster health.",
+    );
+  }
+  const single = own.filter(({ replicas }) => replicas.length === 1).map(nameOf);
+  const behind = own.filter(({ isr }) => !isr.includes(id)).length;
+  const broker = brokerOf(observed, id);
+  return {
+    first: broker !== undefined && isCordonedAtRunTime(broker) ? [{ kind: "uncordon", id }] : [],
+    waits: behind === 0 ? [] : [`broker ${id} is catching up in ${countText(behind, "partition")}`],
+    notes:
+      single.length === 0
+        ? []
+        : [
+            `Node ${id} has the only replica of ${named(single)}, so no other broker has the records of its old disk.`,
+          ],
+  };
+}
+
+function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
+  const { joining, leaving } = brokersOfGoal(goal);
+  const reopened = observed.brokers.filter(
+    (broker) => joining.includes(broker.id) && isCordonedAtRunTime(broker),
+  );
+  const brokers = observed.brokers.map((broker) =>
+    reopened.includes(broker) ? withoutCordon(broker) : broker,
+  );
+  const unregistered = leaving
+    .filter((id) => brokerOf(observed, id) === undefined)
+    .map((id) => ({ id, rack: null, isFenced: true, isCordoned: false, logDirs: null }));
+  const plan = decideMoves(
+    { brokers: [...brokers, ...unregistered], partitions: observed.partitions },
+    goal,
+  );
+  if (plan.refusal !== undefined) throw plan.refusal;
+  const awaited = new Set(plan.waits.map(nameOf));
+  for (const move of plan.moves) awaited.delete(nameOf(move));
+  const elections = plan.elections.map(({ topic, partition }): PartitionStep => {
+    const state = observed.partitionsByName.get(nameOf({ topic, partition }));
+    return {
+      kind: "elect",
+      topic,
+      partition,
+      before: state?.leader ?? null,
+      leader: state?.replicas[0] ?? -1,
+    };
+  });
+  const moves: Partial<JobPlan> = {
+    first: reopened.map(({ id }) => ({ kind: "uncordon", id })),
+    requests: [
+      ...plan.moves.map((move): PartitionStep => ({ kind: "move", ...move })),
+      ...plan.logDirMoves.map((move): PartitionStep => ({ kind: "log-dir", ...move })),
+      ...elections,
+    ],
+    running: observed.partitions
+      .filter((state) => awaited.has(nameOf(state)))
+      .flatMap(runningSteps),
+    waits: plan.waits.map(({ message }) => message),
+    warnings: plan.risks
+      .filter(({ kind }) => kind === "below-min-insync")
+      .map(({ message }) => message),
+    notes: plan.risks
+      .filter(({ kind }) => kind !== "below-min-insync")
+      .map(({ message }) => message),
+    loads: plan.loads,
+  };
+  return combined([moves, ...leaving.map((id) => decideDeparture(observed, id))]);
+}
+
+function brokersOfGoal(goal: MoveGoal): Record<"joining" | "leaving", readonly number[]> {
+  if (goal.kind === "replace") return { joining: [goal.by], leaving: [goal.broker] };
+  return {
+    joining: goal.kind === "add" ? goal.brokers : [],
+    leaving: goal.kind === "remove" ? goal.brokers : [],
+  };
+}
+
+function withoutCordon(broker: BrokerState): BrokerState {
+  const logDirs = broker.logDirs?.map((dir) => ({ ...dir, isCordoned: false })) ?? null;
+  return { ...broker, isCordoned: false, logDirs };
+}
+
+function runningSteps(state: ObservedPartition): PartitionStep[] {
+  const { topic, partition, replicas, adding, logs } = state;
+  const steps = runningLogDirMoves(state).map((move): PartitionStep => ({
+    kind: "log-dir",
+    ...move,
+  }));
+  if (!isMoving(state)) return steps;
+  const before = replicas.filter((id) => !adding.includes(id));
+  const copyBytes =
+    logs.length === 0 ? null : largest(logs.map(({ sizeBytes }) => sizeBytes)) * adding.length;
+  return [
+    ...steps,
+    { kind: "move", topic, partition, before, replicas: targetOf(state), copyBytes, logDirs: [] },
+  ];
+}
+
+/** A broker counts as empty only if its own log directories confirm the metadata. */
+function decideDeparture(observed: Observation, id: number): Partial<JobPlan> {
+  const broker = brokerOf(observed, id);
+  if (broker === undefined) return {};
+  const stored = broker.isFenced
+    ? observed.brokers.flatMap((other) => other.stored)
+    : broker.stored;
+  const hidden = new Set(
+    stored.map(({ topic }) => topic).filter((topic) => !observed.topicIds.has(topic)),
+  );
+  if (hidden.size > 0) {
+    throw notReady(
+      `broker ${id} may have replicas of topics that are not listed for this user: ${named([...hidden])}`,
+      "Run the command as a user who may describe all topics.",
+    );
+  }
+  if (broker.isFenced) return { last: [{ kind: "unregister", id }] };
+  if (!broker.isAnswering)
+    return { waits: [`broker ${id} does not answer, and is not fenced yet`] };
+  const canCordon = broker.settings?.has(CORDONED_LOG_DIRS) === true;
+  const first: NodeStep[] = canCordon && !broker.isCordoned ? [{ kind: "cordon", id }] : [];
+  return {
+    first,
+    waits: stored.length === 0 ? [] : [`broker ${id} still stores ${named(stored.map(nameOf))}`],
+  };
+}

@@ -1,0 +1,96 @@
+/** The state of a cluster, as far as moves depend on it. */
+import { topicPartitionName, type TopicPartition } from "../../../../core/topic-partition.ts";
+import type { KafkaError } from "../../../errors.ts";
+import type { ConfigEntry } from "../../config-values.ts";
+import type { Settled } from "../../outcome.ts";
+import type { QuorumDescription } from "../../quorum.ts";
+import type {
+  ObservedBroker,
+  ObservedCluster,
+  ObservedPartition,
+  PlannedLogDirMove,
+} from "../plan/plan-types.ts";
+import type { Transfer } from "../throttles/decide-throttles.ts";
+
+export const CORDONED_LOG_DIRS = "cordoned.log.dirs";
+
+export interface BrokerState extends ObservedBroker {
+  readonly host: string;
+  /** Whether the broker is in service and has answered. */
+  readonly isAnswering: boolean;
+  /** The partitions of which it has a log. They include those of topics that the user may not describe. */
+  readonly stored: readonly TopicPartition[];
+  /** Null if the broker has not described them. */
+  readonly settings: ReadonlyMap<string, ConfigEntry> | null;
+  /** The error if the user may not read the settings. */
+  readonly settingsError: KafkaError | undefined;
+}
+
+export interface Observation extends ObservedCluster {
+  readonly brokers: readonly BrokerState[];
+  readonly partitionsByName: ReadonlyMap<string, ObservedPartition>;
+  readonly topicIds: ReadonlyMap<string, string | null>;
+  readonly topicSettings: ReadonlyMap<string, Settled<readonly ConfigEntry[]>>;
+  /** Null if the cluster does not describe it. */
+  readonly quorum: QuorumDescription | null;
+}
+
+export function nameOf({ topic, partition }: TopicPartition): string {
+  return topicPartitionName(topic, partition);
+}
+
+export function brokerOf({ brokers }: Observation, id: number): BrokerState | undefined {
+  return brokers.find((broker) => broker.id === id);
+}
+
+export function isMoving({ adding, removing }: ObservedPartition): boolean {
+  return adding.length + removing.length > 0;
+}
+
+/** The replicas that a partition has after its running move. */
+export function targetOf({ replicas, removing }: ObservedPartition): number[] {
+  return replicas.filter((id) => !removing.includes(id));
+}
+
+/** Whether the whole broker has the cordon that a removal sets. */
+export function isCordonedAtRunTime({ settings }: BrokerState): boolean {
+  const entry = settings?.get(CORDONED_LOG_DIRS);
+  return entry?.source === "broker" && entry.value === "*";
+}
+
+/** Whether the partitions that both observations know have the same targets. */
+export function haveSameTargets(earlier: Observation, later: Observation): boolean {
+  return later.partitions.every((partition) => {
+    const before = earlier.partitionsByName.get(nameOf(partition));
+    return before === undefined || targetOf(before).join() === targetOf(partition).join();
+  });
+}
+
+export function runningLogDirMoves({
+  topic,
+  partition,
+  logs,
+}: ObservedPartition): PlannedLogDirMove[] {
+  return logs
+    .filter(({ isFuture }) => isFuture)
+    .flatMap(({ brokerId, logDir: to }) => {
+      const current = logs.find((log) => log.brokerId === brokerId && !log.isFuture);
+      if (current === undefined) return [];
+      return { topic, partition, brokerId, from: current.logDir, to, copyBytes: current.sizeBytes };
+    });
+}
+
+/** The copying that takes a partition to these replicas. */
+export function transferOf(state: ObservedPartition, target: readonly number[] = targetOf(state)): Transfer {
+  const { topic, partition, replicas, adding } = state;
+  const sources = replicas.filter((id) => !adding.includes(id));
+  const destinations = target.filter((id) => !sources.includes(id));
+  const within = runningLogDirMoves(state).map(({ brokerId }) => brokerId);
+  return { topic, partition, sources, destinations, within };
+}
+
+export function runningTransfers({ partitions }: Observation): Transfer[] {
+  return partitions
+    .map((partition) => transferOf(partition))
+    .filter(({ destinations, within }) => destinations.length + within.length > 0);
+}
