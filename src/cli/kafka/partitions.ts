@@ -30,6 +30,7 @@ import { logDirMoveLines, moveLogDirs } from "./log-dir-moves.ts";
 import { needed, oneAction, withKafkaCluster } from "./options.ts";
 import { clearThrottles } from "./reassignment-throttles.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
+import { withTargets } from "../../client/admin/placement/target-replicas.ts";
 
 /** How long moves between directories may wait for their replicas, as in Kafka's tool. */
 const MOVE_TIMEOUT_MS = 10_000;
@@ -240,7 +241,14 @@ async function generate({ terminal, cluster, options }: Call): Promise<void> {
   const example = '{"version":1,"topics":[{"topic":"orders"}]}';
   const listed = entriesIn(readText(file), { file, list: "topics", example });
   const topics = listed.map((entry) => entry.text("topic"));
-  const current = await currentOf(cluster, topics);
+  const described = (await describeTopics(cluster, topics)).map((outcome) => valueOf(outcome));
+  const current = (await withTargets(cluster, described)).flatMap(({ name: topic, partitions }) =>
+    partitions.map(({ partition, target, replicas }) => ({
+      topic,
+      partition,
+      replicas: target ?? replicas,
+    })),
+  );
   const proposed = current.map(({ topic, partition, replicas }, index) => {
     const count = Math.min(replicas.length, brokers.length);
     const spread = Array.from(

@@ -20,6 +20,11 @@ import { needed, oneAction, warn, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { subjectsOf } from "../../client/admin/undo.ts";
 import { withUndo } from "../commands/undo.ts";
+import {
+  withTargets,
+  type TargetedPartition,
+  type TargetedTopic,
+} from "../../client/admin/placement/target-replicas.ts";
 
 /** Filters of `--describe`. */
 const FILTERS = [
@@ -129,7 +134,7 @@ async function describe(
     return isGone ? [] : [valueOf(outcome)];
   });
   const configs = await configsOf(cluster, topics);
-  for (const topic of topics) {
+  for (const topic of await withTargets(cluster, topics)) {
     const set = (configs.get(topic.name) ?? []).filter(({ isDefault }) => !isDefault);
     await write(terminal.stdout, descriptionOf(topic, set, options));
   }
@@ -145,7 +150,7 @@ async function configsOf(
 }
 
 function descriptionOf(
-  { name, topicId, partitions, replicationFactor }: TopicDescription,
+  { name, topicId, partitions, replicationFactor }: TargetedTopic,
   configs: readonly ConfigEntry[],
   options: Options<typeof kafkaTopics>,
 ): string {
@@ -166,13 +171,13 @@ function descriptionOf(
 }
 
 function isShown(
-  { leader, isr, replicas }: PartitionDescription,
+  { leader, isr, isUnderReplicated }: TargetedPartition,
   filter: (typeof FILTERS)[number] | undefined,
   minIsr: number,
 ): boolean {
   switch (filter) {
     case "under-replicated-partitions":
-      return isr.length < replicas.length;
+      return isUnderReplicated;
     case "unavailable-partitions":
       return leader === null;
     case "under-min-isr-partitions":

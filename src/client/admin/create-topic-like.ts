@@ -6,6 +6,7 @@ import { only } from "./outcome.ts";
 import { callOptions } from "./requests/routes.ts";
 import { findSuspended, wantedEntries } from "./restored-topics.ts";
 import { createTopics } from "./topics.ts";
+import { targetFactorOf } from "./placement/target-replicas.ts";
 
 /**
  * Creates a topic with the same number of partitions, replication factor and settings as another one. If the target exists,
@@ -22,9 +23,12 @@ export async function createTopicLike(
     describeTopics(cluster, [source], bounds),
     describeConfigs(cluster, [resource], bounds),
   ]);
-  const { partitions, replicationFactor } = only(topics);
+  const { partitions } = only(topics);
+  const replicationFactor = await targetFactorOf(cluster, only(topics), bounds);
   const suspended = await findSuspended(cluster, [[source, only(settings)]], bounds);
-  const own = wantedEntries(only(settings), suspended.get(source));
+  const own = wantedEntries(only(settings), suspended.get(source)).filter(
+    ({ name, value }) => !name.endsWith(".throttled.replicas") || value === "*",
+  );
   const [created] = await createTopics(
     cluster,
     [

@@ -15,6 +15,7 @@ import { only } from "./outcome.ts";
 import { callOptions } from "./requests/routes.ts";
 import { describeRestored } from "./restored-topics.ts";
 import { createPartitions, createTopics } from "./topics.ts";
+import { withTargets } from "./placement/target-replicas.ts";
 
 /** A difference between a topic and its declaration. */
 export interface TopicDifference {
@@ -88,7 +89,7 @@ export async function ensureTopic(
   }
   const settings = await configDifferences(cluster, topic, deadline);
   const differences = [
-    ...shapeDifferences(topic, found),
+    ...(await shapeDifferences(cluster, topic, found, deadline)),
     ...(await withoutSuspended(cluster, topic.name, settings, { ...options, deadline })),
   ];
   if (differences.length === 0) {
@@ -119,17 +120,35 @@ function describe(cluster: Cluster, name: string, deadline: Deadline): Promise<T
   );
 }
 
-function shapeDifferences(wanted: AnyTopic, found: TopicDescription): TopicDifference[] {
+async function shapeDifferences(
+  cluster: Cluster,
+  wanted: AnyTopic,
+  found: TopicDescription,
+  deadline: Deadline,
+): Promise<TopicDifference[]> {
   const differences: TopicDifference[] = [];
   const { partitions, replicationFactor } = wanted;
   if (partitions !== undefined && partitions !== found.partitions.length) {
     differences.push({ what: "partitions", wanted: partitions, found: found.partitions.length });
   }
   if (replicationFactor === undefined) return differences;
-  const other = found.partitions.find(({ replicas }) => replicas.length !== replicationFactor);
+  if (found.partitions.every(({ replicas }) => replicas.length === replicationFactor))
+    return differences;
+  const [targeted] = await withTargets(cluster, [found], callOptions(deadline));
+  // Few applications may list moves, and a move must not keep them from starting.
+  const known = (targeted?.partitions ?? []).filter(
+    ({ target, replicas }) => target !== null || replicas.length <= replicationFactor,
+  );
+  if (known.length < found.partitions.length) {
+    cluster.logger.warn(
+      `topic ${found.name} lists more replicas than declared, perhaps because it is being moved`,
+    );
+  }
+  const other = known
+    .map(({ target, replicas }) => (target ?? replicas).length)
+    .find((count) => count !== replicationFactor);
   if (other !== undefined) {
-    const { length } = other.replicas;
-    differences.push({ what: "replicationFactor", wanted: replicationFactor, found: length });
+    differences.push({ what: "replicationFactor", wanted: replicationFactor, found: other });
   }
   return differences;
 }

@@ -33,6 +33,7 @@ import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/message-reader.ts";
 import { subjectsOf } from "../../client/admin/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
+import { targetFactorOf } from "../../client/admin/placement/target-replicas.ts";
 
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
@@ -206,6 +207,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     topicId: described.topicId ?? "",
     isInternal: described.isInternal,
     program: live === undefined ? (await topicOwners(cluster, [name])).get(name) : live.program,
+    replicationFactor: await targetFactorOf(cluster, described),
     partitions: partitionRows.map(({ partition, replicas, isr }) => ({
       replicas,
       isr,

@@ -20,6 +20,8 @@ export interface TopicSample {
   readonly name: string;
   readonly topicId: string;
   readonly isInternal: boolean;
+  /** The number of replicas after the running moves. */
+  readonly replicationFactor?: number;
   readonly partitions: readonly PartitionSample[];
 }
 

@@ -3,6 +3,7 @@ import type { TopicDescription } from "../../client/admin/describe-topics.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { PartitionSample, TopicSample } from "./cluster-sample.ts";
 import type { RecentChanges } from "./recent-changes.ts";
+import { withTargets } from "../../client/admin/placement/target-replicas.ts";
 
 /** Partitions per request for offsets, so that no response blocks the event loop for long. */
 const OFFSETS_CHUNK = 1000;
@@ -71,11 +72,12 @@ export class TopicSampler {
       includeInternal: true,
       timeoutMs: CALL_MAX_MS,
     });
+    const targeted = await withTargets(this.#kafka.cluster, listed);
     this.#version = version;
     this.#listedMs = this.#nowMs();
     this.#listTookMs = this.#listedMs - beganMs;
     const topics = new Map<string, Known>();
-    for (const described of listed) {
+    for (const described of targeted) {
       const before = this.#topics.get(described.name);
       const isSame = before?.described.topicId === described.topicId;
       topics.set(described.name, {
@@ -154,6 +156,7 @@ function sampleOf({ described, starts, ends }: Known): TopicSample {
     name: described.name,
     topicId: described.topicId ?? described.name,
     isInternal: described.isInternal,
+    replicationFactor: described.replicationFactor,
     partitions: described.partitions.map((one, index): PartitionSample => ({
       partition: one.partition,
       leader: one.leader ?? -1,

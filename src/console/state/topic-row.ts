@@ -12,6 +12,8 @@ export interface TopicFacts {
   readonly isInternal: boolean;
   /** The stream program that owns the topic. */
   readonly program?: string | undefined;
+  /** Given if a move may add to the listed replicas. */
+  readonly replicationFactor?: number;
   readonly partitions: readonly Pick<
     PartitionSample,
     "replicas" | "isr" | "startOffset" | "endOffset" | "counts" | "isUnknown"
@@ -44,7 +46,7 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
     isInternal: isInternalTopic(facts, program),
     ...(program === undefined ? {} : { program }),
     partitions: partitions.length,
-    replicationFactor: partitions[0]?.replicas.length ?? 0,
+    replicationFactor: facts.replicationFactor ?? partitions[0]?.replicas.length ?? 0,
     ...(partitions.some(({ isUnknown }) => isUnknown) ? {} : { records }),
     ...(typeof sizeBytes === "number" ? { sizeBytes } : {}),
     inRecords: roundedRate(facts.inRecords),

@@ -26,6 +26,7 @@ import {
 import { quotaExceeded, type MutationQuota } from "../rules/mutation-quota.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 import { refusedGrowth } from "../rules/remote-log-metadata.ts";
+import { wantedReplicas } from "../rules/reassignment.ts";
 
 type PartitionsOfTopic = CreatePartitionsRequest["topics"][number];
 
@@ -121,7 +122,9 @@ function assign(
 ): AssignmentOutcome {
   const existing = topic.partitions.length;
   const additional = request.count - existing;
-  const replicationFactor = topic.partitions[0]?.replicas.length ?? 0;
+  const [first] = topic.partitions;
+  // A moving partition also lists the replicas that it is leaving.
+  const replicationFactor = first === undefined ? 0 : wantedReplicas(first).length;
   if (request.assignments === null) return assignReplicas(state, additional, replicationFactor);
   if (request.assignments.length !== additional) {
     const message =

@@ -39,7 +39,7 @@ export function runAdd(
       options,
       cluster,
       { kind: "add", brokers },
-      "The replicas are already evenly distributed, as far as their sizes and racks allow.",
+      "No move would distribute the replicas more evenly.",
     );
   });
 }

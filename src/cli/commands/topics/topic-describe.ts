@@ -22,6 +22,7 @@ import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
+import { withTargets } from "../../../client/admin/placement/target-replicas.ts";
 
 /** `moldau topic describe`. */
 export function run(
@@ -44,6 +45,10 @@ export function run(
       await printItems(terminal, options, csvListing(items));
       return ExitCode.ok;
     }
+    const targeted = await withTargets(
+      cluster,
+      topics.map((outcome) => valueOf(outcome)),
+    );
     const listing = {
       items,
       id: ({ topic }: TopicDescriptionItem) => topic,
@@ -51,7 +56,11 @@ export function run(
       columns: [],
     };
     await printItems(terminal, options, listing, (wide) =>
-      items.map((item) => inWords(terminal, item, wide)).join("\n"),
+      items
+        .map((item, index) =>
+          inWords(terminal, item, targeted[index]?.replicationFactor ?? 0, wide),
+        )
+        .join("\n"),
     );
     return ExitCode.ok;
   });
@@ -202,7 +211,12 @@ const tieringColumns: readonly Column<PartitionRow>[] = [
   tieringColumn("to upload", "pendingRecords"),
 ];
 
-function inWords(terminal: Terminal, item: TopicDescriptionItem, wide: boolean): string {
+function inWords(
+  terminal: Terminal,
+  item: TopicDescriptionItem,
+  replicas: number,
+  wide: boolean,
+): string {
   const { topic, topicId, partitions, configs, configsError } = item;
   const { bold, dim } = paintFor(terminal, terminal.stdout);
   const records = partitions.reduce(
@@ -213,7 +227,7 @@ function inWords(terminal: Terminal, item: TopicDescriptionItem, wide: boolean):
   const size = `${bytesText(bytes)}${isTiered(item) ? " on disk" : ""}`;
   const shape = [
     countText(partitions.length, "partition"),
-    countText(partitions[0]?.replicas.length ?? 0, "replica"),
+    countText(replicas, "replica"),
     // Offsets are not an exact count: compaction and aborted transactions leave gaps.
     partitions.some(({ endOffset }) => endOffset === null)
       ? "records unknown"

@@ -16,6 +16,10 @@ import {
   findTopicOwners,
   type TopicOwners,
 } from "../../../client/admin/stream-programs/topic-owners.ts";
+import {
+  withTargets,
+  type TargetedTopic,
+} from "../../../client/admin/placement/target-replicas.ts";
 
 /** `moldau topic list`. */
 export function run(
@@ -29,7 +33,7 @@ export function run(
     const asked = patterns.filter((pattern) => pattern.startsWith("_")).map(wholeName);
     const needsSizes = outputFormat(terminal, options) !== "id" || sort === "size";
     const [topics, sizes] = await Promise.all([
-      listTopics(cluster, { includeInternal: true }),
+      listTopics(cluster, { includeInternal: true }).then((listed) => withTargets(cluster, listed)),
       needsSizes ? topicSizes(cluster) : undefined,
     ]);
     const owners = await findTopicOwners(cluster, { all: topics.map(({ name }) => name) });
@@ -54,7 +58,7 @@ const orders: Readonly<Record<string, (a: TopicRow, b: TopicRow) => number>> = {
 };
 
 function rowOf(
-  topic: TopicDescription,
+  topic: TargetedTopic,
   sizes: ReadonlyMap<string, number> | undefined,
   owners: TopicOwners,
 ): TopicRow {
@@ -66,7 +70,7 @@ function rowOf(
     replicas: replicationFactor,
     internal: isInternalTopic(topic, owners.get(name)),
     sizeBytes: sizes?.get(name) ?? null,
-    underReplicated: partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length,
+    underReplicated: partitions.filter(({ isUnderReplicated }) => isUnderReplicated).length,
     leaderless: partitions.filter(({ leader }) => leader === null).length,
   };
 }

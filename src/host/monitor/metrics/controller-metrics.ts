@@ -99,7 +99,7 @@ function* addPartitions(out: Exposition, { topicsByName }: MetadataImage): Steps
   const counts = { all: 0, offline: 0, imbalanced: 0 };
   for (const { name, partitions } of topicsByName.values()) {
     out.add(controllerFamilies.partitions, partitions.length, [name]);
-    for (const [index, { leader, replicas, isr }] of partitions.entries()) {
+    for (const [index, { leader, replicas, addingReplicas, isr }] of partitions.entries()) {
       const labels = [name, index];
       counts.all++;
       if (leader < 0) counts.offline++;
@@ -108,7 +108,11 @@ function* addPartitions(out: Exposition, { topicsByName }: MetadataImage): Steps
       out.add(controllerFamilies.isPreferred, leader === replicas[0], labels);
       out.add(controllerFamilies.replicas, replicas.length, labels);
       out.add(controllerFamilies.inSync, isr.length, labels);
-      out.add(controllerFamilies.underReplicated, isr.length < replicas.length, labels);
+      out.add(
+        controllerFamilies.underReplicated,
+        isr.length < replicas.length - addingReplicas.length,
+        labels,
+      );
       yield;
     }
   }

@@ -151,13 +151,12 @@ function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
   const brokers = observed.brokers.map((broker) =>
     reopened.includes(broker) ? withoutCordon(broker) : broker,
   );
-  const unregistered = leaving
-    .filter((id) => brokerOf(observed, id) === undefined)
-    .map((id) => ({ id, rack: null, isFenced: true, isCordoned: false, logDirs: null }));
-  const plan = decideMoves(
-    { brokers: [...brokers, ...unregistered], partitions: observed.partitions },
-    goal,
-  );
+  // A broker that has been unregistered is at its goal.
+  const open =
+    goal.kind === "remove"
+      ? { ...goal, brokers: leaving.filter((id) => isBroker(observed, id)) }
+      : goal;
+  const plan = decideMoves({ brokers, partitions: observed.partitions }, open);
   if (plan.refusal !== undefined) throw plan.refusal;
   const awaited = new Set(plan.waits.map(nameOf));
   for (const move of plan.moves) awaited.delete(nameOf(move));

@@ -224,7 +224,7 @@ export class JobRunner {
   async #startMoves(observed: Observation, { requests, running }: JobPlan): Promise<undefined> {
     this.#beginRound();
     await this.#hold(observed, [...running, ...requests]);
-    const errors = await takePartitionSteps(this.#cluster, requests);
+    const errors = await takePartitionSteps(this.#cluster, observed, requests);
     for (const step of [...running, ...requests]) {
       const error = errors.get(step);
       if (isTransientFailure(error)) this.#report(observed, error.message);

@@ -1,5 +1,4 @@
 /** Sends the requests of steps. Only a later observation says whether a step is done. */
-import { sleep } from "../../../../platform/waiting.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { UnsupportedError, type KafkaError } from "../../../errors.ts";
 import { unregisterBroker, unregisterController } from "../../brokers.ts";
@@ -10,14 +9,13 @@ import { addRaftVoter } from "../../quorum.ts";
 import { alterPartitionReassignments, electLeaders } from "../../reassignments.ts";
 import { chunksOf } from "../../requests/routes.ts";
 import { expectedError } from "../../requests/settle.ts";
+import { cancelMoves } from "../partition-moves.ts";
 import type { PlannedMove } from "../plan/plan-types.ts";
 import type { Transfer } from "../throttles/decide-throttles.ts";
 import type { NodeStep, PartitionStep } from "./job.ts";
 import { CORDONED_LOG_DIRS, nameOf, transferOf, type Observation } from "./observation.ts";
 import { removeVoterSafely, voterKeyOf } from "./remove-voter.ts";
 
-/** The controller learns of a cordon from the broker's next heartbeat, by default within 2 s. No API shows that. */
-const CORDON_DELAY_MS = 2500;
 /** A controller limits the records that one request may write. */
 const PARTITIONS_PER_REQUEST_MAX = 1000;
 /** An earlier attempt, or the node itself, has already made the change. */
@@ -45,7 +43,7 @@ async function sendNodeStep(cluster: Cluster, step: NodeStep): Promise<void> {
           { resource: { type: "broker", name: String(step.id) }, changes },
         ]),
       );
-      return sleep(cluster.platform.clock, CORDON_DELAY_MS);
+      return;
     }
     case "unregister":
       return unregisterBroker(cluster, step.id);
@@ -69,6 +67,7 @@ export async function forgetController(cluster: Cluster, id: number): Promise<vo
 /** Returns the errors of the steps that were refused. */
 export async function takePartitionSteps(
   cluster: Cluster,
+  observed: Observation,
   steps: readonly PartitionStep[],
 ): Promise<Map<PartitionStep, KafkaError>> {
   const errors = new Map<PartitionStep, KafkaError>();
@@ -86,7 +85,7 @@ export async function takePartitionSteps(
   };
   await send(
     steps.filter((step) => step.kind === "move"),
-    (moves) => reassign(cluster, moves),
+    (moves) => reassign(cluster, observed, moves),
   );
   await send(
     steps.filter((step) => step.kind === "log-dir"),
@@ -105,17 +104,25 @@ export async function takePartitionSteps(
 
 async function reassign(
   cluster: Cluster,
+  observed: Observation,
   moves: readonly PlannedMove[],
 ): Promise<readonly PartitionOutcome[]> {
+  // A redirected move would count its abandoned replicas as old ones, which a later cancellation would keep.
+  const abandoned = moves.filter((move) => {
+    const { adding = [], isr = [] } = observed.partitionsByName.get(nameOf(move)) ?? {};
+    return (
+      adding.some((id) => !move.replicas.includes(id)) && !adding.some((id) => isr.includes(id))
+    );
+  });
+  if (abandoned.length > 0) await cancelMoves(cluster, abandoned);
   // A broker answers that it has no such replica yet, and remembers the directory.
   const places = moves.flatMap(({ topic, partition, logDirs }) =>
     logDirs.map((dir) => ({ topic, partition, ...dir })),
   );
   if (places.length > 0) await alterReplicaLogDirs(cluster, places);
   // The controller is a second witness of the replication factor, if it supports that (KIP-860).
-  const allowReplicationFactorChange = moves.some(
-    ({ before, replicas }) => before.length !== replicas.length,
-  );
+  const allowReplicationFactorChange =
+    abandoned.length > 0 || moves.some(({ before, replicas }) => before.length !== replicas.length);
   try {
     return await alterPartitionReassignments(cluster, moves, { allowReplicationFactorChange });
   } catch (thrown) {
