@@ -130,11 +130,9 @@ export function applied(
       };
     }
     const isr = target.filter((id) => before.isr.includes(id) || adding.includes(id));
-    const logs = isr.map((id) => ({
-      ...[...copies, ...before.logs].find(({ brokerId }) => brokerId === id)!,
-      sizeBytes: bytesOf(before),
-      isFuture: false,
-    }));
+    const logs = target
+      .flatMap((id) => [...copies, ...before.logs].find(({ brokerId }) => brokerId === id) ?? [])
+      .map((log) => ({ ...log, sizeBytes: bytesOf(before), isFuture: false }));
     return { ...before, replicas: target, isr, leader: isr[0] ?? null, logs };
   });
   return { ...cluster, partitions };
