@@ -6,13 +6,20 @@
  * memory of the first one and the partitions have grown.
  */
 import { searchExactly, type Admits } from "./exact-search.ts";
-import { Grade, hasRoom, setBins, Shares, type Bin, type Item } from "./shares.ts";
+import { COPY_COST, Grade, hasRoom, setBins, Shares, type Bin, type Item } from "./shares.ts";
 
 /** The most passes over all replicas in one descent, and the most descents. */
 const PASSES_MAX = 200;
 const DESCENTS_MAX = 4;
+const PASSES_WITHOUT_SWAPS = 2;
+/** Revising planned moves saves ever fewer bytes, so it ends when the passes have covered this many pairs of a partition and a bin. */
+const REVISED_PAIRS_MAX = 500_000;
+/** Up to this number of partitions, an exact search also looks for a plan that copies less. */
+const SMALL_PARTITIONS_MAX = 16;
 /** A smaller gain is a rounding error. */
 const GAIN_MIN = 1e-12;
+/** The fraction of the mean bytes with which the slope of the cost is measured. */
+const PROBE = 1e-6;
 
 /** A step must help even if the loads of the bins and the sizes of the partitions are wrong by these fractions. */
 interface Margin {
@@ -20,7 +27,7 @@ interface Margin {
   readonly size: number;
 }
 const TO_START: Margin = { load: 0.015, size: 0.025 };
-const TO_CONTINUE: Margin = { load: 0, size: 0.01 };
+const TO_CONTINUE: Margin = { load: 0.003, size: 0.01 };
 
 type MoveFilter = (item: Item, from: Bin, to: Bin) => boolean;
 
@@ -40,6 +47,7 @@ class Balancer {
   #costly: ReadonlySet<Bin> = new Set();
   #grade: number = Grade.EVEN;
   #margin = TO_START;
+  #pairsLeft = REVISED_PAIRS_MAX;
 
   constructor(bins: readonly Bin[], items: readonly Item[], admits: Admits) {
     this.#shares = new Shares(bins, items.length);
@@ -55,7 +63,8 @@ class Balancer {
     if (this.#grade === Grade.EVEN) return;
     this.#moveSurplus();
     this.#descend();
-    if (this.#margin === TO_CONTINUE && this.#search("cost")) this.#descend();
+    const isSmall = this.#items.length <= SMALL_PARTITIONS_MAX;
+    if (isSmall && this.#margin === TO_CONTINUE && this.#search("cost")) this.#descend();
     for (let descent = 0; descent < DESCENTS_MAX; descent++) {
       if (this.#grade === Grade.EVEN || !this.#search("grade")) return;
       this.#descend();
@@ -90,7 +99,11 @@ class Balancer {
 
   #descend(): void {
     for (let pass = 0; pass < PASSES_MAX; pass++) {
-      if (!this.#moveEach(this.#smallestFirst, () => true) && !this.#swapEach()) return;
+      const hasMoved = this.#moveEach(this.#smallestFirst, () => true);
+      // Moves copy less than swaps. But if bytes and counts conflict, moves go back and forth for many passes.
+      const hasSwapped = (!hasMoved || pass >= PASSES_WITHOUT_SWAPS) && this.#swapEach();
+      if (!hasMoved && !hasSwapped) return;
+      this.#pairsLeft -= this.#items.length * this.#bins.size;
     }
   }
 
@@ -145,7 +158,7 @@ class Balancer {
     for (const from of emptiestFirst.toReversed()) {
       for (const to of emptiestFirst) {
         if (!this.#costly.has(from) && !this.#costly.has(to)) continue;
-        if (from.bytes > to.bytes)
+        if (this.#isWorthShifting(from, to))
           swaps += this.#swap(from, to, movable(from, to), movable(to, from));
         if (this.#shares.singlesExcess(from.singles) === 0) continue;
         const singles = movable(from, to).filter(({ isSingle }) => isSingle);
@@ -158,6 +171,11 @@ class Balancer {
       }
     }
     return swaps > 0;
+  }
+
+  /** The costs are convex, so if shifting a few bytes does not pay for their copy, no swap does. */
+  #isWorthShifting(from: Bin, to: Bin): boolean {
+    return this.#bytesGain(from, to, PROBE * this.#shares.scaleBytes) > PROBE * COPY_COST;
   }
 
   /** Swaps items for partners, which are sorted by size, and returns the number of swaps. */
@@ -208,9 +226,8 @@ class Balancer {
       this.#bytesGain(from, to, bytes - errorBytes),
       this.#bytesGain(from, to, bytes + errorBytes),
     );
-    gain += shares.copyCost(item, from) - shares.copyCost(item, to);
-    if (partner !== undefined)
-      gain += shares.copyCost(partner, to) - shares.copyCost(partner, from);
+    gain -= this.#moveCost(item, from, to);
+    if (partner !== undefined) gain -= this.#moveCost(partner, to, from);
     gain += shares.countCost(from.count, from.singles) + shares.countCost(to.count, to.singles);
     if (gain <= 0) return 0;
     gain -= shares.countCost(from.count - count, from.singles - singles);
@@ -221,6 +238,12 @@ class Balancer {
       shares.gradeOf(to.bytes + bytes, to.count + count, to.singles + singles),
     );
     return grade > this.#grade ? 0 : gain;
+  }
+
+  #moveCost(item: Item, from: Bin, to: Bin): number {
+    const copies =
+      this.#pairsLeft > 0 ? Number(item.homes.includes(from)) - Number(item.homes.includes(to)) : 1;
+    return copies * this.#shares.copyCost(item);
   }
 
   #bytesGain(from: Bin, to: Bin, bytes: number): number {

@@ -129,7 +129,10 @@ export function applied(
         logs: [...before.logs, ...copies],
       };
     }
-    const isr = target.filter((id) => before.isr.includes(id) || adding.includes(id));
+    // The controller lowers a replication factor only when all remaining replicas are in sync.
+    const isr = target.filter(
+      (id) => adding.length < removing.length || before.isr.includes(id) || adding.includes(id),
+    );
     const logs = target
       .flatMap((id) => [...copies, ...before.logs].find(({ brokerId }) => brokerId === id) ?? [])
       .map((log) => ({ ...log, sizeBytes: bytesOf(before), isFuture: false }));

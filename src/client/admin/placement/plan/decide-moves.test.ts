@@ -12,20 +12,32 @@ const resize = (replicas: number): MoveGoal => ({ kind: "resize", topics: ["t"],
 const replace = (id: number, by: number): MoveGoal => ({ kind: "replace", broker: id, by });
 const dead = (id: number): ObservedBroker => broker(id, { isFenced: true, logDirs: null });
 const silent = (id: number): ObservedBroker => broker(id, { logDirs: null });
-const cordoned = (id: number): ObservedBroker => broker(id, { logDirs: [logDir("/0", { isCordoned: true })] });
-const inRacks = (...racks: string[]): ObservedBroker[] => racks.map((rack, index) => broker(index + 1, { rack }));
+const cordoned = (id: number): ObservedBroker =>
+  broker(id, { logDirs: [logDir("/0", { isCordoned: true })] });
+const inRacks = (...racks: string[]): ObservedBroker[] =>
+  racks.map((rack, index) => broker(index + 1, { rack }));
 const times = <T>(length: number, value: T): T[] => Array.from({ length }, () => value);
 
 function withFree(id: number, ...megabytes: number[]): ObservedBroker {
-  const logDirs = megabytes.map((free, index) => logDir(`/${index}`, { totalBytes: 10 * MB, usableBytes: free * MB }));
+  const logDirs = megabytes.map((free, index) =>
+    logDir(`/${index}`, { totalBytes: 10 * MB, usableBytes: free * MB }),
+  );
   return broker(id, { logDirs });
 }
 
 /** `1 2? +3 -4` is a partition of 1 MB whose replica 2 is not in sync, and that moves from 4 to 3. */
 function partitionOf(text: string): ObservedPartition {
   const ids = (pattern: RegExp): number[] =>
-    text.split(" ").filter((word) => pattern.test(word)).map((word) => Math.abs(Number.parseInt(word)));
-  return partitionOn(ids(/./), MB, { adding: ids(/^\+/), removing: ids(/^-/), isr: ids(/^-?\d$/), minInsyncReplicas: 2 });
+    text
+      .split(" ")
+      .filter((word) => pattern.test(word))
+      .map((word) => Math.abs(Number.parseInt(word)));
+  return partitionOn(ids(/./), MB, {
+    adding: ids(/^\+/),
+    removing: ids(/^-/),
+    isr: ids(/^-?\d$/),
+    minInsyncReplicas: 2,
+  });
 }
 
 function summaryOf(cluster: ObservedCluster, goal: MoveGoal): string {
@@ -80,13 +92,21 @@ for (const [behaviour, brokers, partitions, goal, expected] of cases) {
 }
 
 test("a preferred leader that is in sync is elected", () => {
-  assert.equal(summaryOf(clusterOf([1, 2], [partitionOn([1, 2], MB, { leader: 2 })]), BALANCE), "election");
+  assert.equal(
+    summaryOf(clusterOf([1, 2], [partitionOn([1, 2], MB, { leader: 2 })]), BALANCE),
+    "election",
+  );
 });
 
 test("a new broker gets its share of bytes and of replicas", () => {
-  const partitions = [0, 3 * MB].flatMap((bytes) => [1, 2].flatMap((id) => times(3, partitionOn([id], bytes))));
+  const partitions = [0, 3 * MB].flatMap((bytes) =>
+    [1, 2].flatMap((id) => times(3, partitionOn([id], bytes))),
+  );
   const plan = decideMoves(clusterOf([1, 2, 3], partitions), { kind: "add", brokers: [3] });
-  assert.deepEqual(plan.loads.map(({ after }) => after), times(3, { bytes: 6 * MB, replicas: 4, leaders: 4 }));
+  assert.deepEqual(
+    plan.loads.map(({ after }) => after),
+    times(3, { bytes: 6 * MB, replicas: 4, leaders: 4 }),
+  );
   assert.equal(plan.moves.length, 4);
 });
 
@@ -100,19 +120,38 @@ test("without any sizes replicas are counted, and with only some the plan waits"
 });
 
 test("logs move only to directories that are online and not cordoned", () => {
-  const logDirs = [logDir("/0"), logDir("/1", { isCordoned: true }), logDir("/2", { isOffline: true }), logDir("/3")];
+  const logDirs = [
+    logDir("/0"),
+    logDir("/1", { isCordoned: true }),
+    logDir("/2", { isOffline: true }),
+    logDir("/3"),
+  ];
   const cluster = clusterOf([broker(1, { logDirs })], times(4, partitionOn([1])));
   const plan = decideMoves(cluster, BALANCE);
-  assert.deepEqual(plan.logDirMoves.map(({ to }) => to), ["/3", "/3"]);
-  assert.equal(summaryOf(applied(cluster, plan, () => false), BALANCE), "copying 1, copying 1");
+  assert.deepEqual(
+    plan.logDirMoves.map(({ to }) => to),
+    ["/3", "/3"],
+  );
+  assert.equal(
+    summaryOf(
+      applied(cluster, plan, () => false),
+      BALANCE,
+    ),
+    "copying 1, copying 1",
+  );
 });
 
 for (const [behaviour, check, seeds] of [
   ["each goal is planned safely and only once", checkAnyGoal, 60],
   ["a small cluster becomes even if any placement is even", checkSmallBalance, 40],
-  ["a large cluster becomes even with few bytes, and stays so while it grows", checkLargeBalance, 3],
+  [
+    "a large cluster becomes even with few bytes, and stays so while it grows",
+    checkLargeBalance,
+    3,
+  ],
 ] as const) {
   test(behaviour, () => {
-    for (let seed = 0; seed < seeds; seed++) assert.doesNotThrow(() => check(new SimRandom(seed)), `seed ${seed}`);
+    for (let seed = 0; seed < seeds; seed++)
+      assert.doesNotThrow(() => check(new SimRandom(seed)), `seed ${seed}`);
   });
 }

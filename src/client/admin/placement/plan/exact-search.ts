@@ -34,7 +34,7 @@ export function searchExactly(
 ): boolean {
   const choices = choicesOf(shares.bins, largestFirst, admits);
   const copyCost = (item: Item, bins: readonly Bin[]): number =>
-    sumOf(bins, (bin) => shares.copyCost(item, bin));
+    sumOf(bins, (bin) => (item.homes.includes(bin) ? 0 : shares.copyCost(item)));
   let bestGrade = shares.grade();
   let bestCost =
     improves === "grade" || bestGrade === Grade.UNEVEN_BYTES
@@ -101,7 +101,10 @@ function choicesOf(bins: readonly Bin[], largestFirst: readonly Item[], admits: 
     const placements = subsets(admitted, size)
       .map((chosen) => [...outside, ...chosen])
       .filter((chosen) => rackCount(chosen) >= rackCount(item.bins));
-    choices.push({ item, placements });
+    // An early cheap solution lets the search skip most of the others.
+    const copies = (chosen: readonly Bin[]): number =>
+      sumOf(chosen, (bin) => Number(!item.homes.includes(bin)));
+    choices.push({ item, placements: placements.sort((a, b) => copies(a) - copies(b)) });
   }
   return choices;
 }

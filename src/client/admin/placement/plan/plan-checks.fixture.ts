@@ -1,7 +1,16 @@
 /** Generates clusters and judges their plans, without the planner's own measures. */
 import assert from "node:assert/strict";
 import type { SimRandom } from "../../../../platform/simulated/random.ts";
-import { applied, bytesOf, copiedPerSurplus, deviationOf, grown, meanOf, randomCluster, SIZES } from "./clusters.fixture.ts";
+import {
+  applied,
+  bytesOf,
+  copiedPerSurplus,
+  deviationOf,
+  grown,
+  meanOf,
+  randomCluster,
+  SIZES,
+} from "./clusters.fixture.ts";
 import { decideMoves } from "./decide-moves.ts";
 import type { MoveGoal, MovePlan, ObservedCluster } from "./plan-types.ts";
 
@@ -9,10 +18,18 @@ const BALANCE: MoveGoal = { kind: "balance" };
 
 export function checkAnyGoal(random: SimRandom): void {
   const brokers = random.between(3, 7);
-  const cluster = withFaults(random, randomCluster(random, {
-    brokers, empty: random.below(2), racks: random.between(1, 3), logDirs: random.between(1, 2),
-    partitions: random.between(1, 40), factors: random.pick([[2], [3], [1, 2, 3]]), size: random.pick(Object.values(SIZES)),
-  }));
+  const cluster = withFaults(
+    random,
+    randomCluster(random, {
+      brokers,
+      empty: random.below(2),
+      racks: random.between(1, 3),
+      logDirs: random.between(1, 2),
+      partitions: random.between(1, 40),
+      factors: random.pick([[2], [3], [1, 2, 3]]),
+      size: random.pick(Object.values(SIZES)),
+    }),
+  );
   const goal = random.pick<MoveGoal>([
     BALANCE,
     { kind: "add", brokers: [brokers] },
@@ -24,7 +41,8 @@ export function checkAnyGoal(random: SimRandom): void {
   const plan = decideMoves(cluster, goal);
   if (plan.refusal !== undefined) {
     assert.equal(plan.isReached, false);
-    const isEasy = brokers > 4 && cluster.brokers.every(({ isFenced, isCordoned }) => !isFenced && !isCordoned);
+    const isEasy =
+      brokers > 4 && cluster.brokers.every(({ isFenced, isCordoned }) => !isFenced && !isCordoned);
     assert.ok(!isEasy && goal !== BALANCE, plan.refusal.message);
     return;
   }
@@ -34,6 +52,13 @@ export function checkAnyGoal(random: SimRandom): void {
     const factor = goal.kind === "resize" ? goal.replicas : before.replicas.length;
     assert.deepEqual([replicas.length, new Set(replicas).size], [factor, factor]);
     assert.ok(isr.length >= Math.min(factor, before.isr.length), "in-sync replicas are lost");
+    if (goal.kind === "resize") {
+      const usable = before.isr.filter((id) => !cluster.brokers[id - 1]!.isCordoned);
+      assert.equal(
+        usable.filter((id) => replicas.includes(id)).length,
+        Math.min(factor, usable.length),
+      );
+    }
     if (goal.kind === "remove" || goal.kind === "replace") assert.ok(!replicas.includes(1));
     if (goal.kind === "move") assert.ok(replicas.every((id) => goal.to.includes(id)));
   }
@@ -41,7 +66,10 @@ export function checkAnyGoal(random: SimRandom): void {
     for (const { id, isFenced, isCordoned } of cluster.brokers) {
       if (!replicas.includes(id)) continue;
       assert.ok(!isCordoned, "the controller would refuse a cordoned broker");
-      assert.ok(!isFenced || (before.includes(id) && replicas.length >= before.length), "the move would not end");
+      assert.ok(
+        !isFenced || (before.includes(id) && replicas.length >= before.length),
+        "the move would not end",
+      );
       if (goal.kind === "add") assert.ok(before.includes(id) || id === brokers);
     }
     if (racksOf(cluster, replicas) >= Math.min(replicas.length, racksOf(cluster, before))) continue;
@@ -56,17 +84,35 @@ function withFaults(random: SimRandom, cluster: ObservedCluster): ObservedCluste
   const [dead, cordoned] = [random.below(12), random.below(20)];
   return {
     brokers: cluster.brokers.map((broker) =>
-      broker.id === dead ? { ...broker, isFenced: true, logDirs: null } : { ...broker, isCordoned: broker.id === cordoned }),
+      broker.id === dead
+        ? { ...broker, isFenced: true, logDirs: null }
+        : { ...broker, isCordoned: broker.id === cordoned },
+    ),
     partitions: cluster.partitions.map((partition) => {
-      const isr = partition.isr.filter((id) => id !== dead).filter((_, index) => index === 0 || random.chance(0.9));
-      return { ...partition, isr, leader: isr[0] ?? null, logs: partition.logs.filter(({ brokerId }) => brokerId !== dead) };
+      const isr = partition.isr
+        .filter((id) => id !== dead)
+        .filter((_, index) => index === 0 || random.chance(0.9));
+      return {
+        ...partition,
+        isr,
+        leader: isr[0] ?? null,
+        logs: partition.logs.filter(({ brokerId }) => brokerId !== dead),
+      };
     }),
   };
 }
 
-function checkStable(random: SimRandom, cluster: ObservedCluster, goal: MoveGoal, plan: MovePlan): void {
+function checkStable(
+  random: SimRandom,
+  cluster: ObservedCluster,
+  goal: MoveGoal,
+  plan: MovePlan,
+): void {
   assert.ok(decideMoves(applied(cluster, plan), goal).isReached, "a second run has work");
-  const midway = decideMoves(applied(cluster, plan, () => random.chance(0.5)), goal);
+  const midway = decideMoves(
+    applied(cluster, plan, () => random.chance(0.5)),
+    goal,
+  );
   assert.equal(midway.refusal, undefined);
   assert.equal(midway.moves.length + midway.logDirMoves.length, 0, "the plan changes midway");
 }
@@ -74,8 +120,13 @@ function checkStable(random: SimRandom, cluster: ObservedCluster, goal: MoveGoal
 export function checkSmallBalance(random: SimRandom): void {
   const brokers = random.between(2, 4);
   const cluster = randomCluster(random, {
-    brokers, empty: random.below(2), racks: random.between(1, 3), logDirs: 1,
-    partitions: random.between(3, 14 - 2 * brokers), factors: random.pick([[1], [2], [1, 2]]), size: random.pick([SIZES.equal, SIZES.uniform]),
+    brokers,
+    empty: random.below(2),
+    racks: random.between(1, 3),
+    logDirs: 1,
+    partitions: random.between(3, 14 - 2 * brokers),
+    factors: random.pick([[1], [2], [1, 2]]),
+    size: random.pick([SIZES.equal, SIZES.uniform]),
   });
   const plan = decideMoves(cluster, BALANCE);
   const after = applied(cluster, plan);
@@ -86,40 +137,68 @@ export function checkSmallBalance(random: SimRandom): void {
   // Growth may cause moves only if they take the cluster from outside the tolerance to inside.
   const later = grown(after, random, 0.01);
   const next = decideMoves(later, BALANCE);
-  const becomesEven = deviationOf(brokerBytes(later)) > 0.1 && deviationOf(brokerBytes(applied(later, next))) <= 0.1;
-  assert.ok(next.isReached || becomesEven || (plan.risks.length > 0 && next.risks.length === 0), "growth causes moves");
+  const becomesEven =
+    deviationOf(brokerBytes(later)) > 0.1 && deviationOf(brokerBytes(applied(later, next))) <= 0.1;
+  assert.ok(
+    next.isReached || becomesEven || (plan.risks.length > 0 && next.risks.length === 0),
+    "growth causes moves",
+  );
 }
 
 /** Tries every placement that keeps the number of racks of each partition. */
 function canBeEven(cluster: ObservedCluster): boolean {
   const ids = cluster.brokers.map(({ id }) => id);
-  const subsets = Array.from({ length: 2 ** ids.length }, (_, mask) => ids.filter((id) => (mask >> (id - 1)) & 1));
+  const subsets = Array.from({ length: 2 ** ids.length }, (_, mask) =>
+    ids.filter((id) => (mask >> (id - 1)) & 1),
+  );
   const options = cluster.partitions.map(({ replicas }) =>
-    subsets.filter((subset) => subset.length === replicas.length && racksOf(cluster, subset) >= racksOf(cluster, replicas)));
+    subsets.filter(
+      (subset) =>
+        subset.length === replicas.length && racksOf(cluster, subset) >= racksOf(cluster, replicas),
+    ),
+  );
   const visit = (index: number, loads: readonly number[]): boolean => {
     const partition = cluster.partitions[index];
     if (partition === undefined) return deviationOf(loads) <= 0.1;
     return options[index]!.some((subset) =>
-      visit(index + 1, loads.map((bytes, at) => bytes + (subset.includes(at + 1) ? bytesOf(partition) : 0))));
+      visit(
+        index + 1,
+        loads.map((bytes, at) => bytes + (subset.includes(at + 1) ? bytesOf(partition) : 0)),
+      ),
+    );
   };
-  return visit(0, ids.map(() => 0));
+  return visit(
+    0,
+    ids.map(() => 0),
+  );
 }
 
 export function checkLargeBalance(random: SimRandom): void {
   const brokers = random.pick([6, 9]);
   const cluster = randomCluster(random, {
-    brokers, empty: random.between(1, 3), racks: random.pick([1, 3]), logDirs: 2,
-    partitions: 60 * brokers, factors: random.pick([[2], [3], [1, 3]]), size: random.pick(Object.values(SIZES)),
+    brokers,
+    empty: random.between(1, 3),
+    racks: random.pick([1, 3]),
+    logDirs: 2,
+    partitions: 60 * brokers,
+    factors: random.pick([[2], [3], [1, 3]]),
+    size: random.pick(Object.values(SIZES)),
   });
   const plan = decideMoves(cluster, BALANCE);
   const after = applied(cluster, plan);
-  const count = (id: number, end: number): number => after.partitions.filter(({ replicas }) => replicas.slice(0, end).includes(id)).length;
+  const count = (id: number, end: number): number =>
+    after.partitions.filter(({ replicas }) => replicas.slice(0, end).includes(id)).length;
   assert.ok(deviationOf(brokerBytes(after)) <= 0.1, "bytes are uneven");
-  assert.ok(deviationOf(after.brokers.map(({ id }) => count(id, Infinity))) <= 0.1, "replicas are uneven");
+  assert.ok(
+    deviationOf(after.brokers.map(({ id }) => count(id, Infinity))) <= 0.1,
+    "replicas are uneven",
+  );
   assert.ok(deviationOf(after.brokers.map(({ id }) => count(id, 1))) <= 0.1, "leaders are uneven");
   for (const { id } of after.brokers) {
     const bytes = ["/0", "/1"].map((path) => bytesIn(after, id, path));
-    const hasHuge = after.partitions.some((partition) => partition.replicas.includes(id) && bytesOf(partition) > meanOf(bytes));
+    const hasHuge = after.partitions.some(
+      (partition) => partition.replicas.includes(id) && bytesOf(partition) > meanOf(bytes),
+    );
     assert.ok(hasHuge || deviationOf(bytes) <= 0.1, "directories are uneven");
   }
   assert.ok(copiedPerSurplus(plan) <= 1.25, "too many bytes move");

@@ -8,9 +8,9 @@ const AIM = 0.05;
 const BYTES_FIRST = 0.08;
 /** Deviations are fractions of at least this size, so that a few records cause no moves. */
 const SCALE_MIN_BYTES = 10 * 1024;
-/** The cost of copying as many bytes as the mean bin has, and the cost of any move. */
-const COPY_COST = 0.002;
-const MOVE_COST = 1e-9;
+/** The cost of copying as many bytes as the mean bin has, and of moving as many replicas. */
+export const COPY_COST = 0.002;
+const MOVE_COST = 0.001;
 
 export interface Bin {
   readonly rack: string | null;
@@ -80,6 +80,8 @@ export class Shares {
   readonly meanCount: number;
   readonly scaleBytes: number;
   readonly #meanLeaders: number;
+  /** By the number of replicas. A search asks for these millions of times. */
+  readonly #countCosts = new Map<number, number>();
 
   constructor(bins: readonly Bin[], partitions: number) {
     this.bins = bins;
@@ -124,14 +126,21 @@ export class Shares {
   }
 
   countCost(count: number, singles: number): number {
+    if (singles > this.#meanLeaders) return this.#countCost(count, singles);
+    let cost = this.#countCosts.get(count);
+    if (cost === undefined) this.#countCosts.set(count, (cost = this.#countCost(count, 0)));
+    return cost;
+  }
+
+  #countCost(count: number, singles: number): number {
     const scale = Math.max(1, this.meanCount);
     const excess = (countExcess(count, this.meanCount) + this.singlesExcess(singles)) / scale;
     const beyondAim = countExcess(count, this.meanCount, AIM) / scale;
-    return 0.003 * beyondAim + 0.05 * (excess + excess * excess);
+    return 0.004 * beyondAim + 0.05 * (excess + excess * excess);
   }
 
-  copyCost(item: Item, bin: Bin): number {
-    return item.homes.includes(bin) ? 0 : MOVE_COST + (COPY_COST * item.bytes) / this.scaleBytes;
+  copyCost(item: Item): number {
+    return MOVE_COST / Math.max(1, this.meanCount) + (COPY_COST * item.bytes) / this.scaleBytes;
   }
 
   /** Orders the bins for a new replica: a large one goes where few bytes are, and a small one where few replicas are. */
