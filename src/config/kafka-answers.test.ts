@@ -41,7 +41,6 @@ const STRICTER: ReadonlyMap<string, string> = new Map([
   ["map dup", "the listener ends up with SSL, and has no certificate"],
   ["overrides neg", "a negative number of connections means nothing"],
   ["sasl inter not enabled", "the default mechanism is GSSAPI, which Moldau does not have"],
-  ["cordoned *", "new replicas would still be placed there"],
 ]);
 const LOOSER: ReadonlyMap<string, string> = new Map([
   ["controller names lower", "names of listeners have no case"],

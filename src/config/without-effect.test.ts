@@ -11,7 +11,6 @@ test("a node does not start if its settings need a feature that is missing", () 
   for (const setting of [
     "create.topic.policy.class.name=com.example.Names",
     "client.quota.callback.class=com.example.Quotas",
-    "cordoned.log.dirs=*",
   ]) {
     const [name = ""] = setting.split("=");
     assert.throws(() => load(setting), new RegExp(`^ConfigError: ${name.replaceAll(".", "\\.")}=`));
@@ -20,7 +19,7 @@ test("a node does not start if its settings need a feature that is missing", () 
 
 test("settings that change nothing or are common in files do not stop a node from starting", () => {
   const usual = ["num.network.threads=3", "num.io.threads=8", "socket.send.buffer.bytes=102400"];
-  const { notices } = load("authorizer.class.name=", "cordoned.log.dirs=");
+  const { notices } = load("authorizer.class.name=", "create.topic.policy.class.name=");
   assert.deepEqual(
     notices.map(({ kind }) => kind),
     ["without-effect"],

@@ -25,7 +25,6 @@ const reliedOn: ReadonlyMap<string, string> = new Map([
   ["create.topic.policy.class.name", NO_POLICIES],
   ["alter.config.policy.class.name", NO_POLICIES],
   ["client.quota.callback.class", "quota callbacks are Java classes, which Moldau does not load"],
-  ["cordoned.log.dirs", "new replicas would still be placed there"],
 ]);
 
 /** Kafka can add listeners to a running broker; Moldau reads these only at startup. */

@@ -27,14 +27,21 @@ import type { FetchRequest } from "../protocol/messages/fetch.ts";
 import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "./node.ts";
 
+const CORDON = { name: "cordoned.log.dirs", value: "*" };
+
 function describe(cluster: SimulatedCluster, node: RunningNode, endpointType: number) {
   const body = { includeClusterAuthorizedOperations: false, endpointType };
   return cluster.sendToController(node, describeClusterRequest, describeClusterResponse, body);
 }
 
 /** The errors of both APIs for a change of a broker's setting. */
-async function alter(cluster: SimulatedCluster, node: RunningNode, id: number): Promise<string[]> {
-  const configs = [{ name: "log.retention.ms", configOperation: 0, value: "9000" }];
+async function alter(
+  cluster: SimulatedCluster,
+  node: RunningNode,
+  id: number,
+  setting = { name: "log.retention.ms", value: "9000" },
+): Promise<string[]> {
+  const configs = [{ ...setting, configOperation: 0 }];
   const resource = { resourceType: ConfigResourceType.BROKER, resourceName: String(id), configs };
   const body = { resources: [resource], validateOnly: false };
   const answers = [
@@ -82,6 +89,15 @@ test("each controller serves all APIs of controllers, names the controllers, and
       assert.equal(errorName((await describe(cluster, follower, endpointType)).errorCode), error);
     }
     assert.deepEqual(await alter(cluster, follower, 4), ["NONE", "NONE"]);
+    for (const [id, setting, error] of [
+      [follower.nodeId, undefined, "NONE"],
+      [leader.nodeId, undefined, "NONE"],
+      [9, undefined, "BROKER_ID_NOT_REGISTERED"],
+      [4, CORDON, "INVALID_CONFIG"],
+      [4, { ...CORDON, value: "" }, "NONE"],
+    ] as const) {
+      assert.deepEqual(await alter(cluster, follower, id, setting), [error, error]);
+    }
   }));
 
 test("a controller refuses admin requests of a client without rights", () => {
@@ -101,6 +117,7 @@ test("a controller refuses admin requests of a client without rights", () => {
       errorName((await describe(cluster, node, EndpointType.CONTROLLER)).errorCode),
       errorName(results[0]!.errorCode),
       ...(await alter(cluster, node, 1)),
+      ...(await alter(cluster, node, 1, CORDON)),
     ];
     assert.deepEqual([...new Set(errors)], ["CLUSTER_AUTHORIZATION_FAILED"]);
   });

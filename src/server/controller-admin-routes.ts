@@ -1,12 +1,20 @@
+import type { Changes } from "../broker/controller/own-settings.ts";
 import { reportDamage } from "../broker/handlers/damage-requests.ts";
 import { route, type Route } from "../broker/handlers/route.ts";
+import type { RequestContext } from "../broker/request/request-context.ts";
 import { alterConfigs } from "../controller/decisions/alter-configs.ts";
 import { incrementalAlterConfigs } from "../controller/decisions/incremental-alter-configs.ts";
 import type { QuorumMember } from "../controller/quorum-member.ts";
-import { EndpointType } from "../protocol/constants.ts";
+import { ConfigOperation, valuesAfter } from "../controller/rules/config-change.ts";
+import { uncheckedCordon } from "../controller/rules/cordon-setting.ts";
+import { AclOperation, ConfigResourceType, EndpointType } from "../protocol/constants.ts";
 import { clusterWithDamageRequest, clusterWithDamageResponse } from "../protocol/damage-report.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { alterConfigsRequest, alterConfigsResponse } from "../protocol/messages/alter-configs.ts";
+import {
+  alterConfigsRequest,
+  alterConfigsResponse,
+  type AlterConfigsResponse,
+} from "../protocol/messages/alter-configs.ts";
 import type {
   DescribeClusterRequest,
   DescribeClusterResponseInput,
@@ -43,12 +51,50 @@ export function controllerAdminRoutes(quorum: QuorumMember): readonly Route[] {
     }),
     // A broker changes only its own settings. A controller changes those of any broker, also of one that cannot start.
     route(alterConfigsRequest, alterConfigsResponse, (body, context, node) =>
-      node.controller.forward(alterConfigs, body, context),
+      alterDirectly(quorum, context, body.resources, (resources) =>
+        node.controller.forward(alterConfigs, { ...body, resources }, context),
+      ),
     ),
     route(incrementalAlterConfigsRequest, incrementalAlterConfigsResponse, (body, context, node) =>
-      node.controller.forward(incrementalAlterConfigs, body, context),
+      alterDirectly(quorum, context, body.resources, (resources) =>
+        node.controller.forward(incrementalAlterConfigs, { ...body, resources }, context),
+      ),
     ),
   ];
+}
+
+/** Forwards the changes that need no check by their broker, and refuses the others. */
+async function alterDirectly<R extends Changes>(
+  { head }: QuorumMember,
+  { access }: RequestContext,
+  resources: readonly R[],
+  forward: (resources: readonly R[]) => Promise<AlterConfigsResponse>,
+): Promise<AlterConfigsResponse> {
+  const refused: AlterConfigsResponse["responses"][number][] = [];
+  const accepted = resources.filter((resource) => {
+    const { resourceType: type, resourceName: name, configs } = resource;
+    if (type !== ConfigResourceType.BROKER) return true;
+    const before = head.configsOf(type, name);
+    const changes = configs.map((change) => ({
+      ...change,
+      operation: change.configOperation ?? ConfigOperation.SET,
+    }));
+    const error = uncheckedCordon({
+      before,
+      after: valuesAfter({ type, name }, before, changes) ?? before,
+    });
+    // The active controller refuses a client without permission, which must learn nothing about the setting.
+    if (error === undefined || access?.toCluster(AclOperation.ALTER_CONFIGS) === false) return true;
+    refused.push({
+      resourceType: type,
+      resourceName: name,
+      errorCode: error.code,
+      errorMessage: error.message,
+    });
+    return false;
+  });
+  const response = await forward(accepted);
+  return { ...response, responses: [...response.responses, ...refused] };
 }
 
 function wrongEndpointType(

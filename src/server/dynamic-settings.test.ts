@@ -81,3 +81,8 @@ test("a change without effect is refused with the name of the setting", () =>
       /did you mean log\.retention\.ms/,
     );
   }));
+
+test("a node starts with the cordon in its static settings", () =>
+  SimulatedNode.run((node) => assert.rejects(node.createTopic("orders"), /cordoned/), {
+    set: ["cordoned.log.dirs=*"],
+  }));

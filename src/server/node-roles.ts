@@ -150,6 +150,7 @@ export class NodeRoles {
     });
     this.quorum.onLeader(() => this.lifecycle?.controllerChanged());
     this.quorum.onMetadata((image) => this.lifecycle?.publish(image));
+    config.onChange(() => this.lifecycle?.reportCordons());
     if (others === undefined) this.lifecycle.register();
   }
 

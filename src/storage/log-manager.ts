@@ -42,7 +42,7 @@ import {
   type ConfigLookup,
   type DirectoryLookup,
 } from "./directories/log-folders.ts";
-import { directoriesFor, isDirectoryGone } from "./directories/log-placement.ts";
+import { cordonOnly, directoriesFor, isDirectoryGone } from "./directories/log-placement.ts";
 import { createPlaceholder, isGivenUp, noteContinued } from "./directories/lost-log.ts";
 import { onDisk } from "./log-failures.ts";
 import { LogMaintenance } from "./log-maintenance.ts";
@@ -143,6 +143,7 @@ export class LogManager {
       format: options.format,
       onFailure: (directory, cause) => options.onDirectoryFailure?.(directory, cause),
     });
+    cordonOnly(this.directories(), settings.cordonedLogDirs);
     this.clusterId = this.#directories.clusterId;
     this.#inventories = new Inventories(this.#environment, this.#logs, this.metadataFolder);
     this.#maintenance = new LogMaintenance(this.#environment, {
@@ -420,6 +421,7 @@ export class LogManager {
   update(settings: StorageSettings): void {
     this.#folderDeleteDelayMs = settings.folderDeleteDelayMs;
     this.#cleaner.settings = settings.cleaner;
+    cordonOnly(this.directories(), settings.cordonedLogDirs);
     this.scrubber.setInterval(settings.scrubIntervalMs ?? Infinity);
     this.#environment.producerIdExpirationMs = settings.producerIdExpirationMs;
   }

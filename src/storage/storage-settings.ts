@@ -5,6 +5,8 @@ import type { CleanerSettings } from "./cleaner/log-cleaner.ts";
 export interface StorageSettings {
   /** `log.dirs`, or `log.dir`. */
   readonly logDirs: readonly string[];
+  /** The paths that `cordoned.log.dirs` names. */
+  readonly cordonedLogDirs?: readonly string[];
   /** `metadata.log.dir`, or the first of {@link logDirs}. */
   readonly metadataLogDir: string;
   /** `log.initial.task.delay.ms`: before the first of the periodic tasks. */
@@ -32,8 +34,10 @@ export interface StorageSettings {
 /** The settings in a node's configuration. */
 export function storageSettingsOf(config: BrokerConfig): StorageSettings {
   const logDirs = config.get("log.dirs") ?? config.get("log.dir");
+  const cordoned = config.get("cordoned.log.dirs");
   return {
     logDirs,
+    cordonedLogDirs: cordoned.includes("*") ? logDirs : cordoned,
     metadataLogDir: config.get("metadata.log.dir") ?? logDirs[0] ?? "",
     initialTaskDelayMs: config.get("log.initial.task.delay.ms"),
     retentionCheckIntervalMs: config.get("log.retention.check.interval.ms"),

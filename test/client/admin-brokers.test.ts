@@ -207,6 +207,49 @@ clusterTest(
 );
 
 clusterTest(
+  "cordoned directories and brokers get no new replicas",
+  async ({ clock, nodes, admin }) => {
+    const { id: brokerId, logDirs } = nodes[2];
+    const path = logDirs[0]!;
+    const name = "cordoned";
+    const cordon = (value: string | null): Promise<void> =>
+      admin.alterConfigs(
+        { type: "broker", name: String(brokerId) },
+        { "cordoned.log.dirs": value },
+      );
+    const directory = async () =>
+      valuesOf(await admin.describeLogDirs([brokerId]))[0]?.logDirs.find(
+        (found) => found.path === path,
+      );
+    const takesReplicas = async (): Promise<boolean> => {
+      const [outcome] = await admin.createTopics([{ name: "tried", assignments: [[brokerId]] }], {
+        validateOnly: true,
+      });
+      return outcome?.error === undefined;
+    };
+    await assert.rejects(cordon("/no-such-directory"), { code: "INVALID_REQUEST" });
+    await cordon(path);
+    await eventually(clock, "it is cordoned", async () => (await directory())?.isCordoned === true);
+    await admin.createTopic({ name, assignments: [[brokerId], [brokerId]] });
+    assert.deepEqual(
+      (await directory())?.replicas.filter(({ topic }) => topic === name),
+      [],
+    );
+    const [moved] = await admin.alterReplicaLogDirs([
+      { topic: name, partition: 0, brokerId, path },
+    ]);
+    assert.equal(moved?.error?.code, "INVALID_REPLICA_ASSIGNMENT");
+
+    await cordon("*");
+    await eventually(clock, "the broker is cordoned", async () => !(await takesReplicas()));
+    await assert.rejects(admin.createTopic({ name: "tried", replicationFactor: 3 }), /cordoned/);
+    await cordon(null);
+    await eventually(clock, "the cordon has ended", takesReplicas);
+    await admin.deleteTopic(name);
+  },
+);
+
+clusterTest(
   "a consumer reads all records from the replica in its rack",
   async ({ target, clock, nodes, kafka, admin }) => {
     const [first, second] = nodes;

@@ -16,3 +16,15 @@ test("nodes are described without the directories of a broker that answers too l
     [true, true, false],
   );
 });
+
+test("the cordon of an only node holds at once and after a restart", async () => {
+  await using node = await testBroker({ clock: "virtual" });
+  const { admin } = await node.connect();
+  const resource = { type: "broker", name: "1" } as const;
+  await admin.alterConfigs(resource, { "cordoned.log.dirs": "*" });
+  await assert.rejects(admin.createTopic({ name: "orders" }), /Broker 1 .* cordoned/);
+  await node.faults.restart();
+  await assert.rejects(admin.createTopic({ name: "orders" }), /Broker 1 .* cordoned/);
+  await admin.alterConfigs(resource, { "cordoned.log.dirs": null });
+  await admin.createTopic({ name: "orders" });
+});

@@ -118,6 +118,7 @@ for (const [type, resource, name, cluster, returns] of [
   [TOPIC, "orders", "follower.replication.throttled.replicas", {}, false],
   [BROKER, "", "num.io.threads", { isReadOnly: true }, true],
   [BROKER, "1", "leader.replication.throttled.rate", {}, false],
+  [BROKER, "1", "cordoned.log.dirs", {}, false],
   [BROKER, "1", "num.io.threads", {}, true],
   [BROKER, "1", "num.io.threads", { isReadOnly: true }, false],
   [BROKER, "1", "num.io.threads", { brokerIds: [2] }, false],

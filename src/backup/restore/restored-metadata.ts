@@ -133,10 +133,13 @@ export function* restoredRecords(
   };
 }
 
-/** A restore finishes all reassignments, so nothing would remove their throttles. */
+/** A restore finishes all reassignments, so nothing would remove their throttles. Cordons concern the former disks. */
 function isObsoleteSetting({ kind, value }: ClusterRecord): boolean {
   return (
-    kind === "ConfigRecord" && (value.name === BINDING_SETTING || THROTTLE_SETTING.test(value.name))
+    kind === "ConfigRecord" &&
+    (value.name === BINDING_SETTING ||
+      value.name === "cordoned.log.dirs" ||
+      THROTTLE_SETTING.test(value.name))
   );
 }
 

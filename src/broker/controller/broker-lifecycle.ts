@@ -87,6 +87,8 @@ export class BrokerLifecycle {
   #isFencingBriefly = false;
   /** The last line about fencing says that this broker is fenced. */
   #isLoggedAsFenced = false;
+  /** The ids of the cordoned directories at the last {@link reportCordons}, joined by commas. */
+  #cordons = "";
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options;
@@ -150,12 +152,37 @@ export class BrokerLifecycle {
   publish(image: MetadataImage): void {
     if (this.#brokerEpoch < 0 || this.#isStopped) return;
     this.#amendRegistration(image);
+    this.reportCordons();
     if (image.brokers === this.#brokers) return;
     this.#brokers = image.brokers;
     this.#logFencing(image);
     // A broker that stops waits until the others have reported that they know the new leaders.
     const isAwaited = [...image.brokers.values()].some((b) => b.inControlledShutdown && !b.fenced);
     if (isAwaited && this.#timer !== undefined) this.#scheduleHeartbeat(0);
+  }
+
+  /** Sends a heartbeat at once if the cordons have changed, because until then the controller assigns replicas as before. */
+  reportCordons(): void {
+    const { logManager, logger, heartbeats } = this.#options;
+    const cordonedLogDirs = this.#cordonedLogDirs();
+    if (cordonedLogDirs === null || cordonedLogDirs.join() === this.#cordons) return;
+    this.#cordons = cordonedLogDirs.join();
+    const paths = logManager
+      .directories()
+      .filter(({ isCordoned }) => isCordoned)
+      .map(({ path }) => path);
+    logger.info(
+      paths.length === 0
+        ? "no log directory is cordoned any more"
+        : `cordoned.log.dirs keeps new replicas out of ${paths.join(", ")}`,
+    );
+    if (this.#timer !== undefined) return this.#scheduleHeartbeat(0);
+    // A broker that is starting reports them in `unfence`.
+    if (heartbeats !== undefined || this.#brokerEpoch < 0) return;
+    // The metadata are still being published.
+    queueMicrotask(() => {
+      if (!this.#isStopped) this.#notify({ cordonedLogDirs });
+    });
   }
 
   /** Every broker is fenced while it starts and stops. In between its operator should hear of it. */
@@ -395,7 +422,8 @@ export class BrokerLifecycle {
   }
 
   #heartbeat(state: Partial<HeartbeatRequest>): Promise<HeartbeatResponse> {
-    const { nodeId, controller, metadata } = this.#options;
+    const { nodeId, controller, metadata, heartbeats } = this.#options;
+    const cordoned = this.#cordonedLogDirs();
     return controller.send(brokerHeartbeat, {
       brokerId: nodeId,
       brokerEpoch: this.#brokerEpoch,
@@ -403,16 +431,17 @@ export class BrokerLifecycle {
       wantFence: this.#timer !== undefined && this.#unfitness !== undefined,
       wantShutDown: false,
       offlineLogDirs: this.#logDirs(true),
-      cordonedLogDirs: this.#options.heartbeats === undefined ? null : this.#cordonedLogDirs(),
+      cordonedLogDirs: heartbeats === undefined && cordoned?.length === 0 ? null : cordoned,
       ...state,
     });
   }
 
-  /** None is cordoned. `null` where the metadata.version or the controller is too old for the field. */
+  /** `null` where the metadata.version or the controller is too old for the field. */
   #cordonedLogDirs(): Uuid[] | null {
-    const { controller, metadata } = this.#options;
+    const { controller, metadata, logManager } = this.#options;
     const version = controller.versions?.get(ApiKey.BROKER_HEARTBEAT)?.[1] ?? CORDONED_VERSION;
-    return version >= CORDONED_VERSION && has(metadata(), "cordonedLogDirs") ? [] : null;
+    if (version < CORDONED_VERSION || !has(metadata(), "cordonedLogDirs")) return null;
+    return logManager.directories().flatMap(({ id, isCordoned }) => (isCordoned ? (id ?? []) : []));
   }
 
   /** Why other brokers must take over, if they must. */

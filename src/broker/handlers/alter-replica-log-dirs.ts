@@ -61,6 +61,7 @@ function prepare(
   if (logManager.directories().some(({ isOffline }) => isOffline)) {
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
+  if (directory.isCordoned) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
   const partition = replicas.partitionOf(topic, index);
   if (partition === undefined) {
     if (directory.id !== undefined) replicas.preferDirectory(topic, index, directory.id);

@@ -1,3 +1,5 @@
+import { metadataVersionOf } from "../../controller/rules/decision.ts";
+import { supports } from "../../metadata/features.ts";
 import { BackupAction } from "../../protocol/backup-request.ts";
 import { logDirsAndBucketRequest, logDirsAndBucketResponse } from "../../protocol/bucket-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -28,7 +30,14 @@ function handle(
   request: ValueOf<typeof logDirsAndBucketRequest>,
   _context: RequestContext,
   broker: Uses<
-    "logManager" | "replicaMoves" | "replicas" | "tiering" | "backup" | "repairs" | "localRepairs"
+    | "logManager"
+    | "metadata"
+    | "replicaMoves"
+    | "replicas"
+    | "tiering"
+    | "backup"
+    | "repairs"
+    | "localRepairs"
   >,
 ): Answer | Promise<Answer> {
   if (request.backup.action !== BackupAction.NONE)
@@ -66,6 +75,9 @@ function handle(
       topics: Array.from(topics, ([name, partitions]) => ({ name, partitions })),
       totalBytes,
       usableBytes: freeBytes,
+      isCordoned:
+        directory.isCordoned &&
+        supports(metadataVersionOf(broker.metadata.image), "cordonedLogDirs"),
     };
   });
   const bucket = request.includeBucket

@@ -227,6 +227,19 @@ for (const [behaviour, assigned, preferred, expected] of [
   });
 }
 
+test("a new replica avoids a cordoned directory, even a preferred one, unless all are cordoned", async () => {
+  for (const [cordoned, expected] of [
+    [["/a"], "/b"],
+    [["/a", "/b"], "/a"],
+  ] as const) {
+    const host = await started();
+    host.replicas.preferDirectory("orders", 0, host.directory("/a").id!);
+    for (const path of cordoned) host.directory(path).isCordoned = true;
+    await host.apply(...topicRecords(1));
+    assert.equal(host.first?.log.directory.path, expected);
+  }
+});
+
 test("a preferred directory counts once", async () => {
   const host = await started();
   host.replicas.preferDirectory("orders", 0, host.directory("/b").id!);

@@ -160,6 +160,14 @@ export class ReplicaManager {
     this.#preferredDirectories.set(topicPartitionName(topic, partition), directory);
   }
 
+  /** The directory may have been cordoned since it was requested. */
+  #preferredDirectoryOf(name: string): Uuid | undefined {
+    const preferred = this.#preferredDirectories.get(name);
+    return this.#options.logManager
+      .directories()
+      .find(({ id, isCordoned }) => id === preferred && !isCordoned)?.id;
+  }
+
   /**
    * Resolves when all replicas that are to be opened are open or have failed, and all logs that are
    * to be deleted are gone.
@@ -302,9 +310,7 @@ export class ReplicaManager {
     const name = topicPartitionName(topic.name, index);
     const assigned = state.directories[state.replicas.indexOf(nodeId)];
     const directory =
-      assigned === DIRECTORY_UNASSIGNED
-        ? (this.#preferredDirectories.get(name) ?? assigned)
-        : assigned;
+      assigned === DIRECTORY_UNASSIGNED ? (this.#preferredDirectoryOf(name) ?? assigned) : assigned;
     try {
       const hasBucket = this.#options.config.get("remote.log.storage.system.enable");
       if (!hasBucket && isTiered(image.configsOf(ConfigResourceType.TOPIC, topic.name))) {

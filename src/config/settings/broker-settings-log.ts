@@ -50,6 +50,7 @@ export const logSettings = settings(
   setting("cordoned.log.dirs", list({ default: [] }), {
     changes: "per-broker",
     importance: "medium",
+    implemented: true,
     about: "Log directories that get no new partitions; * means all.",
   }),
   setting("default.replication.factor", int32({ default: 1 }), {

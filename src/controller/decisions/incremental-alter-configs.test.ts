@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { abilities } from "../../metadata/features.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { errorName } from "../../protocol/error-code.ts";
+import { stateWith } from "../cluster-state.fixture.ts";
 import { Machine } from "../machine.fixture.ts";
 import { ConfigOperation } from "../rules/config-change.ts";
 import { decideIncrementalAlterConfigs } from "./incremental-alter-configs.ts";
@@ -86,4 +88,19 @@ test("items of a list are compared as they are written", () => {
   configure(machine, topic, "orders", [["cleanup.policy", SET, "delete,compact"]]);
   const spaced = configure(machine, topic, "orders", [["cleanup.policy", SUBTRACT, " compact"]]);
   assert.deepEqual([spaced.error, spaced.records], ["NONE", []]);
+});
+
+test("a cordon needs a metadata.version that can record it", () => {
+  const configs = [{ name: "cordoned.log.dirs", configOperation: ConfigOperation.SET, value: "*" }];
+  const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: "2", configs }];
+  const errors = [abilities.cordonedLogDirs - 1, abilities.cordonedLogDirs].map(
+    (metadataVersion) => {
+      const { reply } = decideIncrementalAlterConfigs(stateWith({ metadataVersion }), {
+        resources,
+        validateOnly: false,
+      });
+      return errorName(reply.responses[0]!.errorCode);
+    },
+  );
+  assert.deepEqual(errors, ["INVALID_CONFIG", "NONE"]);
 });

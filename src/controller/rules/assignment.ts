@@ -29,7 +29,12 @@ export function assignReplicas(
   };
   const brokers = [...state.image.brokers.values()].filter(isUsable).map(placementBroker);
   const placed = placeReplicas(brokers, partitions, replicationFactor, state.random);
-  if (!placed.ok) return refused(placed.reason);
+  if (!placed.ok) {
+    const cordons = [...state.image.brokers.values()]
+      .filter(isWhollyCordoned)
+      .map(({ id }) => ` Broker ${id} does not count, because its log directories are cordoned.`);
+    return refused(placed.reason + cordons.join(""));
+  }
   for (const replicas of placed.assignments) {
     if (!replicas.some((id) => isActive(state.image, id))) {
       return refused("All brokers are currently fenced or in controlled shutdown.");

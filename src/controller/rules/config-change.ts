@@ -15,6 +15,7 @@ import {
   refusedValues,
   type ConfigResource,
 } from "./config-rules.ts";
+import { unsupportedCordon } from "./cordon-setting.ts";
 import { apiError, noError, type ApiError, type ControllerState } from "./decision.ts";
 import { changeSeal, resumedRecords } from "./topic-notes.ts";
 import { refusedDuringRestore, withoutRestoreOrder } from "./topic-restore.ts";
@@ -147,9 +148,10 @@ function judged(
 ): ConfigOutcome {
   const error =
     refusedResource(resource) ??
+    unsupportedCordon(state.image, records) ??
     refusedDuringRestore(state.image, resource, records) ??
     refusedValues(state, resource, isNew ? withoutRestoreOrder(values) : values) ??
-    (isNew ? undefined : missingResource(state.image, resource));
+    (isNew ? undefined : missingResource(state, resource));
   if (error !== undefined) return { error, records: [] };
   return { error: noError, records: [...records, ...clearElrRecords(state, resource, records)] };
 }

@@ -56,17 +56,19 @@ function resourceTypeName(type: number): string {
 
 /** Whether the resource exists. Groups and client metrics need not exist. */
 export function missingResource(
-  image: MetadataImage,
+  { image, quorum }: ControllerState,
   resource: ConfigResource,
 ): ApiError | undefined {
   const { type, name } = resource;
   if (type === ConfigResourceType.TOPIC && image.topic(name) === undefined) {
     return apiError("UNKNOWN_TOPIC_OR_PARTITION", `The topic '${name}' does not exist.`);
   }
-  if (type === ConfigResourceType.BROKER && name !== "" && !image.brokers.has(Number(name))) {
-    return apiError("BROKER_ID_NOT_REGISTERED", `No broker with id ${Number(name)} found.`);
-  }
-  return undefined;
+  if (type !== ConfigResourceType.BROKER || name === "") return undefined;
+  // A dedicated controller has its settings in a broker resource too.
+  const id = Number(name);
+  const isKnown =
+    image.brokers.has(id) || image.controllers.has(id) || quorum.voterIds().includes(id);
+  return isKnown ? undefined : apiError("BROKER_ID_NOT_REGISTERED", `No node with id ${id} found.`);
 }
 
 /** The error for configs that are invalid together. */

@@ -55,6 +55,8 @@ export class LogDirectory {
   checksMetadataFileOf: (error: unknown) => boolean = () => false;
   /** Whether the disk has refused a write for lack of space, and has not had enough space since. */
   isFull = false;
+  /** Whether `cordoned.log.dirs` names it, so that new logs go to other directories (KIP-1066). */
+  isCordoned = false;
   /** Called about once a second while the directory {@link isFull}, and once when that ends. */
   readonly spaceListeners = new Set<() => void>();
   #failure: { readonly cause: unknown } | undefined;

@@ -26,9 +26,16 @@ export function directoriesFor(
       counts.set(directory, (counts.get(directory) ?? 0) + 1);
     }
   }
-  return online.sort(
+  // The controller may have assigned the replica before it learned that all directories are cordoned.
+  const open = online.filter(({ isCordoned }) => !isCordoned);
+  return (open.length > 0 ? open : online).sort(
     (a, b) => Number(a.isFull) - Number(b.isFull) || (counts.get(a) ?? 0) - (counts.get(b) ?? 0),
   );
+}
+
+/** Cordons the directories with these paths, and no others. */
+export function cordonOnly(logDirs: readonly LogDirectory[], paths: readonly string[] = []): void {
+  for (const directory of logDirs) directory.isCordoned = paths.includes(directory.path);
 }
 
 /** Whether the metadata place a replica in a directory that the node does not have or that was emptied, or say that it is lost. */

@@ -36,6 +36,10 @@ export const statusFamilies = {
     ["path"],
   ),
   offline: gauge("moldau_directory_offline", "1 if the directory has failed.", ["path"]),
+  cordonedCount: gauge(
+    "kafka_log_logmanager_cordonedlogdirectorycount",
+    "Log directories that get no new replicas, because cordoned.log.dirs names them.",
+  ),
   offlineCount: gauge(
     "kafka_log_logmanager_offlinelogdirectorycount",
     "Log directories that have failed. A full directory is not offline.",
@@ -51,6 +55,7 @@ export function addStatus(out: Exposition, node: NodeState): void {
     out.add(statusFamilies.certificateEnd, endMs / 1000, [listener, use, subject, serialNumber]);
   }
   const directories = logManager.directories();
+  out.add(statusFamilies.cordonedCount, directories.filter(({ isCordoned }) => isCordoned).length);
   out.add(statusFamilies.offlineCount, directories.filter(({ isOffline }) => isOffline).length);
   for (const directory of new Set([...directories, logManager.metadataDirectory])) {
     const labels = [directory.path];
