@@ -132,6 +132,10 @@ test("no time during a commit on several brokers returns a part of the transacti
       await write("a");
       await backup.next(2);
       await write("b");
+      // The marker for the other broker must arrive later than that for the coordinator's own.
+      const { network } = tiered.cluster.world;
+      network.shape("node-1", "node-2", { delayMs: [4, 4] });
+      network.shape("node-2", "node-1", { delayMs: [4, 4] });
       await write("c");
       const committedAtMs = await moment(tiered);
       await backup.next(2);
