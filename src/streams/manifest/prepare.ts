@@ -46,6 +46,7 @@ export interface PrepareOptions extends Pick<
   Preparation,
   "acceptOffsets" | "maxMessageBytes" | "misplacedSource"
 > {
+  /** Cancels only the preparation. A program that this signal closes still needs its checks for the last commit. */
   readonly signal?: AbortSignal | undefined;
   /** The replication factor of new topics. Default: the brokers' default. */
   readonly replicationFactor?: number | undefined;
@@ -68,8 +69,8 @@ export async function prepareProgram(
   declared: Plan,
   options: PrepareOptions = {},
 ): Promise<PreparedProgram> {
-  const { signal, replicationFactor, acceptOffsets, maxMessageBytes, misplacedSource } = options;
-  const begin = (plan: Plan): Preparation => ({
+  const { replicationFactor, acceptOffsets, maxMessageBytes, misplacedSource } = options;
+  const begin = (plan: Plan, signal: AbortSignal | undefined): Preparation => ({
     kafka,
     plan,
     replicationFactor,
@@ -78,7 +79,7 @@ export async function prepareProgram(
     misplacedSource,
     deadline: kafka.cluster.deadline({ signal, timeoutMs: TIMEOUT_MS }),
   });
-  const first = begin(declared);
+  const first = begin(declared, options.signal);
   const prepared = first.deadline.retry(async () => {
     const topics = await findNamedTopics(first);
     const { moves } = decideMoves(declared, {
@@ -106,7 +107,7 @@ export async function prepareProgram(
       ...others,
     ]);
     await deleteRetired(preparation, manifest);
-    return new PreparedProgram(plan, { manifest, topics }, limits, () => begin(plan));
+    return new PreparedProgram(plan, { manifest, topics }, limits, (signal) => begin(plan, signal));
   });
   await prepared.catch((error: unknown) => reportRefusal(kafka.cluster, declared.name, error));
   return prepared;
@@ -116,7 +117,7 @@ export async function prepareProgram(
 export class PreparedProgram {
   readonly #plan: Plan;
   #limits: ReadonlyMap<string, TopicLimits>;
-  readonly #begin: () => Preparation;
+  readonly #begin: (signal?: AbortSignal) => Preparation;
   readonly #clusterId: string | undefined;
   #agreement: Agreement;
   #topics: ReadonlyMap<string, KnownTopic>;
@@ -125,7 +126,7 @@ export class PreparedProgram {
     plan: Plan,
     agreement: Agreement,
     limits: ReadonlyMap<string, TopicLimits>,
-    begin: () => Preparation,
+    begin: (signal?: AbortSignal) => Preparation,
   ) {
     this.#plan = plan;
     this.#agreement = agreement;
@@ -168,10 +169,10 @@ export class PreparedProgram {
   }
 
   /** Reloads the settings of the topics, and returns whether a limit has changed. */
-  async refreshLimits(): Promise<boolean> {
+  async refreshLimits(signal?: AbortSignal): Promise<boolean> {
     const before = [...this.#limits];
     const uses = before.map(([topic]) => ({ topic }));
-    this.#limits = await checkSettings(this.#begin(), uses);
+    this.#limits = await checkSettings(this.#begin(signal), uses);
     return JSON.stringify([...this.#limits]) !== JSON.stringify(before);
   }
 
@@ -214,8 +215,8 @@ export class PreparedProgram {
    *
    * @throws ProgramRefused if this instance must stop
    */
-  async check(): Promise<void> {
-    const preparation = { ...this.#begin(), isCheck: true };
+  async check(signal?: AbortSignal): Promise<void> {
+    const preparation = { ...this.#begin(signal), isCheck: true };
     const { name } = this.#plan;
     const joinTopicIds = ({ topics }: Manifest): string =>
       topics.map(({ topicId }) => topicId).join();

@@ -186,7 +186,7 @@ export class TaskManager {
     // Restart all tasks, because those outside the failed commit have unchecked results too.
     this.#restartActiveTasks();
     const haveChanged = await retry(context, "reading topic settings", context.stopped, () =>
-      program.refreshLimits(),
+      program.refreshLimits(context.stopped),
     );
     processors.refusedResults.note(refusal, haveChanged);
   }
@@ -280,7 +280,9 @@ export class TaskManager {
     const context = this.#context;
     const { program } = this.#parts;
     this.#checked = this.#checked.then(async () => {
-      await retry(context, "checking the manifest", context.stopped, () => program.check());
+      await retry(context, "checking the manifest", context.stopped, () =>
+        program.check(context.stopped),
+      );
       const layout = new Layout(context.plan, program);
       if (taskSignature(layout.tasks) === taskSignature(this.#layout.tasks)) return;
       this.#layout = layout;

@@ -10,6 +10,7 @@ import { json, topic } from "../../../src/client/index.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { streams, tumbling } from "../../../src/streams/index.ts";
 import { OffsetCopies } from "../../../src/streams/runtime/offsets/offset-copies.ts";
+import { prepareProgram } from "../../../src/streams/manifest/prepare.ts";
 import { startStreams } from "../../../src/streams/runtime/start.ts";
 import { Parts, sharedKit, textTopic } from "./parts.fixture.ts";
 
@@ -198,6 +199,18 @@ test("a wall timer fires on time without a record, and a signal closes the insta
   stop.abort();
   assert.equal(running.status().phase, "closing");
   await running.ended;
+});
+
+test("the signal of a start does not cancel the later checks of a program", async () => {
+  await using parts = await Parts.open(kit, "later");
+  const plan = parts.plan((app, source) => app.stream(source));
+  const stop = new AbortController();
+  const program = await prepareProgram(parts.kafka, plan, { signal: stop.signal });
+  stop.abort();
+  for (const check of ["check", "refreshLimits"] as const) {
+    await assert.doesNotReject(program[check]());
+    await assert.rejects(program[check](stop.signal), { code: "CANCELLED" });
+  }
 });
 
 test("a global table has the newest row of equal keys, and is reloaded after a gap", async () => {
