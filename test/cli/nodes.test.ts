@@ -54,10 +54,10 @@ test("a topic gets more replicas, and moves to other brokers", async () => {
 
 test("a broker gets its share, and leaves the cluster again", async () => {
   await moldau("topic", "create", "shared", "--assign", Array(8).fill("1").join("/"));
-  // Only broker 2 receives replicas, so it takes half of those of broker 1.
-  assert.equal((await moldau("broker", "add", "2", "--dry-run")).length, 4);
+  // A quarter of these replicas and the four of the test above.
+  assert.equal((await moldau("broker", "add", "2", "--dry-run")).length, 3);
   await moldau("broker", "add", "2");
-  assert.equal((await replicasOf("shared")).flat().filter((id) => id === 2).length, 4);
+  assert.equal((await replicasOf("shared")).flat().filter((id) => id === 2).length, 3);
   await moldau("broker", "remove", "2");
   assert.ok(!(await replicasOf("shared")).flat().includes(2));
   await cluster.faults.stop({ broker: 2 });

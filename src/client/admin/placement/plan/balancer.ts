@@ -5,7 +5,7 @@
  * a little different. The search ends when no step helps at all. So a second run finds nothing, although it has no
  * memory of the first one and the partitions have grown.
  */
-import { searchExactly, type Admits } from "./exact-search.ts";
+import { searchExactly, searchInGroups, type Admits } from "./exact-search.ts";
 import { COPY_COST, Grade, hasRoom, setBins, Shares, type Bin, type Item } from "./shares.ts";
 
 /** The most passes over all replicas in one descent, and the most descents. */
@@ -31,9 +31,17 @@ const TO_CONTINUE: Margin = { load: 0.003, size: 0.01 };
 
 type MoveFilter = (item: Item, from: Bin, to: Bin) => boolean;
 
-/** Changes the bins of the items. Replicas in other bins stay, and no partition gets fewer racks. */
-export function balance(bins: readonly Bin[], items: readonly Item[], admits: Admits): void {
-  if (bins.length > 1) new Balancer(bins, items, admits).run();
+/**
+ * Changes the bins of the items. Replicas in other bins stay, and no partition gets fewer racks.
+ * @param joining If given, only these bins are a reason to start, and they do not exceed their share to relieve others.
+ */
+export function balance(
+  bins: readonly Bin[],
+  items: readonly Item[],
+  admits: Admits,
+  joining?: readonly Bin[],
+): void {
+  if (bins.length > 1) new Balancer(bins, items, admits, joining).run();
 }
 
 class Balancer {
@@ -43,28 +51,37 @@ class Balancer {
   readonly #largestFirst: readonly Item[];
   readonly #smallestFirst: readonly Item[];
   readonly #admits: Admits;
+  readonly #joining: readonly Bin[] | undefined;
   /** The bins with a cost. A step between two other bins cannot improve the distribution. */
   #costly: ReadonlySet<Bin> = new Set();
   #grade: number = Grade.EVEN;
   #margin = TO_START;
   #pairsLeft = REVISED_PAIRS_MAX;
 
-  constructor(bins: readonly Bin[], items: readonly Item[], admits: Admits) {
+  constructor(
+    bins: readonly Bin[],
+    items: readonly Item[],
+    admits: Admits,
+    joining: readonly Bin[] | undefined,
+  ) {
     this.#shares = new Shares(bins, items.length);
     this.#bins = new Set(bins);
     this.#items = items;
     this.#largestFirst = items.toSorted((a, b) => b.bytes - a.bytes);
     this.#smallestFirst = items.toSorted((a, b) => a.bytes - b.bytes);
     this.#admits = admits;
+    this.#joining = joining;
   }
 
   run(): void {
     this.#assess();
-    if (this.#grade === Grade.EVEN) return;
+    if (this.#costly.size === 0) return;
     this.#moveSurplus();
     this.#descend();
     const isSmall = this.#items.length <= SMALL_PARTITIONS_MAX;
-    if (isSmall && this.#margin === TO_CONTINUE && this.#search("cost")) this.#descend();
+    const mayOverfill = this.#joining !== undefined && this.#grade !== Grade.EVEN;
+    if (isSmall && !mayOverfill && this.#margin === TO_CONTINUE && this.#search("cost"))
+      this.#descend();
     for (let descent = 0; descent < DESCENTS_MAX; descent++) {
       if (this.#grade === Grade.EVEN || !this.#search("grade")) return;
       this.#descend();
@@ -108,7 +125,14 @@ class Balancer {
   }
 
   #search(improves: "grade" | "cost"): boolean {
-    if (!searchExactly(this.#shares, this.#largestFirst, this.#admits, improves)) return false;
+    const problem = {
+      shares: this.#shares,
+      largestFirst: this.#largestFirst,
+      admits: this.#admits,
+    };
+    const hasFound =
+      searchExactly(problem, improves) || (improves === "grade" && searchInGroups(problem));
+    if (!hasFound) return false;
     this.#margin = TO_CONTINUE;
     this.#assess();
     return true;
@@ -118,7 +142,7 @@ class Balancer {
     const shares = this.#shares;
     const isCostly = (bin: Bin): boolean =>
       this.#margin === TO_START
-        ? shares.gradeOf(bin.bytes, bin.count, bin.singles) !== Grade.EVEN
+        ? shares.grade([bin]) !== Grade.EVEN && this.#joining?.includes(bin) !== false
         : shares.costOf(bin) > 0;
     this.#grade = shares.grade();
     this.#costly = new Set(shares.bins.filter(isCostly));
@@ -233,6 +257,12 @@ class Balancer {
     gain -= shares.countCost(from.count - count, from.singles - singles);
     gain -= shares.countCost(to.count + count, to.singles + singles);
     if (gain <= 0) return 0;
+    if (this.#joining?.includes(to) === true) {
+      const cost =
+        shares.bytesCost(to.bytes + bytes) +
+        shares.countCost(to.count + count, to.singles + singles);
+      if (cost > shares.costOf(to)) return 0;
+    }
     const grade = Math.max(
       shares.gradeOf(from.bytes - bytes, from.count - count, from.singles - singles),
       shares.gradeOf(to.bytes + bytes, to.count + count, to.singles + singles),

@@ -3,7 +3,12 @@ import { test } from "node:test";
 import { SimRandom } from "../../../../platform/simulated/random.ts";
 import { applied, broker, clusterOf, logDir, MB, partitionOn } from "./clusters.fixture.ts";
 import { decideMoves } from "./decide-moves.ts";
-import { checkAnyGoal, checkLargeBalance, checkSmallBalance } from "./plan-checks.fixture.ts";
+import {
+  checkAnyGoal,
+  checkHiddenBalance,
+  checkLargeBalance,
+  checkSmallBalance,
+} from "./plan-checks.fixture.ts";
 import type { MoveGoal, ObservedBroker, ObservedCluster, ObservedPartition } from "./plan-types.ts";
 
 const BALANCE: MoveGoal = { kind: "balance" };
@@ -110,6 +115,26 @@ test("a new broker gets its share of bytes and of replicas", () => {
   assert.equal(plan.moves.length, 4);
 });
 
+test("a new broker does not exceed its share to relieve another", () => {
+  const partitions = [...times(8, 1), 3, 3, 4, 4].map((id) => partitionOn([id], 0));
+  assert.equal(
+    summaryOf(clusterOf([1, 2, 3, 4], partitions), { kind: "add", brokers: [2] }),
+    "2, 2, 2",
+  );
+});
+
+test("a refusal names the broker whose return would help", () => {
+  for (const [third, partition] of [
+    [dead(3), "1 2"],
+    [cordoned(3), "1 2"],
+    [dead(3), "2? 3?"],
+  ] as const) {
+    const { refusal } = decideMoves(clusterOf([1, 2, third], [partitionOf(partition)]), remove(2));
+    assert.match(refusal?.message ?? "", /broker 3/);
+    assert.doesNotMatch(refusal?.remedy ?? "", /Lower/);
+  }
+});
+
 test("without any sizes replicas are counted, and with only some the plan waits", () => {
   const partitions = times(2, partitionOn([1], MB, { logs: [] }));
   const blind = clusterOf([silent(1), silent(2)], partitions);
@@ -144,6 +169,7 @@ test("logs move only to directories that are online and not cordoned", () => {
 for (const [behaviour, check, seeds] of [
   ["each goal is planned safely and only once", checkAnyGoal, 60],
   ["a small cluster becomes even if any placement is even", checkSmallBalance, 40],
+  ["a scrambled even cluster becomes even again", checkHiddenBalance, 20],
   [
     "a large cluster becomes even with few bytes, and stays so while it grows",
     checkLargeBalance,

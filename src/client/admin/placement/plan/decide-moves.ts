@@ -126,7 +126,8 @@ function balanceBrokers(
     const rooms = broker.logDirs.map(({ roomBytes }) => roomBytes);
     largestFit.set(broker, broker.logDirCount === null ? Infinity : largest(rooms, 0));
   }
-  balance(open, partitions, (bin, { bytes }) => bytes <= (largestFit.get(bin) ?? -1));
+  const joining = receivers.length < open.length ? receivers : undefined;
+  balance(open, partitions, (bin, { bytes }) => bytes <= (largestFit.get(bin) ?? -1), joining);
   return [];
 }
 

@@ -14,6 +14,10 @@ import {
 /** The search takes as many partitions as have at most this number of placements together. */
 const PLACEMENTS_MAX = 600_000;
 const PLACEMENTS_PER_PARTITION_MAX = 500;
+/** The bounds of the search in groups. If bins have more replicas than this on average, moves and swaps suffice. */
+const GROUP_REPLICAS_MAX = 30;
+const GROUP_PARTNERS_MAX = 7;
+const GROUP_PLACEMENTS_MAX = 20_000;
 
 export type Admits = (bin: Bin, item: Item) => boolean;
 
@@ -22,24 +26,60 @@ interface Choice {
   readonly placements: readonly (readonly Bin[])[];
 }
 
+export interface Problem {
+  readonly shares: Shares;
+  readonly largestFirst: readonly Item[];
+  readonly admits: Admits;
+}
+
 /**
  * Applies the placement with the best grade and then the lowest cost, if its bytes are even. Returns whether it has
  * found one that improves the grade or, if `improves` allows that, only the cost.
  */
-export function searchExactly(
+export function searchExactly(problem: Problem, improves: "grade" | "cost"): boolean {
+  const { shares } = problem;
+  return applyBest(shares, shares.bins, choicesOf(problem, shares.bins, PLACEMENTS_MAX), improves);
+}
+
+/** Shares the partitions of each of the worst bins anew with one or two other bins. Changes nothing unless all improve. */
+export function searchInGroups(problem: Problem): boolean {
+  const { shares, largestFirst } = problem;
+  if (shares.meanCount > GROUP_REPLICAS_MAX) return false;
+  const grade = shares.grade();
+  const present = largestFirst.map(({ bins }) => [...bins]);
+  for (const bin of shares.bins) {
+    if (shares.grade([bin]) < grade) continue;
+    const distance = (other: Bin): number =>
+      Math.abs(grade === Grade.UNEVEN_BYTES ? other.bytes - bin.bytes : other.count - bin.count);
+    const partners = shares.bins
+      .filter((other) => other !== bin)
+      .sort((a, b) => distance(b) - distance(a))
+      .slice(0, GROUP_PARTNERS_MAX);
+    const hasImproved = [...subsets(partners, 1), ...subsets(partners, 2)]
+      .map((others) => [bin, ...others])
+      .some((group) =>
+        applyBest(shares, group, choicesOf(problem, group, GROUP_PLACEMENTS_MAX), "grade"),
+      );
+    if (hasImproved) continue;
+    for (const [index, item] of largestFirst.entries()) setBins(item, present[index]!);
+    return false;
+  }
+  return true;
+}
+
+function applyBest(
   shares: Shares,
-  largestFirst: readonly Item[],
-  admits: Admits,
+  group: readonly Bin[],
+  choices: readonly Choice[],
   improves: "grade" | "cost",
 ): boolean {
-  const choices = choicesOf(shares.bins, largestFirst, admits);
   const copyCost = (item: Item, bins: readonly Bin[]): number =>
     sumOf(bins, (bin) => (item.homes.includes(bin) ? 0 : shares.copyCost(item)));
-  let bestGrade = shares.grade();
+  let bestGrade = shares.grade(group);
   let bestCost =
     improves === "grade" || bestGrade === Grade.UNEVEN_BYTES
       ? -Infinity
-      : sumOf(shares.bins, (bin) => shares.costOf(bin)) +
+      : sumOf(group, (bin) => shares.costOf(bin)) +
         sumOf(choices, ({ item }) => copyCost(item, item.bins));
   const present = choices.map(({ item }): readonly Bin[] => [...item.bins]);
   const tried = [...present];
@@ -49,7 +89,7 @@ export function searchExactly(
     // No completion is better than one that brings each bin as near to the mean as the remaining partitions allow.
     let grade: number = Grade.EVEN;
     let cost = copied;
-    for (const bin of shares.bins) {
+    for (const bin of group) {
       const bytes = nearest(shares.meanBytes, bin.bytes, bytesLeft);
       const count = nearest(shares.meanCount, bin.count, choices.length - index);
       grade = Math.max(grade, shares.gradeOf(bytes, count, bin.singles));
@@ -84,7 +124,11 @@ function nearest(wanted: number, low: number, range: number): number {
   return Math.min(Math.max(wanted, low), low + range);
 }
 
-function choicesOf(bins: readonly Bin[], largestFirst: readonly Item[], admits: Admits): Choice[] {
+function choicesOf(
+  { largestFirst, admits }: Problem,
+  bins: readonly Bin[],
+  placementsMax: number,
+): Choice[] {
   const choices: Choice[] = [];
   let product = 1;
   for (const item of largestFirst) {
@@ -95,7 +139,7 @@ function choicesOf(bins: readonly Bin[], largestFirst: readonly Item[], admits: 
       count = (count * (bins.length - taken)) / (taken + 1);
     // Fixed partitions count too, so that a search during the moves tries nothing that the first search has not tried.
     product *= count;
-    if (product > PLACEMENTS_MAX || count > PLACEMENTS_PER_PARTITION_MAX) break;
+    if (product > placementsMax || count > PLACEMENTS_PER_PARTITION_MAX) break;
     if (item.isFixed || count === 1) continue;
     const admitted = bins.filter((bin) => item.homes.includes(bin) || admits(bin, item));
     const placements = subsets(admitted, size)

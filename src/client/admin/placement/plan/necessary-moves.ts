@@ -26,9 +26,8 @@ export function planNecessaryMoves(
   goal: MoveGoal,
   partitions: readonly DraftPartition[],
 ): KafkaError | undefined {
-  const targets = [...draft.brokers.values()].filter(
-    ({ id, isOpen }) => isOpen && !mustLeave(goal, id),
-  );
+  const allowed = [...draft.brokers.values()].filter(({ id }) => !mustLeave(goal, id));
+  const targets = allowed.filter(({ isOpen }) => isOpen);
   const shares = new Shares([...draft.brokers.values()], draft.partitions.length);
   // The largest come first, because the small ones can fill the gaps.
   for (const partition of partitions.toSorted((a, b) => b.bytes - a.bytes)) {
@@ -45,7 +44,7 @@ export function planNecessaryMoves(
     else if (isDemanded) {
       const full = targets.filter((broker) => !chosen.includes(broker));
       return chosen.length + full.length < factor
-        ? tooFewBrokers(draft, goal, partition, targets.length)
+        ? tooFewBrokers(goal, partition, allowed)
         : noSpace(partition, idsOf(full));
     }
   }

@@ -173,6 +173,28 @@ function canBeEven(cluster: ObservedCluster): boolean {
   );
 }
 
+/** The cluster is too large for brute force, but its partitions form one set of the same size for each broker. */
+export function checkHiddenBalance(random: SimRandom): void {
+  const brokers = random.between(4, 8);
+  const length = random.between(2, 8);
+  const sizes = Array.from({ length: brokers }).flatMap(() => {
+    const weights = Array.from({ length }, () => random.fraction() ** 2);
+    return weights.map((weight) => Math.round((1e8 * weight) / meanOf(weights)));
+  });
+  const cluster = randomCluster(random, {
+    brokers,
+    empty: random.below(2),
+    racks: 1,
+    logDirs: 1,
+    partitions: sizes.length,
+    factors: [random.between(1, 3)],
+    size: () => sizes.pop()!,
+  });
+  const plan = decideMoves(cluster, BALANCE);
+  assert.ok(deviationOf(brokerBytes(applied(cluster, plan))) <= 0.1, "bytes are uneven");
+  checkStable(random, cluster, BALANCE, plan);
+}
+
 export function checkLargeBalance(random: SimRandom): void {
   const brokers = random.pick([6, 9]);
   const cluster = randomCluster(random, {

@@ -1,7 +1,7 @@
 /** The reasons why a goal cannot be reached. */
 import { bytesText, countText } from "../../../../core/quantity-text.ts";
 import { kafkaError, type KafkaError } from "../../../errors.ts";
-import { idsOf, type Draft, type DraftPartition } from "./draft.ts";
+import { idsOf, type Draft, type DraftBroker, type DraftPartition } from "./draft.ts";
 import type { MoveGoal } from "./plan-types.ts";
 
 /** Checks the brokers, topics and numbers that a goal names. */
@@ -35,19 +35,19 @@ function missingBroker({ brokers }: Draft, ids: readonly number[]): KafkaError |
 function refusedTargets(draft: Draft, ids: readonly number[]): KafkaError | undefined {
   const closed = ids.map((id) => draft.brokers.get(id)).find((broker) => broker?.isOpen === false);
   if (closed === undefined) return missingBroker(draft, ids);
-  if (!closed.isLive) {
-    return kafkaError(`broker ${closed.id} is not in service`, {
-      code: "BROKER_NOT_AVAILABLE",
-      remedy: "Start it first.",
-    });
-  }
-  return kafkaError(
-    `broker ${closed.id} takes no replicas, because its log directories are cordoned or offline`,
-    {
-      code: "INVALID_REPLICA_ASSIGNMENT",
-      remedy: "Delete its setting cordoned.log.dirs, or repair the directories.",
-    },
-  );
+  const { reason, remedy } = whyClosed(closed);
+  return kafkaError(reason, {
+    code: closed.isLive ? "INVALID_REPLICA_ASSIGNMENT" : "BROKER_NOT_AVAILABLE",
+    remedy,
+  });
+}
+
+function whyClosed({ id, isLive }: DraftBroker): { reason: string; remedy: string } {
+  if (!isLive) return { reason: `broker ${id} is not in service`, remedy: "Start it first." };
+  return {
+    reason: `broker ${id} takes no replicas, because its log directories are cordoned or offline`,
+    remedy: "Delete its setting cordoned.log.dirs, or repair the directories.",
+  };
 }
 
 function missingTopic({ partitions }: Draft, topics: readonly string[]): KafkaError | undefined {
@@ -69,11 +69,15 @@ function refusedFactor({ brokers }: Draft, replicas: number): KafkaError | undef
   });
 }
 
-export function noLeader({ name }: DraftPartition): KafkaError {
-  return kafkaError(`${name} has no leader, so its records cannot be copied`, {
-    code: "LEADER_NOT_AVAILABLE",
-    remedy: "Start the broker that has them again.",
-  });
+export function noLeader({ name, observed: { replicas, adding } }: DraftPartition): KafkaError {
+  const sources = replicas.filter((id) => !adding.includes(id)).map((id) => `broker ${id}`);
+  return kafkaError(
+    `${name} has no leader, so its records cannot be copied from ${sources.join(" or ")}`,
+    {
+      code: "LEADER_NOT_AVAILABLE",
+      remedy: "Start the broker that has them again.",
+    },
+  );
 }
 
 export function noSpace({ name, bytes }: DraftPartition, brokers: readonly number[]): KafkaError {
@@ -86,28 +90,27 @@ export function noSpace({ name, bytes }: DraftPartition, brokers: readonly numbe
   );
 }
 
-/** @param most the number of brokers that can take replicas */
+/** @param allowed the brokers that the goal allows, including those that take no replicas now */
 export function tooFewBrokers(
-  draft: Draft,
   goal: MoveGoal,
   { name, homes, observed }: DraftPartition,
-  most: number,
+  allowed: readonly DraftBroker[],
 ): KafkaError {
   const code = "INVALID_REPLICATION_FACTOR";
+  const most = allowed.filter(({ isOpen }) => isOpen).length;
   const brokers = countText(most, "broker");
-  const cordoned = idsOf(
-    [...draft.brokers.values()].filter(({ isLive, isAssignable }) => isLive && !isAssignable),
-  )
-    .filter((id) => goal.kind !== "remove" || !goal.brokers.includes(id))
-    .map((id) => `; broker ${id} is cordoned`)
-    .join("");
-  if (goal.kind === "resize") {
-    return kafkaError(`${goal.replicas} replicas do not fit on ${brokers}${cordoned}`, { code });
+  let message = `${name} has ${homes.length} replicas, and only ${brokers} would be left`;
+  if (goal.kind === "resize") message = `${goal.replicas} replicas do not fit on ${brokers}`;
+  if (goal.kind === "move")
+    message = `${observed.topic} has ${homes.length} replicas, which do not fit on ${brokers}`;
+  // A lower replication factor would give up safety for good because of a transient problem.
+  const factor = goal.kind === "resize" ? goal.replicas : homes.length;
+  const registered = allowed.filter(({ isRegistered }) => isRegistered);
+  const closed = registered.find(({ isOpen }) => !isOpen);
+  if (closed !== undefined && registered.length >= factor) {
+    const { reason, remedy } = whyClosed(closed);
+    return kafkaError(`${message}; ${reason}`, { code, remedy });
   }
-  const message =
-    goal.kind === "move"
-      ? `${observed.topic} has ${homes.length} replicas, which do not fit on ${brokers}`
-      : `${name} has ${homes.length} replicas, and only ${brokers} would be left${cordoned}`;
   const remedy = `Lower the replication factor first: moldau topic alter ${observed.topic} --replicas ${most}`;
   return kafkaError(message, most === 0 ? { code } : { code, remedy });
 }

@@ -91,9 +91,9 @@ export class Shares {
     this.#meanLeaders = partitions / bins.length;
   }
 
-  grade(): number {
+  grade(bins = this.bins): number {
     let worst: number = Grade.EVEN;
-    for (const { bytes, count, singles } of this.bins) {
+    for (const { bytes, count, singles } of bins) {
       worst = Math.max(worst, this.gradeOf(bytes, count, singles));
     }
     return worst;
