@@ -1,0 +1,87 @@
+/** The guards of the commands that move replicas and change nodes, and the other readers of a moving partition. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createTopicLike } from "../../src/client/admin/create-topic-like.ts";
+import { ensureTopic } from "../../src/client/admin/ensure.ts";
+import { Cluster } from "../../src/client/cluster/cluster.ts";
+import { topic } from "../../src/client/topics/topic.ts";
+import { ApiKey } from "../../src/protocol/apis.ts";
+import { Machines, STATIC } from "./machines.fixture.ts";
+
+test("a voter stays if another one has just died, and the dead one can be removed", async () => {
+  using machines = new Machines();
+  await machines.startDynamic();
+  machines.kill(3);
+  for (const noun of ["quorum", "node"]) {
+    const { stderr } = await machines.run(`${noun} remove 2 --yes --timeout 3s`);
+    assert.match(stderr, /MLD3030 .* no majority.*: 3/);
+  }
+  assert.match((await machines.run("node remove 3")).stderr, /not survive[^]*confirmation needed/);
+  assert.match((await machines.run("node remove 3 --yes")).stderr, /not part of the cluster/);
+  assert.equal(await machines.ok("cluster -o id"), "1\n2\n");
+});
+
+test("a broker is not called empty because the metadata lacks a topic", async () => {
+  using machines = new Machines();
+  let ignorant: number[] = [];
+  machines.replaceRoute = (route) => ({
+    ...route,
+    handle(request, context, broker) {
+      const hides = route.key === ApiKey.METADATA && ignorant.includes(broker.nodeId);
+      return route.handle(
+        hides ? { ...(request as object), topics: [] } : request,
+        context,
+        broker,
+      );
+    },
+  });
+  await machines.startAll([1, 2, 3], STATIC);
+  await machines.ok("topic create single --assign 3");
+  ignorant = [1];
+  assert.match((await machines.run("broker remove 3 --timeout 2s")).stderr, /MLD3005 .* disagree/);
+  ignorant = [1, 2, 3];
+  assert.match((await machines.run("broker remove 3 --timeout 2s")).stderr, /MLD3030 .*: single/);
+  ignorant = [];
+  assert.match((await machines.run("node remove 3 --yes")).stderr, /voters are static/);
+  assert.match((await machines.run("broker remove 3")).stderr, /still a voter/);
+  assert.match(await machines.ok("cluster health"), /Broker 3 is cordoned/);
+  await machines.ok("node add 3");
+  assert.doesNotMatch(await machines.ok("cluster health"), /moves-left/);
+});
+
+test("all readers count a moving partition by its target, and its throttle gives way to the operator's", async (t) => {
+  using machines = new Machines();
+  await machines.startAll([1, 2, 3], STATIC);
+  await machines.ok("topic create orders --assign 1");
+  for (let batch = 0; batch < 4; batch++)
+    await machines.ok("produce orders -X compression.type=none", {
+      input: `${"x".repeat(700_000)}\n`,
+    });
+  await machines.ok("config set broker 2 follower.replication.throttled.rate=987654");
+  await machines.ok("topic move orders --to 2 --throttle 1KiB --no-wait");
+  const cluster = await Cluster.connect({
+    platform: machines.platformOf(0),
+    bootstrap: ["one:9092"],
+  });
+  t.after(() => cluster.close());
+  assert.equal(
+    (await ensureTopic(cluster, topic("orders", { replicationFactor: 1 }))).result,
+    "unchanged",
+  );
+  await createTopicLike(cluster, { source: "orders", target: "copy" });
+  await machines.ok("topic alter orders -p 2 --yes");
+  const listed = await machines.lines("topic list");
+  assert.deepEqual(
+    listed.map(({ replicas, underReplicated }) => [replicas, underReplicated]),
+    [
+      [1, 0],
+      [1, 0],
+    ],
+  );
+  assert.match(await machines.ok("topic describe orders -o table"), /1 replica,/);
+  const described = await machines.ok("kafka-topics --describe --topic orders");
+  assert.match(described, /ReplicationFactor: 1\t[^]*Replicas: 2,1\t[^]*Replicas: \d\t/);
+  await machines.ok("cluster cancel");
+  assert.match(await machines.ok("broker configs 2 follower.replication.throttled.rate"), /987654/);
+  assert.doesNotMatch(await machines.ok("kafka-topics --describe"), /throttled/);
+});
