@@ -35,6 +35,7 @@ export function formatsDocument(): string {
   }
   for (const name of [
     "damage-formats.md",
+    "throttle-formats.md",
     "stream-formats.md",
     "tiering-formats.md",
     "backup-formats.md",

@@ -19,6 +19,9 @@ test("a voter stays if another one has just died, and the dead one can be remove
   assert.match((await machines.run("node remove 3")).stderr, /not survive[^]*confirmation needed/);
   assert.match((await machines.run("node remove 3 --yes")).stderr, /not part of the cluster/);
   assert.equal(await machines.ok("cluster -o id"), "1\n2\n");
+  assert.match((await machines.run("node remove 2 --yes")).stderr, /Stop it/);
+  await machines.nodes.get(2)!.close();
+  assert.match((await machines.run("node remove 2")).stderr, /not part of the cluster/);
 });
 
 test("a broker is not called empty because the metadata lacks a topic", async () => {

@@ -2,6 +2,7 @@ import { MoldauError } from "../../../../core/errors.ts";
 import { sleep } from "../../../../platform/waiting.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { AuthorizationError, KafkaError } from "../../../errors.ts";
+import type { QuorumDescription } from "../../quorum.ts";
 import { MoveThrottles } from "../throttles/move-throttles.ts";
 import { decideJob } from "./decide-job.ts";
 import { copiesOf, waitReason, type Copy } from "./job-progress.ts";
@@ -13,11 +14,11 @@ import {
   type NodeStep,
   type PartitionStep,
 } from "./job.ts";
-import { haveSameTargets, type Observation } from "./observation.ts";
+import { brokerOf, haveSameTargets, type Observation } from "./observation.ts";
 import { isTransientFailure, Observer } from "./observer.ts";
 import { StepLedger, type StepResult } from "./step-ledger.ts";
 import { forgetController, takeNodeStep, takePartitionSteps, transfersOf } from "./take-steps.ts";
-import { isFetching, voterOf } from "./voter-steps.ts";
+import { hasFetchedSince, isFetching, voterOf } from "./voter-steps.ts";
 
 /** The pause between two observations. A broker applies the metadata that it has fetched within this time. */
 const PAUSE_MS_MIN = 500;
@@ -69,6 +70,8 @@ export class JobRunner {
   #wasSettled = false;
   /** The brokers that answered when the throttles of the running moves were last checked. */
   #throttledBrokers = "";
+  /** The quorum when the leaving node was first seen without any role. */
+  #departureQuorum: QuorumDescription | undefined;
   #roundsLeft = EXTRA_ROUNDS_MAX;
   #actedMs = 0;
 
@@ -175,15 +178,21 @@ export class JobRunner {
     if (last !== undefined && this.#job.kind === "remove" && !this.#options.waits) return "started";
     if (last !== undefined) return this.#changeNode(observed, last);
     for (const note of plan.notes) this.#options.onNote?.(note);
-    const leaving = this.#job.kind === "nodes" ? this.#job.leaving : undefined;
-    if (
-      leaving !== undefined &&
-      voterOf(observed.quorum, leaving) === undefined &&
-      !isFetching(observed.quorum, leaving)
-    ) {
-      await forgetController(this.#cluster, leaving);
+    return (await this.#confirmDeparture(observed)) ? this.#finish(observed, "reached") : undefined;
+  }
+
+  /** Unregisters a controller that has stopped. Returns false while it is unknown whether it still runs. */
+  async #confirmDeparture(observed: Observation): Promise<boolean> {
+    const { quorum } = observed;
+    const id = this.#job.kind === "nodes" ? this.#job.leaving : undefined;
+    if (id === undefined || quorum === null) return true;
+    if (voterOf(quorum, id) !== undefined || brokerOf(observed, id) !== undefined) return true;
+    if (!isFetching(quorum, id)) {
+      await forgetController(this.#cluster, id);
+      return true;
     }
-    return this.#finish(observed, "reached");
+    if (this.#departureQuorum?.leaderEpoch !== quorum.leaderEpoch) this.#departureQuorum = quorum;
+    return hasFetchedSince(this.#departureQuorum, quorum, id);
   }
 
   #wait(observed: Observation, reason: string): End | undefined {

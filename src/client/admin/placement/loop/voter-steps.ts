@@ -16,6 +16,8 @@ const LISTENER_NAMES = "controller.listener.names";
 const LISTENERS = ["advertised.listeners", "listeners"];
 const AUTO_JOIN = "controller.quorum.auto.join.enable";
 export const ROLE_SETTINGS: readonly string[] = [ROLES, LISTENER_NAMES, ...LISTENERS, AUTO_JOIN];
+/** A leader holds a fetch for up to 500 ms, and may count it again when it answers. */
+const LATE_FETCH_MS_MAX = 750;
 const EVERY_INTERFACE = ["", "0.0.0.0", "::"];
 
 export function voterOf(quorum: QuorumDescription | null, id: number): QuorumReplica | undefined {
@@ -27,6 +29,19 @@ export function isFetching(quorum: QuorumDescription | null, id: number): boolea
   if (quorum === null) return false;
   const member = latestObserver([...quorum.voters, ...quorum.observers], id);
   return member !== undefined && !isSilent(quorum, member);
+}
+
+/** Whether a node has run after the earlier description. Only the times of one leader can be compared. */
+export function hasFetchedSince(
+  earlier: QuorumDescription,
+  later: QuorumDescription,
+  id: number,
+): boolean {
+  if (id === later.leaderId) return true;
+  const sinceMs = voterOf(earlier, earlier.leaderId)?.lastFetchTimestamp ?? -Infinity;
+  const fetchMs =
+    latestObserver([...later.voters, ...later.observers], id)?.lastFetchTimestamp ?? -1;
+  return earlier.leaderEpoch === later.leaderEpoch && fetchMs > sinceMs + LATE_FETCH_MS_MAX;
 }
 
 /** Whether a running node would make itself a voter again. */
