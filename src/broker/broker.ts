@@ -57,6 +57,9 @@ import { TransactionPeers } from "./transactions/transaction-peers.ts";
 import { ShareStateClient } from "./share/share-state-client.ts";
 import { TurnQueue } from "./turns/turn-queue.ts";
 import { TaskLimit } from "./turns/task-limit.ts";
+import type { BlockedClients } from "./stalls/blocked-clients.ts";
+import { ReassignmentProgress } from "./stalls/reassignment-progress.ts";
+import { StallWatch } from "./stalls/stall-watch.ts";
 
 /** For requests to coordinators on other brokers. */
 const COORDINATOR_MS_MAX = 5000;
@@ -84,6 +87,7 @@ export interface BrokerOptions extends ScanThreadsOptions {
   readonly controller: ControllerChannel;
   readonly brokerWatches?: BrokerParts["brokerWatches"];
   readonly listeners: Listeners;
+  readonly blockedClients: BlockedClients;
   /** Takes this broker out of all in-sync replicas for a moment. */
   readonly fenceBriefly: () => void;
   /** Absent without a bucket. */
@@ -123,6 +127,9 @@ export class Broker implements BrokerParts {
   readonly logManager: LogManager;
   readonly replicas: ReplicaManager;
   readonly replicaMoves: ReplicaMoves;
+  readonly reassignments: ReassignmentProgress = new ReassignmentProgress(this);
+  readonly blockedClients: BlockedClients;
+  readonly stalls: StallWatch;
   readonly repairs: ReplicaRepairs;
   readonly localRepairs: LocalRepairs;
   readonly tiering: BrokerTiering | undefined;
@@ -160,6 +167,8 @@ export class Broker implements BrokerParts {
     this.controller = options.controller;
     this.brokerWatches = options.brokerWatches;
     this.logManager = options.logManager;
+    this.blockedClients = options.blockedClients;
+    this.stalls = new StallWatch(options);
     const listenerName = nodeListeners(config).interBroker;
     this.#replication = new BrokerReplication({
       ...options,
@@ -181,9 +190,7 @@ export class Broker implements BrokerParts {
       hasBackups: () => this.backup !== undefined,
       onLeadership: (changes) => this.#coordinate(changes),
     });
-    for (const directory of this.logManager.directories()) {
-      directory.spaceListeners.add(() => this.#reportReplicasIn(directory));
-    }
+    this.#watchSpace();
     this.responses = new TurnQueue(clock, () => undefined);
     this.fetchSessions = new FetchSessions(
       config.get("max.incremental.fetch.session.cache.slots"),
@@ -278,6 +285,7 @@ export class Broker implements BrokerParts {
   }
 
   close(): void {
+    this.stalls.close();
     this.repairs.close();
     this.localRepairs.close();
     this.backup?.close();
@@ -314,6 +322,7 @@ export class Broker implements BrokerParts {
       update: (partition) => {
         this.#replicaChanged(partition);
         this.replicaMoves.resume(partition);
+        this.reassignments.update(partition);
       },
       remove: (partition) => {
         this.repairs.remove(partition);
@@ -345,6 +354,12 @@ export class Broker implements BrokerParts {
     // A broker without backups cannot restore the log, and must not pass it on as it is.
     else partition.isFilling = partition.isRestoring && partition.isRecovering;
     this.tiering?.update(partition);
+  }
+
+  #watchSpace(): void {
+    for (const directory of this.logManager.directories()) {
+      directory.spaceListeners.add(() => this.#reportReplicasIn(directory));
+    }
   }
 
   #reportReplicasIn(directory: LogDirectory): void {

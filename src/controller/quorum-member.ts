@@ -20,6 +20,7 @@ import { VoterSet, type VoterEndpoint } from "../raft/voters/voter-set.ts";
 import type { LogManager } from "../storage/log-manager.ts";
 import type { Logger } from "../logging/logger.ts";
 import { SnapshotTrigger } from "./snapshot-trigger.ts";
+import type { BackgroundWork } from "../logging/background-work.ts";
 
 export interface QuorumMemberOptions {
   readonly platform: { readonly disk: Disk; readonly clock: Clock; readonly random: Random };
@@ -73,6 +74,7 @@ const METADATA_INDEX_BYTES = 10_485_760;
 export class QuorumMember {
   readonly driver: RaftDriver<ClusterRecord>;
   readonly state = new MetadataState();
+  readonly snapshots: BackgroundWork;
   readonly #options: QuorumMemberOptions;
   #listener: QuorumListener | undefined;
   #onLeader: (() => void) | undefined;
@@ -85,6 +87,7 @@ export class QuorumMember {
       bytesMax: config.get("metadata.log.max.record.bytes.between.snapshots"),
       intervalMs: config.get("metadata.log.max.snapshot.interval.ms"),
     });
+    this.snapshots = trigger;
     const { state } = this;
     let isLeader = false;
     this.driver = RaftDriver.open(
@@ -222,8 +225,8 @@ export class QuorumMember {
     try {
       await this.driver.writeSnapshot(id, timestampMs, records);
     } catch (error) {
-      // The log still has all records, and the next snapshot may succeed.
       this.#options.logger.error("a metadata snapshot could not be written", { error });
+      throw error;
     }
   }
 }

@@ -1,17 +1,21 @@
 import type { MetadataImage } from "../metadata/image.ts";
 import type { Clock } from "../platform/clock.ts";
+import { messageOf } from "../core/errors.ts";
+import type { BackgroundWork, HeldWork } from "../logging/background-work.ts";
 
 /**
  * Decides when a snapshot is due: by the bytes of records since the last one, or by time. It checks at every
  * commit; NoOpRecords make sure that there is one.
  */
-export class SnapshotTrigger {
+export class SnapshotTrigger implements BackgroundWork {
+  lastSuccessMs: number | undefined;
   readonly #clock: Clock;
   readonly #bytesMax: number;
   readonly #intervalMs: number;
   #bytes = 0;
   #lastMs: number;
   #writing = false;
+  #failure: string | undefined;
 
   /** With `intervalMs` 0 only the size counts. */
   constructor(clock: Clock, options: { readonly bytesMax: number; readonly intervalMs: number }) {
@@ -35,9 +39,23 @@ export class SnapshotTrigger {
     void this.#run(write(image));
   }
 
+  *holds(): Generator<HeldWork> {
+    const subject = "the metadata log";
+    if (this.#failure !== undefined) yield { subject, cause: "error", detail: this.#failure };
+    else if (this.#writing) {
+      const detail = "a snapshot is still being written";
+      yield { subject, cause: "slow-disk", detail, progress: this.#lastMs };
+    }
+  }
+
   async #run(writing: Promise<void>): Promise<void> {
     try {
       await writing;
+      this.lastSuccessMs = this.#clock.monotonicMs();
+      this.#failure = undefined;
+    } catch (error) {
+      // The log still has all records, and the next snapshot may succeed.
+      this.#failure = messageOf(error);
     } finally {
       this.#writing = false;
     }

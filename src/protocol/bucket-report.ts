@@ -15,11 +15,13 @@ import {
 import { describeLogDirsRequest, describeLogDirsResponse } from "./messages/describe-log-dirs.ts";
 import { array, bool, int32, int64, nested, string, struct, type ValueOf } from "./schema.ts";
 import { restoreReport } from "./topic-restore.ts";
+import { STALL_TAG, stallReport } from "./stall-report.ts";
 
 /** Far above the tags that Kafka counts up from 0. */
 const TAGGED = { tag: 19_788, taggedVersions: "2+", ignorable: true } as const;
 const BACKUP_TAGGED = { ...TAGGED, tag: 19_789 } as const;
 const DAMAGE_TAGGED = { ...TAGGED, tag: DAMAGE_TAG } as const;
+const STALL_TAGGED = { ...TAGGED, tag: STALL_TAG } as const;
 const LOSS_TAGGED = { ...TAGGED, tag: 19_791 } as const;
 
 const failure = struct("BucketFailure", {
@@ -102,6 +104,7 @@ export const logDirsAndBucketRequest = request(ApiKey.DESCRIBE_LOG_DIRS, {
   backup: nested("2+", backupRequest, BACKUP_TAGGED),
   damage: nested("2+", damageRequest, DAMAGE_TAGGED),
   loss: nested("2+", lossRequest, LOSS_TAGGED),
+  includeStalls: bool("2+", STALL_TAGGED),
 });
 
 export const logDirsAndBucketResponse = response(ApiKey.DESCRIBE_LOG_DIRS, {
@@ -110,4 +113,5 @@ export const logDirsAndBucketResponse = response(ApiKey.DESCRIBE_LOG_DIRS, {
   backup: nested("2+", backupResponse, BACKUP_TAGGED),
   damage: nested("2+", damageReport, DAMAGE_TAGGED),
   loss: nested("2+", lossResponse, LOSS_TAGGED),
+  stalls: nested("2+", stallReport, STALL_TAGGED),
 });

@@ -47,6 +47,7 @@ export function controllerAdminRoutes(quorum: QuorumMember): readonly Route[] {
           ? CLUSTER_OPERATIONS
           : OPERATIONS_NOT_ASKED,
         ...reportDamage(body.damage, node),
+        ...(body.includeStalls && { stalls: node.stalls.report(context.access) }),
       };
     }),
     // A broker changes only its own settings. A controller changes those of any broker, also of one that cannot start.

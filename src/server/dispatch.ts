@@ -24,11 +24,14 @@ import type { Exchange, FrameHandler, Outcome, Reply } from "./connections/conne
 import type { RepeatedLines } from "./repeated-lines.ts";
 import type { RequestMetrics } from "./request-metrics.ts";
 import { countMore, throttleMsOf } from "./request-quotas.ts";
+import { durationText } from "../core/quantity-text.ts";
 
 /** Larger requests are decoded in steps, with turns for other connections. */
 const LARGE_REQUEST_BYTES = 64 * 1024;
 /** Responses with more entries in their lists are encoded in steps. */
 const LARGE_RESPONSE_ENTRIES = 1000;
+/** A shorter delay only slows a client down. From here on its requests time out by default. */
+const BLOCKING_THROTTLE_MS = 30_000;
 
 export interface DispatcherOptions {
   readonly broker: Broker;
@@ -231,6 +234,14 @@ function throttle(served: Served, value: unknown): unknown {
   const throttleTimeMs = throttleMsOf(options.broker.quotas, context, value, counted);
   if (throttleTimeMs === 0) return value;
   exchange.connection.mute(throttleTimeMs);
+  if (throttleTimeMs >= BLOCKING_THROTTLE_MS) {
+    const detail = `a quota delays it by ${durationText(throttleTimeMs)} after one ${apiName(context.apiKey)} request`;
+    options.broker.blockedClients.refused(context, {
+      rule: "quota",
+      detail,
+      delayMs: throttleTimeMs,
+    });
+  }
   return typeof value === "object" ? { ...value, throttleTimeMs } : value;
 }
 
@@ -317,6 +328,14 @@ function refuse(
   const request = head === undefined ? "a request" : `${apiName(head.api.key)} v${head.apiVersion}`;
   const message = `closing a connection: ${request} cannot be served: ${messageOf(error)}`;
   const client = clientOf(exchange);
+  if (error instanceof ProtocolError && error.code === "UNSUPPORTED_VERSION") {
+    const { remoteAddress: clientAddress, principal } = exchange.connection;
+    const detail = `the listener does not serve ${request}`;
+    options.broker.blockedClients.refused(
+      { clientAddress, principal },
+      { rule: "version", detail },
+    );
+  }
   if (error instanceof ProtocolError) options.lines.warn("unserved", message, { client });
   else options.lines.error("undecodable", message, { client, error });
   exchange.respond("close");

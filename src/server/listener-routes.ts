@@ -112,6 +112,7 @@ export class ListenerRoutes {
           broker.metadata.image.scram.get(scramKey(scramMechanisms[mechanism].type, user)),
       },
       lines,
+      blockedClients: broker.blockedClients,
       sessionMaxMs: (mechanism) =>
         config.getForMechanism(name, mechanism, "connections.max.reauth.ms"),
       failureDelayMs: config.get("connection.failed.authentication.delay.ms"),

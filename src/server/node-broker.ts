@@ -21,6 +21,7 @@ import type { NodeRoles } from "./node-roles.ts";
 import type { ProtectionGuard } from "./security/protection-guard.ts";
 import type { ListenerRoutes } from "./listener-routes.ts";
 import type { OpenListeners } from "./open-listeners.ts";
+import type { BlockedClients } from "../broker/stalls/blocked-clients.ts";
 
 export interface NodeBrokerOptions {
   readonly platform: Platform;
@@ -30,6 +31,7 @@ export interface NodeBrokerOptions {
   readonly roles: NodeRoles;
   readonly listeners: OpenListeners;
   readonly routes: ListenerRoutes;
+  readonly blockedClients: BlockedClients;
   readonly security: NodeSecurity;
   readonly protection: ProtectionGuard;
   /** `undefined` for a node without a bucket. */
@@ -58,6 +60,7 @@ export function makeBroker(options: NodeBrokerOptions): Broker {
     metadata: quorum,
     controller: channel,
     brokerWatches,
+    blockedClients: options.blockedClients,
     fenceBriefly: () => options.roles.lifecycle?.fenceBriefly(),
     listeners: {
       servedApis: (listenerName) => routes.servedOn(listeners.kindOf(listenerName)),

@@ -47,6 +47,8 @@ import { RepeatedLines } from "./repeated-lines.ts";
 import { RequestMetrics } from "./request-metrics.ts";
 import { ProtectionGuard, type ProtectionOverride } from "./security/protection-guard.ts";
 import { startCoordinators } from "./start-coordinators.ts";
+import { BlockedClients } from "../broker/stalls/blocked-clients.ts";
+import { watchedWork } from "../broker/stalls/watched-work.ts";
 
 /** After this time of waiting for the other nodes of the cluster, the log says so. */
 const JOIN_NOTICE_MS = 5000;
@@ -145,6 +147,7 @@ class Node implements RunningNode {
   readonly #logManager: LogManager;
   readonly #listeners: OpenListeners;
   readonly #lines: RepeatedLines;
+  readonly #blockedClients: BlockedClients;
   readonly #protection: ProtectionGuard;
   readonly authorizer: StandardAuthorizer | undefined;
   /** The certificates of the connections that this node opens. */
@@ -164,14 +167,16 @@ class Node implements RunningNode {
     this.nodeId = config.nodeId;
     this.#protection = new ProtectionGuard(options);
     this.#lines = new RepeatedLines(logger.child({ module: "server" }), platform.clock);
+    this.#blockedClients = new BlockedClients(platform.clock);
     this.#listeners = new OpenListeners({
+      blockedClients: this.#blockedClients,
       platform,
       config,
       logger,
       lines: this.#lines,
       image: () => this.#broker?.image,
     });
-    this.authorizer = authorizerOf(config, logger, this.#lines);
+    this.authorizer = authorizerOf(config, logger, this.#lines, this.#blockedClients);
     config.onChange(() => this.#logManager.update(storageSettingsOf(config)));
     if (tieringConfigOf(config) === undefined)
       refuseTieredDirectories(platform.disk, storageSettingsOf(config));
@@ -275,6 +280,7 @@ class Node implements RunningNode {
       roles,
       listeners: this.#listeners,
       routes,
+      blockedClients: this.#blockedClients,
       security,
       protection: this.#protection,
       tiering,
@@ -313,6 +319,7 @@ class Node implements RunningNode {
     startCoordinators(broker, config, quorum.head);
     quorum.onMetadata((image, delta) => broker.onMetadata(image, delta));
     if (broker.tiering !== undefined) await broker.tiering.ownership?.start();
+    broker.stalls.start(watchedWork(broker, quorum.snapshots));
     this.#phase = "unfencing";
     if ([...this.#logManager.logs()].some(({ damage }) => damage.isDamaged))
       await this.#withdrawDamaged(broker);

@@ -22,6 +22,7 @@ import { ListenerTls } from "./security/listener-tls.ts";
 import { ReceiveBuffers } from "./connections/receive-buffers.ts";
 import { UnreadAnswers } from "./connections/unread-answers.ts";
 import type { RepeatedLines } from "./repeated-lines.ts";
+import type { BlockedClients } from "../broker/stalls/blocked-clients.ts";
 
 /** Bound on incomplete requests if `queued.max.request.bytes` sets none. */
 const REQUEST_BYTES_MAX = 256 * 1024 * 1024;
@@ -52,6 +53,7 @@ export interface OpenListenersOptions {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly lines: RepeatedLines;
+  readonly blockedClients: BlockedClients;
   /** The metadata with the connection quotas; `undefined` while the node starts. */
   readonly image: () => MetadataImage | undefined;
 }
@@ -144,6 +146,7 @@ export class OpenListeners {
         clock: platform.clock,
         lines,
         limits,
+        blockedClients: this.#options.blockedClients,
         gate: new ConnectionGate(platform.clock, this.#rates, setting.name),
         isForBrokers: name === interBroker && settings.length > 1,
         ownConnectionsMax: () => config.getFor(setting.name, "max.connections"),

@@ -8,6 +8,8 @@ import type { Log } from "./log.ts";
 import { PeriodicTask } from "./periodic-task.ts";
 import type { StorageSettings } from "./storage-settings.ts";
 import type { DirectoryReserves } from "./disk-space/directory-reserves.ts";
+import type { BackgroundWork, HeldWork } from "../logging/background-work.ts";
+import { holdsOfLogs } from "./log-holds.ts";
 
 /** Logs that a periodic task handles before other events are handled. */
 const LOGS_PER_TURN = 64;
@@ -27,7 +29,9 @@ interface MaintainedParts {
 }
 
 /** The background work on all logs of a node: retention, checkpoints, syncs of new names, and the expiry of producers. */
-export class LogMaintenance {
+export class LogMaintenance implements BackgroundWork {
+  /** The end of the last pass of retention over all logs. */
+  lastSuccessMs: number | undefined;
   readonly #environment: LogEnvironment;
   readonly #parts: MaintainedParts;
   /** Logs whose retention runs outside of the periodic check, and whether it has to run once more. */
@@ -98,7 +102,13 @@ export class LogMaintenance {
       count += await this.#applyRetention(log);
       if (!this.#isClosing) log.rollIfExpired(this.#environment.clock.nowMs());
     });
+    this.lastSuccessMs = this.#environment.clock.monotonicMs();
     return count;
+  }
+
+  holds(): Iterable<HeldWork | undefined> {
+    const { clock } = this.#environment;
+    return holdsOfLogs(this.#parts.logs.values(), (log) => log.retention.hold(clock.nowMs()));
   }
 
   /** Deletes everything that retention does not keep, because the disk of the directory is full. */

@@ -56,6 +56,7 @@ import type { StorageSettings } from "./storage-settings.ts";
 import { Scrubber } from "./scrubbing/scrubber.ts";
 import { TailCache } from "./reading/tail-cache.ts";
 import { Inventories } from "./inventory/inventories.ts";
+import type { BackgroundWork } from "../logging/background-work.ts";
 
 export interface LogManagerOptions {
   readonly platform: Platform;
@@ -628,6 +629,14 @@ export class LogManager {
 
   get random(): Platform["random"] {
     return this.#environment.random;
+  }
+
+  get compaction(): BackgroundWork & Pick<LogCleaner, "metrics"> {
+    return this.#cleaner;
+  }
+
+  get retention(): BackgroundWork {
+    return this.#maintenance;
   }
 
   /** The logs with records that compaction cannot read, although they are not damaged. */

@@ -3,8 +3,19 @@ import type { LogSegments } from "./segments/log-segments.ts";
 import type { LogPins } from "./tiered/log-pins.ts";
 import type { LogTiering } from "./tiered/log-tiering.ts";
 import type { TieredLog } from "./tiered/tiered-log.ts";
+import type { Hold } from "../logging/background-work.ts";
+import { FUTURE_TIMESTAMP, uncommittedHold } from "./log-holds.ts";
 
 type RetainedLog = TieredLog & { readonly pins: LogPins; readonly tiering: LogTiering };
+
+/** A smaller segment is not worth a read of its first timestamp. */
+const ESTIMATED_BYTES_MIN = 256 * 1024;
+
+export interface Overhang {
+  readonly bytes: number;
+  /** How much it will grow within the horizon, before the segment is deleted. */
+  readonly growthBytes: number;
+}
 
 /** Decides which segments leave the disk: by `retention.*`, or in a tiered log by `local.retention.*`. */
 export class LogRetention {
@@ -86,6 +97,56 @@ export class LogRetention {
       this.#segments.length === 1 &&
       this.#expired(this.#localConfig, nowMs, 1) === 1
     );
+  }
+
+  /** Why the oldest segment is still on the disk, if it is past retention. */
+  hold(nowMs: number): Hold | undefined {
+    const { logStartOffset, highWatermark, logEndOffset, tiering, pins } = this.#log;
+    const config = this.#diskConfig;
+    const ifCommitted = {
+      nowMs,
+      logStartOffset,
+      highWatermark: logEndOffset,
+      logEndOffset,
+      segmentsMax: 1,
+    };
+    if (expiredSegments(this.#segments, { ...config, isLocal: true }, ifCommitted) === 0)
+      return undefined;
+    const nextOffset = this.#segments.at(1)?.baseOffset;
+    if ((nextOffset ?? logEndOffset) > highWatermark) return uncommittedHold(highWatermark);
+    const oldest = this.#segments.at(0)!;
+    const progress = oldest.baseOffset;
+    if (this.#expired(config, nowMs, 1) === 0) return { ...FUTURE_TIMESTAMP, progress };
+    const copiedTo = Math.min(tiering.highestOffset + 1, tiering.retainedFrom);
+    if (this.isLocal && nextOffset !== undefined && nextOffset > Math.max(copiedTo, logStartOffset))
+      return { cause: "bucket", detail: "the oldest segment is not in the bucket", progress };
+    if (pins.hasAny([oldest]))
+      return { cause: "backup", detail: "the oldest segment is being copied", progress };
+    return { cause: "backlog", detail: "an expired segment has not been deleted", progress };
+  }
+
+  /** Estimates the records that are past retention and wait for the rest of their segment, as if it was written evenly. */
+  overhang(nowMs: number, horizonMs: number): Overhang | undefined {
+    const { delete: deletes, retentionBytes, retentionMs } = this.#diskConfig;
+    const oldest = this.#segments.at(0)!;
+    if (!deletes || oldest.sizeBytes < ESTIMATED_BYTES_MIN) return undefined;
+    const firstMs = oldest.firstTimestampMs();
+    const bytesPerMs = oldest.sizeBytes / Math.max(1, oldest.largestTimestampMs() - firstMs);
+    const bySize = retentionBytes < 0 ? 0 : this.#segments.sizeBytes - retentionBytes;
+    const byAge = retentionMs < 0 ? 0 : bytesPerMs * (nowMs - retentionMs - firstMs);
+    const bytes = Math.min(Math.max(bySize, byAge), oldest.sizeBytes);
+    if (bytes <= 0) return undefined;
+    const { segmentBytes, segmentMs } = this.#log.config;
+    const finalBytes =
+      this.#segments.length > 1 ? oldest.sizeBytes : Math.min(segmentBytes, bytesPerMs * segmentMs);
+    return {
+      bytes,
+      growthBytes: Math.max(0, Math.min(finalBytes - bytes, bytesPerMs * horizonMs)),
+    };
+  }
+
+  get #diskConfig(): RetentionConfig {
+    return this.isLocal ? this.#localConfig : this.#log.config;
   }
 
   /** Reduces a number of segments to those that are below the log start, or whose copies still exist. */

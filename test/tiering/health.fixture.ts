@@ -7,7 +7,7 @@ import type { TieredCluster } from "./tiered-cluster.fixture.ts";
 /** Waits until a check of `moldau cluster health` matches, as `STATUS: DETAIL` and then its reasons and remedies. */
 export async function untilHealth(
   tiered: TieredCluster,
-  name: "bucket" | "backup",
+  name: "bucket" | "backup" | "background",
   expected: RegExp,
 ): Promise<void> {
   const { cluster } = tiered;

@@ -65,6 +65,11 @@ test("an upload that waits without an error is a warning after five minutes", ()
     await tiered.cluster.pause(295_000);
     await untilHealth(tiered, "bucket", /^ok: 0 B tiered, [1-9]\d+ B of closed/);
     await untilHealth(tiered, "bucket", /^warning: uploads are stalled.*orders-0 for 5 minutes/);
+    await tiered.cluster.pause(30_000);
+    await untilHealth(tiered, "background", /uploads are stalled on node 1 \(transaction\)/);
+    await transact(tiered, 7, "commit");
+    await tiered.cluster.pause(30_000);
+    await untilHealth(tiered, "background", /^ok: .*uploads \d+ seconds ago/);
   }));
 
 test("a cluster that has grown from one broker is told to replicate its list of tiered segments", () => {

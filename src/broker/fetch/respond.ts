@@ -12,6 +12,8 @@ import { STEP_PARTITIONS, type FetchPlan } from "./plan.ts";
 import { releaseRecords, type PartitionAnswer, type Reading, type TopicAnswer } from "./read.ts";
 import type { FetchRegions } from "./regions.ts";
 import { NO_SESSION, type FetchSessions } from "./session.ts";
+import { topicResource } from "../stalls/stall.ts";
+import type { BlockedClients } from "../stalls/blocked-clients.ts";
 
 /** The observer is told this often that a client still fetches its idle partitions. */
 const OBSERVE_IDLE_MS = 1000;
@@ -22,6 +24,7 @@ interface Parts {
   readonly fetchMemory: FetchMemory;
   readonly fetchRegions: FetchRegions;
   readonly observer: Observer | undefined;
+  readonly blockedClients: BlockedClients;
   readonly quotas: ClientQuotas;
 }
 
@@ -30,15 +33,25 @@ export function* respond(
   plan: FetchPlan,
   reading: Reading,
   context: RequestContext,
-  { metadata, fetchMemory, fetchRegions, fetchSessions, observer, quotas }: Parts,
+  { metadata, fetchMemory, fetchRegions, fetchSessions, observer, quotas, blockedClients }: Parts,
 ): Steps<FetchResponseInput> {
   const throttleTimeMs = plan.follower === undefined ? quotas.fetched(context, reading.bytes) : 0;
   if (throttleTimeMs > 0) {
+    if (reading.bytes > quotas.fetchBytesMax(context)) {
+      const detail = `its next batch of ${reading.bytes} bytes is more than consumer_byte_rate allows at once`;
+      blockedClients.refused(context, { rule: "quota", detail });
+    }
     releaseRecords(reading);
     // An empty response changes nothing in the session, and a full fetch is repeated.
     const sessionId = plan.incremental ? (plan.session?.id ?? NO_SESSION) : NO_SESSION;
     if (!plan.incremental && plan.session !== undefined) fetchSessions.remove(plan.session.id);
     return { errorCode: ErrorCode.NONE, throttleTimeMs, sessionId, responses: [] };
+  }
+  if (reading.failed && plan.follower === undefined) {
+    for (const [key, { errorCode = ErrorCode.NONE }] of reading.answers) {
+      const topic = errorCode === ErrorCode.NONE ? undefined : plan.partitions.get(key)?.topic;
+      if (topic !== undefined) blockedClients.answered(context, topicResource(topic), errorCode);
+    }
   }
   if (reading.releases.length > 0) {
     fetchMemory.hold(reading.bytes);

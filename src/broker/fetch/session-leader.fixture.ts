@@ -23,6 +23,7 @@ import { FetchMemory } from "./memory.ts";
 import { FetchRegions } from "./regions.ts";
 import { FetchSessions } from "./session.ts";
 import { ReadyFetches } from "./wait.ts";
+import { BlockedClients } from "../stalls/blocked-clients.ts";
 
 export const CONSUMER = -1;
 export const WAIT_MS = 100;
@@ -70,6 +71,7 @@ export class SessionLeader extends ManagedReplicas {
       fetchMemory: new FetchMemory({ clock }),
       fetchRegions: new FetchRegions({ clock, logger: silentLogger }),
       leaderQuota: new ReplicationQuota({ nodeId: NODE, config, clock, role: "leader" }),
+      blockedClients: new BlockedClients(clock),
       quotas: new ClientQuotas({ config, clock, metadata }),
       readyFetches: new ReadyFetches((run) => clock.defer(run)),
     };

@@ -24,11 +24,11 @@ type ReplicasByTopic = Map<string, ReplicaAnswer[]>;
  * DescribeLogDirs, versions 1 to 5.
  *
  * v2 flexible. v3 top-level error. v4 size of the volume (KIP-827). v5 cordoned directories.
- * Tagged fields carry requests about the backup and about damage.
+ * Tagged fields carry requests about the backup, damage and stalls.
  */
 function handle(
   request: ValueOf<typeof logDirsAndBucketRequest>,
-  _context: RequestContext,
+  context: RequestContext,
   broker: Uses<
     | "logManager"
     | "metadata"
@@ -38,6 +38,7 @@ function handle(
     | "backup"
     | "repairs"
     | "localRepairs"
+    | "stalls"
   >,
 ): Answer | Promise<Answer> {
   if (request.backup.action !== BackupAction.NONE)
@@ -88,6 +89,7 @@ function handle(
     results,
     ...(bucket && { bucket }),
     ...reportDamage(request.damage, broker),
+    ...(request.includeStalls && { stalls: broker.stalls.report(context.access) }),
   };
 }
 

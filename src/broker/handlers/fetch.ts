@@ -19,6 +19,7 @@ import { allowedWaitMs } from "../fetch/wait-limit.ts";
 import { route, type Uses } from "./route.ts";
 
 type Parts = Uses<
+  | "blockedClients"
   | "clock"
   | "config"
   | "fetchMemory"

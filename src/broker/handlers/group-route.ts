@@ -1,8 +1,10 @@
 import type { GroupCoordinator } from "../../coordinator/group/group-coordinator.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../protocol/schema.ts";
 import { PendingResponse } from "../request/answer.ts";
-import { groupContext } from "../request/request-context.ts";
-import { route, type Route } from "./route.ts";
+import { groupContext, type RequestContext } from "../request/request-context.ts";
+import { route, type Route, type Uses } from "./route.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import { groupResource } from "../stalls/stall.ts";
 
 type Respond<R> = (response: InputOf<R>) => void;
 
@@ -17,6 +19,19 @@ type GroupCall<Q, R> = (
 /** The group that a client joins with a request, if it does. */
 type GroupJoined<Q> = (request: ValueOf<Q>) => string | undefined;
 
+/** Notes the response to a member of a group, if a rule has refused it. */
+export function noteRefusal(
+  broker: Uses<"blockedClients">,
+  context: RequestContext,
+  request: object,
+  response: object,
+): void {
+  const errorCode = "errorCode" in response ? response.errorCode : undefined;
+  if (typeof errorCode !== "number" || errorCode === ErrorCode.NONE) return;
+  if ("groupId" in request && typeof request.groupId === "string")
+    broker.blockedClients.answered(context, groupResource(request.groupId), errorCode);
+}
+
 /** Declares an API that the group coordinator answers when its records are committed. */
 export function groupRoute<Q extends AnyMessage, R extends AnyMessage>(
   request: Q,
@@ -28,7 +43,10 @@ export function groupRoute<Q extends AnyMessage, R extends AnyMessage>(
     const group = joined?.(body);
     if (group !== undefined) broker.observer?.joined(context, group);
     const pending = new PendingResponse<InputOf<R>>();
-    call(broker.groups, groupContext(context), body, (answer) => pending.complete(answer));
+    call(broker.groups, groupContext(context), body, (answer) => {
+      noteRefusal(broker, context, body, answer);
+      pending.complete(answer);
+    });
     return pending;
   });
 }
@@ -40,11 +58,13 @@ export function rebalanceRoute<Q extends AnyMessage, R extends AnyMessage>(
   call: GroupCall<Q, R>,
   joined?: GroupJoined<Q>,
 ): Route {
-  return route(request, response, (body, context, { groups, responses, observer }) => {
+  return route(request, response, (body, context, broker) => {
+    const { groups, responses, observer } = broker;
     const group = joined?.(body);
     if (group !== undefined) observer?.joined(context, group);
     const pending = new PendingResponse<InputOf<R>>();
     call(groups, groupContext(context), body, (answer) => {
+      noteRefusal(broker, context, body, answer);
       responses.add(pending, () => pending.complete(answer));
       responses.run();
     });

@@ -8,6 +8,7 @@ import {
 import type { Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
+import { ResourceType } from "../../protocol/constants.ts";
 
 /** From here a client knows PRODUCER_FENCED. */
 const FENCED_VERSION = 4;
@@ -21,8 +22,8 @@ const FENCED_VERSION = 4;
  */
 function handle(
   request: InitProducerIdRequest,
-  { apiVersion }: RequestContext,
-  broker: Uses<"producerIds" | "transactions">,
+  context: RequestContext,
+  broker: Uses<"blockedClients" | "producerIds" | "transactions">,
 ): Answer<InitProducerIdResponseInput> {
   const { producerId, producerEpoch, transactionalId } = request;
   if ((producerId === -1) !== (producerEpoch === -1)) {
@@ -33,11 +34,13 @@ function handle(
     const timeoutMs = request.transactionTimeoutMs;
     return broker.transactions
       .initProducerId({ transactionalId, timeoutMs, producerId, producerEpoch })
-      .then((result) =>
-        result.errorCode === ErrorCode.PRODUCER_FENCED && apiVersion < FENCED_VERSION
+      .then((result) => {
+        const resource = { type: ResourceType.TRANSACTIONAL_ID, name: transactionalId };
+        broker.blockedClients.answered(context, resource, result.errorCode);
+        return result.errorCode === ErrorCode.PRODUCER_FENCED && context.apiVersion < FENCED_VERSION
           ? refuse(ErrorCode.INVALID_PRODUCER_EPOCH)
-          : result,
-      );
+          : result;
+      });
   }
   return broker.producerIds
     .next()

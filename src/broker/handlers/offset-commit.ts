@@ -7,6 +7,8 @@ import {
 import { PendingResponse, type Answer } from "../request/answer.ts";
 import { groupContext, type RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import { groupResource } from "../stalls/stall.ts";
 
 /** From here topics are named by id (KIP-848). */
 const TOPIC_ID_VERSION = 10;
@@ -20,7 +22,7 @@ const TOPIC_ID_VERSION = 10;
 function handle(
   request: OffsetCommitRequest,
   context: RequestContext,
-  broker: Uses<"groups" | "metadata" | "observer">,
+  broker: Uses<"blockedClients" | "groups" | "metadata" | "observer">,
 ): Answer<OffsetCommitResponseInput> {
   broker.observer?.committed(
     context,
@@ -32,9 +34,15 @@ function handle(
     })),
   );
   const pending = new PendingResponse<OffsetCommitResponseInput>();
-  broker.groups.offsetCommit(groupContext(context), request, (response) =>
-    pending.complete(response),
-  );
+  broker.groups.offsetCommit(groupContext(context), request, (response) => {
+    for (const { partitions = [] } of response.topics ?? []) {
+      for (const { errorCode = ErrorCode.NONE } of partitions) {
+        if (errorCode !== ErrorCode.NONE)
+          broker.blockedClients.answered(context, groupResource(request.groupId), errorCode);
+      }
+    }
+    pending.complete(response);
+  });
   return pending;
 }
 

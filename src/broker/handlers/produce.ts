@@ -36,8 +36,10 @@ import { inTurns, type Steps } from "../turns/turns.ts";
 import { writeErrorOf } from "../transactions/join-transaction.ts";
 import { TransactionCheck, type BatchProducer } from "../transactions/transaction-check.ts";
 import { route, type Uses } from "./route.ts";
+import { topicResource } from "../stalls/stall.ts";
 
 type Parts = Uses<
+  | "blockedClients"
   | "clock"
   | "config"
   | "largeBatches"
@@ -287,9 +289,16 @@ class Appends {
     partitionResponses.push(answer);
     if (answer.errorCode === ErrorCode.NONE) return;
     this.#failed = true;
-    const { observer, metadata } = this.#broker;
+    const { observer, metadata, blockedClients } = this.#broker;
     const { name = "", topicId = "" } = this.#responses.at(-1)!;
-    observer?.topics?.refusedProduce(metadata.topicName(topicId) ?? name, answer.errorCode);
+    const topic = metadata.topicName(topicId) ?? name;
+    observer?.topics?.refusedProduce(topic, answer.errorCode);
+    blockedClients.answered(
+      this.#context,
+      topicResource(topic),
+      answer.errorCode ?? ErrorCode.NONE,
+      answer.errorMessage,
+    );
   }
 
   /** False when the client has closed its connection before the check of the batch began. */

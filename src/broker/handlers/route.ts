@@ -36,6 +36,8 @@ import type { LocalRepairs } from "../local-repair/local-repairs.ts";
 import type { ReplicaRepairs } from "../repair/replica-repairs.ts";
 import type { ScanThreads } from "../produce/scan-threads.ts";
 import type { TaskLimit } from "../turns/task-limit.ts";
+import type { BlockedClients } from "../stalls/blocked-clients.ts";
+import type { StallWatch } from "../stalls/stall-watch.ts";
 
 /** An API and the versions in which a listener serves it. */
 export interface ServedApi {
@@ -81,6 +83,8 @@ export interface BrokerParts {
   readonly logManager: LogManager;
   readonly replicas: ReplicaManager;
   readonly replicaMoves: ReplicaMoves;
+  readonly blockedClients: BlockedClients;
+  readonly stalls: StallWatch;
   readonly repairs: ReplicaRepairs;
   readonly localRepairs: LocalRepairs;
   /** `undefined` without a bucket. */

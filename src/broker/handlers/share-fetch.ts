@@ -31,8 +31,11 @@ import {
 } from "../share/share-sessions.ts";
 import { allowedWaitMs } from "../fetch/wait-limit.ts";
 import { route, type Uses } from "./route.ts";
+import { groupResource } from "../stalls/stall.ts";
 
-type Parts = Uses<"clock" | "config" | "metadata" | "observer" | "readyFetches" | "shareGroups">;
+type Parts = Uses<
+  "blockedClients" | "clock" | "config" | "metadata" | "observer" | "readyFetches" | "shareGroups"
+>;
 type TopicAnswer = ElementOf<ShareFetchResponseInput["responses"]>;
 type PartitionAnswer = ElementOf<TopicAnswer["partitions"]>;
 
@@ -58,7 +61,10 @@ async function handle(
     return refuse(ErrorCode.INVALID_REQUEST);
   }
   const session = openSession(request, member, broker);
-  if (typeof session === "number") return refuse(session);
+  if (typeof session === "number") {
+    broker.blockedClients.answered(context, groupResource(member.groupId), session);
+    return refuse(session);
+  }
   const aclVersion = context.access?.aclVersion;
   const answers = new Answers();
   const acknowledged = acknowledge(request, member, broker, answers);

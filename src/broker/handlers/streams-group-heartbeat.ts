@@ -16,9 +16,10 @@ import { isInternalTopic } from "../metadata/internal-topics.ts";
 import { PendingResponse, type Answer } from "../request/answer.ts";
 import { groupContext, type RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
+import { noteRefusal } from "./group-route.ts";
 
 type Response = StreamsGroupHeartbeatResponseInput;
-type Parts = Uses<"groups" | "topicCreator">;
+type Parts = Uses<"blockedClients" | "groups" | "topicCreator">;
 
 const FAILURES_SHOWN = 5;
 
@@ -29,14 +30,16 @@ const FAILURES_SHOWN = 5;
 function handle(
   request: StreamsGroupHeartbeatRequest,
   context: RequestContext,
-  { groups, topicCreator }: Parts,
+  broker: Parts,
 ): Answer<Response> {
+  const { groups, topicCreator } = broker;
   const pending = new PendingResponse<Response>();
   const answer = ({ response, missingTopics }: StreamsHeartbeatReply): void => {
     if (missingTopics.length > 0) {
       const topics = missingTopics.map(creatable);
       topicCreator.createAs(topics, context).catch(() => undefined);
     }
+    noteRefusal(broker, context, request, response);
     pending.complete(withFailures(response, missingTopics, topicCreator));
   };
   const invalid = topicsOf(request).find(

@@ -8,9 +8,12 @@ import type { Log } from "../../storage/log.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Partition } from "../partition/partition.ts";
 import { copyPart, isBelowLocalStart, loadPart } from "./log-copy.ts";
+import type { BackgroundWork, HeldWork } from "../../logging/background-work.ts";
 
 /** A throttled move reads its limit again after this time. */
 const THROTTLE_STEP_MS = 250;
+/** A warning cannot be dismissed, so a failed move is reported only for this time. */
+const FAILURE_REPORTED_MS = 3_600_000;
 
 export interface ReplicaMovesOptions {
   readonly clock: Clock;
@@ -31,9 +34,11 @@ interface Move {
  * Moves replicas between log directories (KIP-113), one after the other. The log is copied while it is in use, and the copy
  * takes its place when it has everything.
  */
-export class ReplicaMoves {
+export class ReplicaMoves implements BackgroundWork {
+  lastSuccessMs: number | undefined;
   readonly #options: ReplicaMovesOptions;
   readonly #moves = new Map<Partition, Move>();
+  readonly #failures = new Map<Partition, { readonly detail: string; readonly atMs: number }>();
   /** Callers that wait until the folders of all copies exist. */
   #waiting: (() => void)[] = [];
   #isCreating = false;
@@ -80,6 +85,7 @@ export class ReplicaMoves {
   }
 
   #cancel(partition: Partition): void {
+    this.#failures.delete(partition);
     const future = this.#moves.get(partition)?.future;
     this.#moves.delete(partition);
     if (future !== undefined && !this.#isClosed) this.#options.logManager.deleteFutureLog(future);
@@ -90,6 +96,27 @@ export class ReplicaMoves {
     for (const [partition, { future }] of this.#moves) {
       if (future !== undefined) yield { partition, future };
     }
+  }
+
+  *holds(): Generator<HeldWork> {
+    const { clock, config } = this.#options;
+    for (const [partition, { detail, atMs }] of this.#failures) {
+      if (clock.monotonicMs() - atMs > FAILURE_REPORTED_MS) this.#failures.delete(partition);
+      else
+        yield { subject: partition.log.name, topic: partition.topic, cause: "failed-move", detail };
+    }
+    // The moves take turns, so all of them make progress as long as the first one does.
+    const [first] = this.underWay();
+    if (first === undefined) return;
+    const lag = first.partition.log.logEndOffset - first.future.logEndOffset;
+    const rate = config.get("replica.alter.log.dirs.io.max.bytes.per.second");
+    yield {
+      subject: `${first.partition.log.name} to ${first.future.directory.path}`,
+      topic: first.partition.topic,
+      cause: rate < Number.MAX_SAFE_INTEGER ? "throttle" : "slow-disk",
+      detail: `the copy lacks ${lag} records and does not catch up`,
+      progress: -lag,
+    };
   }
 
   close(): void {
@@ -145,9 +172,10 @@ export class ReplicaMoves {
       // The copy of a move that was taken back is closed, so the work on it fails.
       if (this.#hasEnded(partition, move)) return;
       if (error instanceof DiskError) move.directory.survives(error);
-      const { logger } = this.#options;
+      const { logger, clock } = this.#options;
       logger.error(`${partition.log.name} stays in its directory: ${messageOf(error)}`);
       this.#cancel(partition);
+      this.#failures.set(partition, { detail: error.message, atMs: clock.monotonicMs() });
     }
   }
 
@@ -204,6 +232,7 @@ export class ReplicaMoves {
     partition.replaceLog(moved);
     this.#moves.delete(partition);
     onMoved(partition);
+    this.lastSuccessMs = clock.monotonicMs();
     logger.info(`${moved.name} has moved to ${moved.directory.path}`);
     try {
       await moved.flush();

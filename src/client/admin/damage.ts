@@ -14,6 +14,7 @@ import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts"
 import type { Cluster } from "../cluster/cluster.ts";
 import { throwOnError } from "../errors.ts";
 import { describeLogDirsCall } from "./log-dirs.ts";
+import type { StallReport } from "../../protocol/stall-report.ts";
 
 /** The broker reads or rewrites whole segments before it responds. */
 const LOSS_TIMEOUT_MS = 3_600_000;
@@ -39,6 +40,21 @@ export async function describeDamageAt(
     : connection.request(describeLogDirsCall, { topics: [], damage }, bounds));
   throwOnError(response.errorCode, { broker: connection.where });
   return response.damage.isKnown ? response.damage : undefined;
+}
+
+/** Asks one controller for its damage and its stalls, once. */
+export async function describeControllerAt(
+  connection: BrokerConnection,
+  bounds: RequestOptions,
+): Promise<{ readonly damage?: DamageReport; readonly stalls?: StallReport }> {
+  const body = {
+    endpointType: EndpointType.CONTROLLER,
+    damage: { wantsReport: true },
+    includeStalls: true,
+  };
+  const { errorCode, damage, stalls } = await connection.request(controllerCall, body, bounds);
+  throwOnError(errorCode, { broker: connection.where });
+  return { ...(damage.isKnown && { damage }), ...(stalls.isKnown && { stalls }) };
 }
 
 /**

@@ -27,6 +27,7 @@ import { partitionSubject } from "./requests/repeats.ts";
 import { brokerIds, byBroker } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
+import type { StallReport } from "../../protocol/stall-report.ts";
 
 export const describeLogDirsCall = apiCall(
   ApiKey.DESCRIBE_LOG_DIRS,
@@ -148,27 +149,30 @@ interface LogDirsQuestion {
   readonly partitions: readonly TopicPartition[] | undefined;
   readonly includeBucket: boolean;
   readonly includeDamage?: boolean;
+  readonly includeStalls?: boolean;
 }
 
 /** Asks one broker for its log directories, once. Without `partitions` they list all replicas. */
 export async function describeLogDirsAt(
   connection: BrokerConnection,
-  { partitions, includeBucket, includeDamage = false }: LogDirsQuestion,
+  { partitions, includeBucket, includeDamage = false, includeStalls = false }: LogDirsQuestion,
   bounds: RequestOptions,
 ): Promise<{
   readonly logDirs: readonly LogDir[];
   readonly bucket: BucketReport | undefined;
   readonly damage: DamageReport | undefined;
+  readonly stalls: StallReport | undefined;
 }> {
   const topics = partitions === undefined ? null : topicsOf(partitions);
-  const body = { topics, includeBucket, damage: { wantsReport: includeDamage } };
+  const body = { topics, includeBucket, includeStalls, damage: { wantsReport: includeDamage } };
   const response = await connection.request(describeLogDirsCall, body, bounds);
   throwOnError(response.errorCode, { broker: connection.where, api: "DescribeLogDirs" });
-  const { results, bucket, damage } = response;
+  const { results, bucket, damage, stalls } = response;
   return {
     logDirs: results.map(logDirOf),
     bucket: bucket.hasBucket ? bucket : undefined,
     damage: damage.isKnown ? damage : undefined,
+    stalls: stalls.isKnown ? stalls : undefined,
   };
 }
 

@@ -25,6 +25,7 @@ import type { LogDirRow, MovePlan, MoveRow, NodeRow, NodesInfo } from "../shared
 import { healthInfoOf } from "../state/warnings.ts";
 import { BadRequest } from "../http/request.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
+import { CLIENTS } from "../../protocol/stall-report.ts";
 
 const CALL_MAX_MS = 15_000;
 /** All open pages share an answer of this age. */
@@ -109,6 +110,7 @@ export class Nodes {
       nodes: nodes.map((node) => ({
         ...nodeRow(node),
         ...damageOf(facts.nodes.find(({ id }) => id === node.id)),
+        ...workOf(facts.nodes.find(({ id }) => id === node.id)),
       })),
       health: healthInfoOf(facts),
       ...(facts.isLimited ? { isLimited: true as const } : {}),
@@ -279,6 +281,20 @@ function nodeRow(node: NodeDescription): NodeRow {
             ...(dir.error === undefined ? {} : { error: dir.error.message }),
           })),
         }),
+  };
+}
+
+function workOf(node: NodeFacts | undefined): Pick<NodeRow, "work"> {
+  if (node?.stalls === undefined) return {};
+  const { successes, groups } = node.stalls;
+  const names = new Set([...successes, ...groups].map(({ work }) => work));
+  names.delete(CLIENTS);
+  return {
+    work: Array.from(names, (name) => {
+      const success = successes.find(({ work }) => work === name);
+      const causes = groups.filter(({ work }) => work === name).map(({ cause }) => cause);
+      return { name, causes, ...(success && { successAgeMs: success.ageMs }) };
+    }),
   };
 }
 

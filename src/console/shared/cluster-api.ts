@@ -101,6 +101,16 @@ export interface NodeRow {
   readonly logDirs?: readonly LogDirRow[];
   /** Missing if the node does not report it. */
   readonly damage?: DamageRow;
+  /** The background work that has succeeded or is stalled. Missing if the node does not report it. */
+  readonly work?: readonly WorkRow[];
+}
+
+export interface WorkRow {
+  readonly name: string;
+  /** Missing if the work has not succeeded since the node started. */
+  readonly successAgeMs?: number;
+  /** The causes for which it is stalled. */
+  readonly causes: readonly string[];
 }
 
 export interface DamageRow {

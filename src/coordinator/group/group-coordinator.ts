@@ -135,7 +135,7 @@ import {
   fetchOffsets,
 } from "./offsets/offset-requests.ts";
 import { Reply } from "../runtime/reply.ts";
-import { CoordinatorRuntime } from "../runtime/coordinator-runtime.ts";
+import { CoordinatorRuntime, type CoordinatorLoads } from "../runtime/coordinator-runtime.ts";
 
 export interface GroupCoordinatorOptions {
   readonly clock: Clock;
@@ -198,6 +198,10 @@ export class GroupCoordinator {
         this.#removeDisconnected(member),
       );
     }
+  }
+
+  get loads(): CoordinatorLoads {
+    return this.#runtime;
   }
 
   /** If the write fails, the member is removed when its session ends. */

@@ -8,12 +8,22 @@ import type {
 } from "./coordinator-machine.ts";
 import { partitionOfKey } from "./partition-of-key.ts";
 import { Shard, type ShardParts } from "./shard.ts";
+import { largest } from "../../core/lists.ts";
+import type { Hold } from "../../logging/background-work.ts";
+
+/** The loads of the partitions that a coordinator has now. */
+export interface CoordinatorLoads {
+  /** On the monotonic clock. */
+  readonly lastLoadedMs: number | undefined;
+  readonly longestLoadMs: number | undefined;
+  holdOf(partition: number): Hold | undefined;
+}
 
 /**
  * The shards of one coordinator: one for each partition of its internal topic that this broker
  * leads. What the machines keep is their own.
  */
-export class CoordinatorRuntime<M extends CoordinatorMachine<R>, R> {
+export class CoordinatorRuntime<M extends CoordinatorMachine<R>, R> implements CoordinatorLoads {
   readonly #parts: ShardParts<M, R>;
   readonly #shards = new Map<number, Shard<M, R>>();
   #partitionCount: number | undefined;
@@ -50,6 +60,20 @@ export class CoordinatorRuntime<M extends CoordinatorMachine<R>, R> {
   /** The partitions that this broker leads, in any state. */
   get partitions(): number[] {
     return [...this.#shards.keys()].sort((a, b) => a - b);
+  }
+
+  get lastLoadedMs(): number | undefined {
+    const times = [...this.#shards.values()].flatMap(({ loadedAtMs }) => loadedAtMs ?? []);
+    return times.length === 0 ? undefined : largest(times);
+  }
+
+  get longestLoadMs(): number | undefined {
+    const durations = Array.from(this.#shards.values(), ({ loadMs }) => loadMs);
+    return durations.length === 0 ? undefined : largest(durations);
+  }
+
+  holdOf(partition: number): Hold | undefined {
+    return this.#shards.get(partition)?.hold;
   }
 
   /** The metadata of the cluster changed. */

@@ -17,6 +17,7 @@ import type { ShardSettings } from "./shard-settings.ts";
 import { NamedTimers } from "./shard-timers.ts";
 import { ShardWriter } from "./shard-writer.ts";
 import { Timeline } from "./timeline.ts";
+import type { Hold } from "../../logging/background-work.ts";
 
 /** The pause after a failed load doubles from the minimum to the maximum. */
 const RETRY_MS_MIN = 100;
@@ -62,6 +63,10 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
   /** While active. */
   #writer: ShardWriter<M, R> | undefined;
 
+  /** On the monotonic clock. A load includes its retries and the wait for the high watermark. */
+  #loadStartMs = 0;
+  #loadedAtMs: number | undefined;
+
   #isRunning = false;
   readonly #queue: (() => void)[] = [];
 
@@ -82,6 +87,24 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
 
   get state(): ShardState {
     return this.#state;
+  }
+
+  get loadedAtMs(): number | undefined {
+    return this.#loadedAtMs;
+  }
+
+  /** The time that the load took, or has taken so far. */
+  get loadMs(): number {
+    return (this.#loadedAtMs ?? this.#parts.clock.monotonicMs()) - this.#loadStartMs;
+  }
+
+  /** Why the shard is not active yet. */
+  get hold(): Hold | undefined {
+    if (this.#state === "active") return undefined;
+    if (this.#retry !== undefined) return { cause: "error", detail: this.#retry.error };
+    return this.#loader === undefined
+      ? { cause: "replication", detail: "too few replicas have its last records" }
+      : { cause: "slow-disk", detail: "its records are still being read" };
   }
 
   /** Only while active. Requests that read use the committed views of its state. */
@@ -111,6 +134,8 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
       "a shard must be new or failed when it begins to load",
     );
     this.#state = "loading";
+    if (this.#retry === undefined) this.#loadStartMs = this.#parts.clock.monotonicMs();
+    this.#loadedAtMs = undefined;
     const { log, logger, clock, settings } = this.#parts;
     const { machine, timeline } = this.#loaded;
     const loader = new ShardLoader<R>({
@@ -259,6 +284,7 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
     });
     this.#writer = writer;
     this.#state = "active";
+    this.#loadedAtMs = clock.monotonicMs();
     log.onHighWatermark(partition, () => {
       // During an append the batch is not registered yet; the append looks at the watermark itself.
       if (writer.isAppending) return;

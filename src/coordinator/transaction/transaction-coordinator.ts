@@ -9,7 +9,7 @@ import type { Logger } from "../../logging/logger.ts";
 import { SummedLines } from "../../logging/summed-lines.ts";
 import type { CoordinatorLog } from "../runtime/coordinator-log.ts";
 import type { Decision } from "../runtime/coordinator-machine.ts";
-import { CoordinatorRuntime } from "../runtime/coordinator-runtime.ts";
+import { CoordinatorRuntime, type CoordinatorLoads } from "../runtime/coordinator-runtime.ts";
 import {
   decideAddPartitions,
   verifyPartition,
@@ -96,6 +96,10 @@ export class TransactionCoordinator {
     });
     this.#every(settings.timeoutCheckIntervalMs, () => this.#abortTimedOut());
     this.#every(settings.idExpirationCheckIntervalMs, () => this.#forgetExpired());
+  }
+
+  get loads(): CoordinatorLoads {
+    return this.#runtime;
   }
 
   /** Starts to serve; `partitionCount` is that of `__transaction_state`. */

@@ -50,28 +50,28 @@ export class Access {
   }
 
   toCluster(operation: AclOperation, logged: Logged = {}): boolean {
-    return this.#allows(operation, ResourceType.CLUSTER, CLUSTER_NAME, logged);
+    return this.toResource(operation, ResourceType.CLUSTER, CLUSTER_NAME, logged);
   }
 
   toTopic(operation: AclOperation, name: string, logged: Logged = {}): boolean {
-    return this.#allows(operation, ResourceType.TOPIC, name, logged);
+    return this.toResource(operation, ResourceType.TOPIC, name, logged);
   }
 
   toGroup(operation: AclOperation, groupId: string, logged: Logged = {}): boolean {
-    return this.#allows(operation, ResourceType.GROUP, groupId, logged);
+    return this.toResource(operation, ResourceType.GROUP, groupId, logged);
   }
 
   toTransactionalId(operation: AclOperation, transactionalId: string): boolean {
-    return this.#allows(operation, ResourceType.TRANSACTIONAL_ID, transactionalId, {});
+    return this.toResource(operation, ResourceType.TRANSACTIONAL_ID, transactionalId, {});
   }
 
   toDelegationToken(operation: AclOperation, tokenId: string): boolean {
-    return this.#allows(operation, ResourceType.DELEGATION_TOKEN, tokenId, {});
+    return this.toResource(operation, ResourceType.DELEGATION_TOKEN, tokenId, {});
   }
 
   /** `user` is a principal, such as `User:alice`. */
   toUser(operation: AclOperation, user: string): boolean {
-    return this.#allows(operation, ResourceType.USER, user, {});
+    return this.toResource(operation, ResourceType.USER, user, {});
   }
 
   /** Whether the client may do this with any topic, even with one that does not exist. */
@@ -91,7 +91,7 @@ export class Access {
     const allowed = new Set<string>();
     for (const [name, resourceReferenceCount] of counts) {
       const options = { ...logged, resourceReferenceCount };
-      if (this.#allows(operation, ResourceType.TOPIC, name, options)) allowed.add(name);
+      if (this.toResource(operation, ResourceType.TOPIC, name, options)) allowed.add(name);
     }
     return allowed;
   }
@@ -100,10 +100,10 @@ export class Access {
   operations(resourceType: ResourceType, name: string): number {
     const silent = { logIfAllowed: false, logIfDenied: false };
     const all = operationsOf[resourceType] ?? [];
-    return operationBits(all.filter((one) => this.#allows(one, resourceType, name, silent)));
+    return operationBits(all.filter((one) => this.toResource(one, resourceType, name, silent)));
   }
 
-  #allows(
+  toResource(
     operation: AclOperation,
     resourceType: ResourceType,
     resourceName: string,

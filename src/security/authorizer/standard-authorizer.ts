@@ -41,6 +41,8 @@ export interface AuthorizerOptions {
   /** `allow.everyone.if.no.acl.found` */
   readonly allowEveryoneIfNoAclFound: boolean;
   readonly auditLog: AuditLog;
+  /** Hears of each denial of a permission that the request needs. */
+  readonly onDenied?: (requester: Requester, action: Action) => void;
 }
 
 /** Why a request is allowed or denied. */
@@ -104,7 +106,10 @@ export class StandardAuthorizer {
     const rule = this.#ruleFor(client, action);
     const isAllowed = typeof rule === "string" ? rule !== "DefaultDeny" : isAllow(rule);
     if (isAllowed) this.#allowedCount++;
-    else this.#deniedCount++;
+    else {
+      this.#deniedCount++;
+      if (action.logIfDenied !== false) this.#options.onDenied?.(requester, action);
+    }
     this.#audit(client, requester.apiKey, action, rule, isAllowed);
     return isAllowed;
   }

@@ -10,6 +10,8 @@ import type { ListenerTls } from "../security/listener-tls.ts";
 import { LOGIN_MS_MAX, PendingLogins } from "../security/pending-logins.ts";
 import { explainProtocolMismatch } from "./protocol-mismatch.ts";
 import type { UnreadAnswers } from "./unread-answers.ts";
+import type { BlockedClients } from "../../broker/stalls/blocked-clients.ts";
+import type { ClientRule } from "../../broker/stalls/remedies.ts";
 
 /** How long a client may read nothing of its responses while memory for records is short. */
 export const UNREAD_RECORDS_MS_MAX = 30_000;
@@ -24,6 +26,7 @@ export interface AcceptorOptions {
   readonly placement?: ThreadPlacement | undefined;
   readonly clock: Clock;
   readonly lines: RepeatedLines;
+  readonly blockedClients?: BlockedClients;
   readonly limits: ConnectionLimits;
   /** `max.connections` of this listener alone. */
   readonly ownConnectionsMax?: () => number;
@@ -157,7 +160,14 @@ export class Acceptor {
       );
       return;
     }
-    if (this.#options.gate?.admit(connection) === false) return;
+    if (this.#options.gate?.admit(connection) === false) {
+      this.#noteRefusal(
+        connection,
+        "connections",
+        "its address exceeds the quota connection_creation_rate",
+      );
+      return;
+    }
     const needsLogin = this.#options.loginFrameBytesMax !== undefined;
     if (needsLogin && !this.#logins.isOpenTo(connection.remoteAddress)) {
       this.#refuse(connection, "too many connections of its address have not logged in yet");
@@ -198,16 +208,27 @@ export class Acceptor {
   }
 
   #refuse(connection: Connection, reason: string, kind = "refused"): void {
+    this.#noteRefusal(connection, kind === "refused" ? "connections" : "login", reason);
     connection.destroy();
     this.#options.lines.warn(kind, `refused a connection: ${reason}`, {
       client: connection.remoteAddress,
     });
   }
 
+  #noteRefusal(
+    { remoteAddress }: Pick<Connection, "remoteAddress">,
+    rule: ClientRule,
+    detail: string,
+  ): void {
+    this.#options.blockedClients?.refused({ clientAddress: remoteAddress }, { rule, detail });
+  }
+
   #warnOfBadFrame(connection: ClientConnection, start: Buffer): void {
     const mismatch = explainProtocolMismatch(start);
     const reason = mismatch ?? this.#reasonForSize(start.readInt32BE(0));
     this.#warn(mismatch ?? "bad frame", connection, reason);
+    if (mismatch === undefined && start.readInt32BE(0) > this.#options.frameBytesMax)
+      this.#noteRefusal(connection, "size", reason);
   }
 
   #reasonForSize(size: number): string {

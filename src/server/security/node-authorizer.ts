@@ -7,16 +7,22 @@ import {
 } from "../../security/authorizer/standard-authorizer.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { RepeatedLines } from "../repeated-lines.ts";
+import type { BlockedClients } from "../../broker/stalls/blocked-clients.ts";
 
 /** The authorizer of a node, as its settings want it; `undefined` if every client may do everything. */
 export function authorizerOf(
   config: BrokerConfig,
   logger: Logger,
   lines: RepeatedLines,
+  blockedClients: BlockedClients,
 ): StandardAuthorizer | undefined {
   const settings = authorizerSettingsOf(config);
   if (settings === undefined) return undefined;
-  return new StandardAuthorizer({ ...settings, auditLog: auditLogOf(logger, lines) });
+  return new StandardAuthorizer({
+    ...settings,
+    auditLog: auditLogOf(logger, lines),
+    onDenied: (requester, action) => blockedClients.denied(requester, action),
+  });
 }
 
 /**

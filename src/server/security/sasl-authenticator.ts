@@ -30,6 +30,7 @@ import { isScramMechanism } from "../../security/sasl/scram-mechanisms.ts";
 import type { ClientConnection, Exchange, FrameHandler } from "../connections/connection.ts";
 import type { RepeatedLines } from "../repeated-lines.ts";
 import { DeletedUsers } from "./deleted-users.ts";
+import type { BlockedClients } from "../../broker/stalls/blocked-clients.ts";
 
 export interface SaslAuthenticatorOptions {
   /** `sasl.enabled.mechanisms`. */
@@ -38,6 +39,7 @@ export interface SaslAuthenticatorOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly lines: RepeatedLines;
+  readonly blockedClients: BlockedClients;
   /** `connections.max.reauth.ms`: how long a login lasts; 0: as long as the connection. */
   readonly sessionMaxMs: (mechanism: ServedMechanism) => number;
   /** `connection.failed.authentication.delay.ms`: slows down clients that guess. */
@@ -300,6 +302,9 @@ export class SaslAuthenticator {
   #warn({ connection }: Exchange, reason: string): void {
     const client = `${connection.remoteAddress}:${connection.remotePort}`;
     this.#options.lines.warn("login", `closing a connection: ${reason}`, { client });
+    // The reason may quote a password that was typed as the user's name.
+    const refusal = { rule: "login", detail: "its logins fail" } as const;
+    this.#options.blockedClients.refused({ clientAddress: connection.remoteAddress }, refusal);
   }
 }
 

@@ -46,7 +46,7 @@ async function rangeOf({
   const range = cleanableRange(log, cleanedTo, NOW_MS);
   if (range === undefined) return undefined;
   assert.deepEqual(range.segments, log.segments.slice(0, range.endOffset / 2));
-  return [range.firstDirtyOffset, range.endOffset, range.dirtyRatio, range.isOverdue];
+  return [range.firstDirtyOffset, range.endOffset, range.dirtyRatio, range.overdueMs > 0];
 }
 
 // prettier-ignore
@@ -90,7 +90,7 @@ test("an empty segment is not overdue, however old it is", async () => {
   setting.replicate(idempotent(0, { offset: 5, timestamp }));
   await setting.seal();
   const range = cleanableRange(setting.log, undefined, timestamp);
-  assert.deepEqual([range?.segments.length, range?.isOverdue], [2, false]);
+  assert.deepEqual([range?.segments.length, range?.overdueMs], [2, 0]);
 });
 
 test("without max.compaction.lag.ms the choice of a range reads no segment", async () => {

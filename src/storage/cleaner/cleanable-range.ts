@@ -1,5 +1,7 @@
 import type { Log } from "../log.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
+import type { Hold } from "../../logging/background-work.ts";
+import { FUTURE_TIMESTAMP, unstableHold } from "../log-holds.ts";
 
 /** The part of a log that can be compacted now. */
 export interface CleanableRange {
@@ -10,8 +12,8 @@ export interface CleanableRange {
   readonly endOffset: number;
   /** The share of the range that was not compacted before, from 0 to 1. */
   readonly dirtyRatio: number;
-  /** Some of its records are older than `max.compaction.lag.ms`. */
-  readonly isOverdue: boolean;
+  /** The time by which its oldest new record is past `max.compaction.lag.ms`, or 0. */
+  readonly overdueMs: number;
 }
 
 /**
@@ -19,11 +21,13 @@ export interface CleanableRange {
  * active segment, records younger than `min.compaction.lag.ms`, open transactions, and records that
  * are not flushed, or that a backup holds.
  * @param cleanedTo the offset up to which the log was compacted, by the checkpoint
+ * @param ignoresHolds gives the part that could be compacted if nothing held it back, which is only for reports
  */
 export function cleanableRange(
   log: Log,
   cleanedTo: number | undefined,
   nowMs: number,
+  ignoresHolds = false,
 ): CleanableRange | undefined {
   const { segments, config, logStartOffset, logEndOffset } = log;
   const isKnown = cleanedTo !== undefined && cleanedTo <= logEndOffset;
@@ -37,13 +41,15 @@ export function cleanableRange(
   for (; count < segments.length - 1; count++) {
     const segment = segments[count]!;
     const endOffset = segments[count + 1]!.baseOffset;
-    if (endOffset > limit) break;
+    if (endOffset > limit && !ignoresHolds) break;
     if (endOffset <= firstDirtyOffset) {
       cleanBytes += segment.sizeBytes;
       continue;
     }
     if (config.minCompactionLagMs > 0) {
-      if (segment.largestTimestampMs() > nowMs - config.minCompactionLagMs) break;
+      const timestampMs = segment.largestTimestampMs();
+      const writtenMs = ignoresHolds && timestampMs > nowMs ? segment.modifiedMs() : timestampMs;
+      if (writtenMs > nowMs - config.minCompactionLagMs) break;
     }
     dirtyBytes += segment.sizeBytes;
     if (config.maxCompactionLagMs < Infinity && segment.sizeBytes > 0) {
@@ -56,6 +62,25 @@ export function cleanableRange(
     firstDirtyOffset,
     endOffset: segments[count]!.baseOffset,
     dirtyRatio: dirtyBytes / (cleanBytes + dirtyBytes),
-    isOverdue: oldestMs < nowMs - config.maxCompactionLagMs,
+    overdueMs: Math.max(0, nowMs - config.maxCompactionLagMs - oldestMs),
   };
+}
+
+export function isDue({ config }: Log, range: CleanableRange | undefined): boolean {
+  if (range === undefined) return false;
+  return range.overdueMs > 0 || range.dirtyRatio > config.minCleanableDirtyRatio;
+}
+
+/** The limit that keeps {@link cleanableRange} from reaching `endOffset`. */
+export function rangeHold(log: Log, endOffset: number): Hold {
+  const { recoveryPoint, lastStableOffset, pins } = log;
+  const progress = Math.min(lastStableOffset, recoveryPoint, pins.cleanerLimit);
+  if (progress >= endOffset) return FUTURE_TIMESTAMP;
+  const records = `the records from offset ${progress} on`;
+  return (
+    unstableHold(log, progress + 1) ??
+    (progress === recoveryPoint
+      ? { cause: "slow-disk", detail: `${records} are not flushed`, progress }
+      : { cause: "backup", detail: `the backup may still lack ${records}`, progress })
+  );
 }

@@ -4,11 +4,13 @@ import type { LogDirectory } from "../directories/log-directory.ts";
 import type { LogEnvironment } from "../log-environment.ts";
 import type { Log } from "../log.ts";
 import { PeriodicTask } from "../periodic-task.ts";
-import { cleanableRange, type CleanableRange } from "./cleanable-range.ts";
+import { cleanableRange, isDue, rangeHold, type CleanableRange } from "./cleanable-range.ts";
 import { CleanerPace, CleaningStoppedError } from "./cleaner-pace.ts";
 import { LogCompaction } from "./log-compaction.ts";
 import { guarded } from "../log-failures.ts";
 import type { Inventory } from "../inventory/inventory.ts";
+import type { BackgroundWork, HeldWork, Hold } from "../../logging/background-work.ts";
+import { DAMAGE, holdsOfLogs } from "../log-holds.ts";
 
 /** The `log.cleaner.*` settings that concern all logs. */
 export interface CleanerSettings {
@@ -19,6 +21,15 @@ export interface CleanerSettings {
   readonly dedupeBufferBytes: number;
   readonly loadFactor: number;
   readonly bytesPerSecondMax: number;
+}
+
+export interface CleanerMetrics {
+  /** When the cleaner last looked for work, and the largest values that it found then. */
+  readonly searchedAtMs: number;
+  readonly dirtyRatio: number;
+  readonly overdueMs: number;
+  readonly compactionMs: number;
+  readonly uncleanableBytes: number;
 }
 
 /** A log that needs compaction. */
@@ -32,13 +43,18 @@ interface DueLog {
 /**
  * Compacts the logs with `cleanup.policy=compact`, beginning with the greatest share of new records.
  */
-export class LogCleaner {
+export class LogCleaner implements BackgroundWork {
+  lastSuccessMs: number | undefined;
   readonly #environment: LogEnvironment;
   readonly #logs: () => Iterable<Log>;
   /** The offset up to which each log was compacted, by its name. */
   readonly #cleanedTo = new Map<string, number>();
   /** Logs with records that have valid checksums but cannot be read. They are not compacted until the next start. */
-  readonly #uncleanable = new WeakSet<Log>();
+  readonly #uncleanable = new WeakMap<Log, Hold>();
+  /** The errors of compactions that are retried. */
+  readonly #failures = new WeakMap<Log, Hold>();
+  #lastSearch: { searchedAtMs: number; dirtyRatio: number; overdueMs: number };
+  #compactionMs = 0;
   readonly #underWay = new Map<Log, DueLog>();
   settings: CleanerSettings;
   #task: PeriodicTask | undefined;
@@ -48,6 +64,7 @@ export class LogCleaner {
     this.#environment = environment;
     this.settings = settings;
     this.#logs = logs;
+    this.#lastSearch = this.#newSearch();
   }
 
   /** Reads the checkpoint of a directory whose logs are loaded. */
@@ -105,6 +122,38 @@ export class LogCleaner {
     return this.#uncleanable.has(log);
   }
 
+  holds(): Iterable<HeldWork | undefined> {
+    return holdsOfLogs(this.#logs(), (log) => (log.config.compact ? this.#holdOf(log) : undefined));
+  }
+
+  #holdOf(log: Log): Hold | undefined {
+    const stopped = log.damage.isDamaged ? DAMAGE : this.#uncleanable.get(log);
+    if (stopped !== undefined) return stopped;
+    const nowMs = this.#environment.clock.nowMs();
+    const cleanedTo = this.#cleanedTo.get(log.name);
+    const wanted = cleanableRange(log, cleanedTo, nowMs, true);
+    if (wanted === undefined || !isDue(log, wanted)) return undefined;
+    if (!this.settings.enable) return { cause: "disabled", detail: "the cleaner is turned off" };
+    if (!isDue(log, cleanableRange(log, cleanedTo, nowMs))) return rangeHold(log, wanted.endOffset);
+    const detail = "the cleaner does not keep up";
+    return this.#failures.get(log) ?? { cause: "backlog", detail, progress: cleanedTo ?? 0 };
+  }
+
+  metrics(): CleanerMetrics {
+    let uncleanableBytes = 0;
+    for (const log of this.#logs()) {
+      if (!log.config.compact || !(log.damage.isDamaged || this.#uncleanable.has(log))) continue;
+      const cleanedTo = this.#cleanedTo.get(log.name) ?? 0;
+      for (const [index, { sizeBytes }] of log.segments.entries())
+        if ((log.segments[index + 1]?.baseOffset ?? 0) > cleanedTo) uncleanableBytes += sizeBytes;
+    }
+    return { ...this.#lastSearch, compactionMs: this.#compactionMs, uncleanableBytes };
+  }
+
+  #newSearch(): Pick<CleanerMetrics, "searchedAtMs" | "dirtyRatio" | "overdueMs"> {
+    return { searchedAtMs: this.#environment.clock.monotonicMs(), dirtyRatio: 0, overdueMs: 0 };
+  }
+
   /** Resolves when the checkpoint no longer counts the records from `offset` on as compacted. */
   async cleanAgain({ name, directory }: Log, offset: number): Promise<void> {
     const cleanedTo = this.#cleanedTo.get(name);
@@ -138,6 +187,8 @@ export class LogCleaner {
     if (this.#isStopped) return undefined;
     const nowMs = this.#environment.clock.nowMs();
     let dirtiest: DueLog | undefined;
+    this.#lastSearch = this.#newSearch();
+    const search = this.#lastSearch;
     for (const log of this.#logs()) {
       if (!log.config.compact || log.isOffline || log.damage.isDamaged) continue;
       if (this.#uncleanable.has(log) || this.#underWay.has(log) || failed.has(log)) continue;
@@ -145,7 +196,9 @@ export class LogCleaner {
         cleanableRange(log, this.#cleanedTo.get(log.name), nowMs),
       );
       if (range === undefined) continue;
-      if (!range.isOverdue && range.dirtyRatio <= log.config.minCleanableDirtyRatio) continue;
+      search.dirtyRatio = Math.max(search.dirtyRatio, range.dirtyRatio);
+      search.overdueMs = Math.max(search.overdueMs, range.overdueMs);
+      if (!isDue(log, range)) continue;
       if (dirtiest === undefined || range.dirtyRatio > dirtiest.range.dirtyRatio) {
         dirtiest = { log, range, isTruncated: false };
       }
@@ -157,6 +210,7 @@ export class LogCleaner {
     const { log, range } = due;
     const { clock, disk, logger } = this.#environment;
     const before = log.sizeBytes;
+    const startMs = clock.monotonicMs();
     const pace = new CleanerPace(clock, {
       bytesPerSecondMax: () => this.settings.bytesPerSecondMax,
       isStopped: () => this.#isStopped || log.isOffline || log.damage.isDamaged || due.isTruncated,
@@ -174,6 +228,9 @@ export class LogCleaner {
     pace.throwIfStopped();
     this.#cleanedTo.set(log.name, cleanedTo);
     log.listing.cleanedTo = cleanedTo;
+    this.#failures.delete(log);
+    this.lastSuccessMs = clock.monotonicMs();
+    this.#compactionMs = this.lastSuccessMs - startMs;
     logger.info(
       `compacted ${log.name} up to offset ${cleanedTo}: ${before} bytes became ${log.sizeBytes}`,
     );
@@ -184,13 +241,14 @@ export class LogCleaner {
   #goesOnAfter(error: unknown, { log, isTruncated }: DueLog): boolean {
     // The log may have been deleted or truncated during a read.
     if (error instanceof CleaningStoppedError || log.isOffline || isTruncated) return true;
+    this.#failures.set(log, { cause: "error", detail: messageOf(error) });
     if (log.directory.checksFileOf(error)) return true;
     if (error instanceof DiskError) {
       log.directory.survives(error);
       return false;
     }
     if (!(error instanceof MoldauError)) throw error;
-    this.#uncleanable.add(log);
+    this.#uncleanable.set(log, { cause: "unreadable", detail: error.message });
     this.#environment.logger.error(
       `${log.name} is not compacted until the next start: ${messageOf(error)}`,
     );

@@ -172,6 +172,7 @@ export class SegmentCopier {
     if (catalogue.stateOf(id) !== SegmentState.COPY_FINISHED) return;
     this.#dueSinceMs = undefined;
     counts.copiedSegments++;
+    counts.lastCopiedMs = context.clock.monotonicMs();
     counts.copiedBytes += sizeBytes;
     logger.info(
       `${this.#replica.log.name}: copied offsets ${startOffset} to ${endOffset} to the bucket`,

@@ -39,6 +39,8 @@ export interface TieringCounts {
   deleteRequests: number;
   copiedSegments: number;
   copiedBytes: number;
+  /** When the last copy was finished, on the monotonic clock. */
+  lastCopiedMs?: number;
   /** Local segments that were not copied because they are damaged. */
   damagedSegments: number;
   deletedSegments: number;

@@ -8,10 +8,11 @@ import { AuthorizationError, KafkaError, UnsupportedError } from "../../errors.t
 import { describeBrokersAt, type BrokerDescription } from "../brokers.ts";
 import { ConfigResourceType } from "../config-values.ts";
 import { describeConfigs } from "../configs.ts";
-import { describeDamageAt } from "../damage.ts";
+import { describeControllerAt } from "../damage.ts";
 import { listTopicsAt, type TopicDescription } from "../describe-topics.ts";
 import { describeLogDirsAt, type LogDir } from "../log-dirs.ts";
 import { describeQuorumAt, latestObserver, type QuorumDescription } from "../quorum.ts";
+import type { StallReport } from "../../../protocol/stall-report.ts";
 
 /** The time that a node has for its answer. An election of a controller takes less. */
 export const ANSWER_MS_MAX = 5000;
@@ -33,8 +34,9 @@ export interface NodeFacts extends BrokerDescription {
   readonly logDirs: readonly LogDir[] | undefined;
   /** Only a broker of Moldau that has a bucket reports it. */
   readonly bucket?: BucketReport | undefined;
-  /** Apache Kafka and earlier versions of Moldau do not report it. */
+  /** Apache Kafka and earlier versions of Moldau do not report these. */
   readonly damage?: DamageReport | undefined;
+  readonly stalls?: StallReport | undefined;
 }
 
 /** The input of the rules of health. */
@@ -67,7 +69,9 @@ export interface ClusterFactsOptions {
 }
 
 type ControllerFacts = Pick<ClusterFacts, "quorum" | "recovery">;
-type Probe = Partial<Pick<NodeFacts, "failure" | "lastSeenMs" | "logDirs" | "bucket" | "damage">>;
+type Probe = Partial<
+  Pick<NodeFacts, "failure" | "lastSeenMs" | "logDirs" | "bucket" | "damage" | "stalls">
+>;
 
 /** Collects the facts. It throws only if no node describes the cluster. */
 export async function clusterFacts(
@@ -96,10 +100,10 @@ export async function clusterFacts(
       : undefined,
   ]);
   const nodes = brokers.map((broker): NodeFacts => {
-    const { failure, logDirs, bucket, damage, lastSeenMs } = probes.get(broker.id) ?? {};
+    const { failure, logDirs, bucket, damage, stalls, lastSeenMs } = probes.get(broker.id) ?? {};
     const earlierMs = before?.nodes.find(({ id }) => id === broker.id)?.lastSeenMs;
     const seenMs = lastSeenMs ?? lastFetchMs(quorum, broker.id) ?? earlierMs;
-    return { ...broker, failure, logDirs, bucket, damage, lastSeenMs: seenMs };
+    return { ...broker, failure, logDirs, bucket, damage, stalls, lastSeenMs: seenMs };
   });
   const isLimited = wasLimited || authorizedOperations?.includes("describe") === false;
   return {
@@ -174,13 +178,14 @@ async function probe(
   const lastSeenMs = cluster.platform.clock.nowMs();
   if (wasLimited) return { lastSeenMs };
   if (cluster.isOfControllers) {
-    const damage = await orError(describeDamageAt(reached, { isController: true }, soon(cluster)));
-    return damage instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, damage };
+    const reports = await orError(describeControllerAt(reached, soon(cluster)));
+    return reports instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, ...reports };
   }
   const question = {
     partitions: withReplicas ? undefined : [],
     includeBucket: true,
     includeDamage: true,
+    includeStalls: true,
   };
   const storage = await orError(describeLogDirsAt(reached, question, soon(cluster)));
   return storage instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, ...storage };

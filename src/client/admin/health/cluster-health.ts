@@ -7,6 +7,7 @@ import { partitionsHealth } from "./partition-health.ts";
 import { quorumHealth } from "./quorum-health.ts";
 import { recoveryHealth } from "./recovery-health.ts";
 import { withoutRestores } from "./restore-health.ts";
+import { stallHealth } from "./stall-health.ts";
 
 /**
  * The rules of `moldau cluster health` and of the console's warnings. With `needsAllVoters` one voter that is behind is a
@@ -14,7 +15,8 @@ import { withoutRestores } from "./restore-health.ts";
  */
 export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): HealthCheck[] {
   const quorum = quorumHealth(facts, needsAllVoters);
-  if (facts.isOfControllers) return [quorum, ...recoveryHealth(facts), ...damageHealth(facts)];
+  if (facts.isOfControllers)
+    return [quorum, ...recoveryHealth(facts), ...damageHealth(facts), ...stallHealth(facts)];
   return [
     brokersHealth(facts),
     ...partitionsHealth(withoutRestores(facts)),
@@ -23,5 +25,6 @@ export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): 
     quorum,
     ...recoveryHealth(facts),
     ...damageHealth(facts),
+    ...stallHealth(facts),
   ];
 }

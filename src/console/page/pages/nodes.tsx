@@ -1,6 +1,12 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { LogDirRow, NodeRow, NodesInfo, QuorumInfo } from "../../shared/cluster-api.ts";
+import type {
+  LogDirRow,
+  NodeRow,
+  NodesInfo,
+  QuorumInfo,
+  WorkRow,
+} from "../../shared/cluster-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { MoveDialog, type MoveKind } from "../parts/nodes/move-dialog.tsx";
@@ -214,6 +220,9 @@ function Node({
                 <Lag node={node} />
               </Pair>
               <Damage node={node} />
+              {node.work?.map((work) => (
+                <Work key={work.name} work={work} />
+              ))}
             </>
           ) : null}
         </dl>
@@ -310,6 +319,17 @@ function Damage({ node: { damage } }: { node: NodeRow }): JSX.Element {
         {damage.isScrubScheduled ? "" : "; the schedule is off"}
       </Pair>
     </>
+  );
+}
+
+function Work({ work: { name, causes, successAgeMs } }: { work: WorkRow }): JSX.Element {
+  return (
+    <Pair name={name.charAt(0).toUpperCase() + name.slice(1)}>
+      {causes.length === 0 ? null : <span class="badge warn">stalled: {causes.join(", ")}</span>}{" "}
+      {successAgeMs === undefined
+        ? "no success since the start"
+        : `last success ${format.roughly(successAgeMs)} ago`}
+    </Pair>
   );
 }
 

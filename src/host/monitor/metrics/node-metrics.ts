@@ -16,6 +16,7 @@ import { addStatus, statusFamilies } from "./status-metrics.ts";
 import { addTiering, tieringFamilies } from "./tiering-metrics.ts";
 import { addTraffic, trafficFamilies } from "./traffic-metrics.ts";
 import { watchNode, type WatchedNode } from "./watched-node.ts";
+import { addStalls, stallFamilies } from "./stall-metrics.ts";
 
 /** The metrics that only the monitoring port has. A test compares them with `docs/reference/metrics.md`. */
 export const nodeFamilies: readonly MetricFamily[] = [
@@ -24,6 +25,7 @@ export const nodeFamilies: readonly MetricFamily[] = [
   controllerFamilies,
   replicaFamilies,
   damageFamilies,
+  stallFamilies,
   trafficFamilies,
   tieringFamilies,
   backupFamilies,
@@ -61,6 +63,7 @@ function* addNode(out: Exposition, node: WatchedNode): Steps<void> {
   addStatus(out, node);
   addQuorum(out, node);
   addDamage(out, node);
+  addStalls(out, node);
   yield* addRequests(out, node);
   if (node.config.get("process.roles").includes("controller")) yield* addController(out, node);
   if (node.roles.lifecycle === undefined || node.phase() !== "serving") return;
