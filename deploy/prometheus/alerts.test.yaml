@@ -276,7 +276,14 @@ tests:
       - alertname: MoldauDiskFull
         eval_time: 10m
         exp_alerts:
-          - exp_labels: { severity: "critical", job: "kafka", instance: "one:9404", node_id: "1", path: "/data" }
+          - exp_labels:
+              {
+                severity: "critical",
+                job: "kafka",
+                instance: "one:9404",
+                node_id: "1",
+                path: "/data",
+              }
             exp_annotations:
               summary: "The disk of node 1 is full (/data)."
               description: Free some space, lower the retention or enlarge the volume.
@@ -362,7 +369,8 @@ tests:
       - alertname: MoldauConsumerLag
         eval_time: 25m
         exp_alerts:
-          - exp_labels: { severity: "warning", job: "kafka", consumergroup: "billing", topic: "orders" }
+          - exp_labels:
+              { severity: "warning", job: "kafka", consumergroup: "billing", topic: "orders" }
             exp_annotations:
               summary: "The group billing is 10001 offsets behind in orders."
               description: The page of the group in the console says why.
@@ -690,3 +698,55 @@ tests:
             exp_annotations:
               summary: "The node at one:9404 has not finished a repair."
               description: moldau cluster health says what the repair waits for. Keep the other nodes running.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_work_stalled{job="kafka",instance="one:9404",work="compaction",cause="transaction"}'
+        values: _x10 2x20 stale
+    alert_rule_test:
+      - { alertname: MoldauWorkStalled, eval_time: 14m }
+      - alertname: MoldauWorkStalled
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels:
+              {
+                severity: "warning",
+                job: "kafka",
+                instance: "one:9404",
+                work: "compaction",
+                cause: "transaction",
+              }
+            exp_annotations:
+              summary: "The node at one:9404 makes no progress with compaction (transaction)."
+              description: moldau cluster health names the partitions, the reason and the remedy.
+      - { alertname: MoldauWorkStalled, eval_time: 32m }
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_clients_blocked{job="kafka",instance="one:9404",cause="size"}'
+        values: _x10 1x20 stale
+    alert_rule_test:
+      - { alertname: MoldauClientsBlocked, eval_time: 14m }
+      - alertname: MoldauClientsBlocked
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404", cause: "size" }
+            exp_annotations:
+              summary: "A rule keeps blocking clients at one:9404 (size)."
+              description: moldau cluster health names the clients, the rule and the remedy.
+      - { alertname: MoldauClientsBlocked, eval_time: 32m }
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_directory_full_in_seconds{job="kafka",instance="one:9404",path="/data"}'
+        values: 90000x9 80000x20 90000x9
+    alert_rule_test:
+      - { alertname: MoldauDiskFillsUp, eval_time: 19m }
+      - alertname: MoldauDiskFillsUp
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404", path: "/data" }
+            exp_annotations:
+              summary: "The volume of /data at one:9404 will be full within a day."
+              description: Enlarge the volume, move replicas away or lower the retention.
+      - { alertname: MoldauDiskFillsUp, eval_time: 32m }

@@ -202,6 +202,30 @@ groups:
           summary: "The broker at {{ $labels.instance }} has stopped compacting a partition."
           description: The partition keeps growing. moldau cluster health names it.
 
+      - alert: MoldauWorkStalled
+        expr: moldau_work_stalled > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The node at {{ $labels.instance }} makes no progress with {{ $labels.work }} ({{ $labels.cause }})."
+          description: moldau cluster health names the partitions, the reason and the remedy.
+
+      - alert: MoldauClientsBlocked
+        expr: moldau_clients_blocked > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A rule keeps blocking clients at {{ $labels.instance }} ({{ $labels.cause }})."
+          description: moldau cluster health names the clients, the rule and the remedy.
+
+      - alert: MoldauDiskFillsUp
+        expr: moldau_directory_full_in_seconds < 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The volume of {{ $labels.path }} at {{ $labels.instance }} will be full within a day."
+          description: Enlarge the volume, move replicas away or lower the retention.
+
       - alert: MoldauBucketFailing
         expr: moldau_bucket_failing == 1
         for: 5m

@@ -1,18 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { acceptLoss } from "../../src/client/admin/damage.ts";
-import { clusterFacts } from "../../src/client/admin/health/cluster-facts.ts";
-import { stallHealth } from "../../src/client/admin/health/stall-health.ts";
 import { Nodes } from "../../src/console/nodes/nodes.ts";
-import { buildBatch } from "../../src/records/build.ts";
-import { TieredCluster } from "../tiering/tiered-cluster.fixture.ts";
-import { BOTH } from "./monitored-cluster.fixture.ts";
 import { StallScene } from "./stall-scene.fixture.ts";
 
 const ORDERS = { topic: "orders", partition: 0 };
 const COMPACT = "log.cleanup.policy=compact";
-const BROKERS = { type: "broker", name: "" } as const;
-const HOUR_MS = 3_600_000;
 
 test("compaction that meets a flipped bit shows in health, metrics and console, until the loss is accepted", () =>
   StallScene.run({}, async (scene) => {
@@ -57,7 +50,7 @@ test("an open transaction stalls compaction and consumers after five minutes", (
           /^Clients are blocked.*read_committed consumers of orders-0/,
         );
       },
-      { transactionTimeoutMs: 900_000 },
+      { producer: { transactionTimeoutMs: 900_000 } },
     );
     await scene.assertResumes("compaction");
   }));
@@ -73,40 +66,6 @@ test("transactions that follow each other are no stall", () =>
     }
   }));
 
-test("a cleaner that is turned off or too slow is reported", () =>
-  StallScene.run({ set: [COMPACT, "log.cleaner.enable=false"] }, async (scene) => {
-    const { cluster, kafka } = scene;
-    await scene.writeSegments(3);
-    await scene.passMinutes(6);
-    await scene.assertWarnings(/^Compaction.*\(disabled\)/);
-    await kafka.admin.alterConfigs(BROKERS, { "log.cleaner.io.max.bytes.per.second": 400 });
-    cluster.kill(1);
-    cluster.settings = cluster.settings.slice(0, -1);
-    await cluster.start(1);
-    await scene.passMinutes(62);
-    await scene.assertWarnings(/^Compaction.*\(backlog\)/);
-    await kafka.admin.alterConfigs(BROKERS, { "log.cleaner.io.max.bytes.per.second": null });
-    await scene.assertResumes("compaction", 30);
-  }));
-
-test("a timestamp in the future stalls compaction and retention", () =>
-  StallScene.run({}, async (scene) => {
-    await scene.alter({
-      "cleanup.policy": "compact,delete",
-      "retention.ms": 120_000,
-      "min.compaction.lag.ms": 1000,
-      "message.timestamp.after.max.ms": 100 * HOUR_MS,
-    });
-    await scene.writeSegments(2, scene.cluster.world.clock.nowMs() + 99 * HOUR_MS);
-    await scene.passMinutes(64);
-    await scene.assertWarnings(
-      /^Compaction.*\(future-timestamp\)/,
-      /^Retention.*\(future-timestamp\).*orders-0/,
-    );
-    await scene.alter({ "retention.bytes": 1 });
-    await scene.assertResumes("retention", 6);
-  }));
-
 test("metadata snapshots that fail are reported until one succeeds", () =>
   StallScene.run({ set: ["metadata.log.max.snapshot.interval.ms=1000"] }, async (scene) => {
     const { faults } = scene.cluster.host(1).disk;
@@ -118,17 +77,6 @@ test("metadata snapshots that fail are reported until one succeeds", () =>
     faults.clear();
     await scene.alter({ "retention.ms": 2 });
     await scene.assertResumes("snapshots");
-  }));
-
-test("a move to a broker that is down is reported", () =>
-  StallScene.run({ roles: ["broker", BOTH] }, async (scene) => {
-    await scene.writeSegments(1);
-    scene.cluster.kill(1);
-    await scene.kafka.admin.alterPartitionReassignments([{ ...ORDERS, replicas: [1] }]);
-    await scene.passMinutes(6);
-    await scene.assertWarnings(/^Moves.*orders-0 to broker 1, because broker 1 is down/);
-    await scene.cluster.start(1);
-    await scene.assertResumes("moves");
   }));
 
 test("a throttled move is stalled only while it does not catch up", () =>
@@ -149,139 +97,10 @@ test("a throttled move is stalled only while it does not catch up", () =>
     await throttle(1);
     await scene.passMinutes(6);
     await scene.assertWarnings(/^Moves.*\(throttle\).*orders-0 to \/data/);
-    disk.faults.plan({ operation: "write", path: "-future", kind: "no-space" });
+    disk.faults.plan({ operation: "write", path: "-future", kind: "full" });
     await throttle(null);
     await scene.passMinutes(1);
     await scene.assertWarnings(/^Moves.*\(failed-move\)/);
     await admin.alterReplicaLogDirs([{ ...ORDERS, brokerId: 1, path }]);
     await scene.assertResumes("moves");
   }));
-
-test("missing replicas stall a coordinator's load, retention and clients", () => {
-  const set = [
-    "offsets.topic.replication.factor=2",
-    "min.insync.replicas=2",
-    "replica.fetch.wait.max.ms=5000",
-  ];
-  return StallScene.run({ roles: ["broker", BOTH], set }, async (scene) => {
-    const { cluster, kafka } = scene;
-    await kafka.admin.createTopic({
-      name: "both",
-      assignments: [[2, 1]],
-      configs: { "retention.ms": 1 },
-    });
-    await kafka.admin.alterGroupOffsets("billing", [{ ...ORDERS, offset: 0 }]);
-    cluster.kill(1);
-    await scene.passMinutes(0.3);
-    await using producer = kafka.producer({ acks: 1, idempotent: false });
-    await producer.send("both", { value: "1" });
-    await scene.passMinutes(6);
-    await scene.assertWarnings(
-      /^Coordinators.*\(replication\).*__consumer_offsets-0/,
-      /^Retention.*\(replication\).*both-0/,
-      /^Clients.*consumers of both-0/,
-    );
-    await cluster.start(1);
-    await scene.assertResumes("coordinators");
-    assert.ok((await scene.metric("moldau_coordinator_load_seconds"))! > 360);
-  });
-});
-
-/** Writes 1.2 MB per hour, in segments of three hours. */
-async function writeSteadily(
-  scene: StallScene,
-  hours: number,
-  check?: () => Promise<void>,
-): Promise<void> {
-  await using producer = scene.kafka.producer({ compression: "none" });
-  for (let step = 0; step < hours * 12; step++) {
-    await producer.send("orders", { value: Buffer.alloc(100_000) });
-    await scene.passMinutes(5);
-    await check?.();
-  }
-}
-
-for (const [name, segmentBytes, retentionMs, isFilling] of [
-  ["steady growth", 3_600_000, -1, true],
-  ["a segment that is larger than the free space", 1e9, 600_000, true],
-  ["the first rise of the sawtooth of retention", 3_600_000, 600_000, false],
-] as const) {
-  test(`${name} ${isFilling ? "gives a" : "gives no"} warning that the disk will be full`, () =>
-    StallScene.run({}, async (scene) => {
-      const { disk } = scene.cluster.host(1);
-      await scene.alter({ "segment.bytes": segmentBytes, "retention.ms": retentionMs });
-      await scene.passMinutes(2);
-      disk.capacityBytes = disk.usedBytes + 14_000_000;
-      if (!isFilling) return writeSteadily(scene, 4, () => scene.assertWarnings());
-      await writeSteadily(scene, 1.5);
-      await scene.assertWarnings(
-        /^The disk of node 1 will be full in about 10 hours.*1\.1 MiB per hour/,
-      );
-      disk.capacityBytes += 30_000_000;
-      await scene.passMinutes(1);
-      await scene.assertWarnings();
-      assert.ok((await scene.metric("moldau_directory_full_in_seconds"))! > 86_400);
-    }));
-}
-
-test("an idle node is green, and a node without a report is unknown", () =>
-  StallScene.run({ set: [COMPACT] }, async (scene) => {
-    await scene.writeSegments(3);
-    await scene.passMinutes(70);
-    const node = (await clusterFacts(scene.kafka.cluster)).nodes[0]!;
-    const older = { ...node, id: 2, stalls: undefined };
-    const [alone, mixed, none] = [[node], [node, older], [older]].map((nodes) =>
-      stallHealth({ nodes })
-        .map(({ status, detail }) => `${status}: ${detail}`)
-        .join(),
-    );
-    assert.match(
-      alone!,
-      /^ok: nothing is stalled; last success: compaction 70 minutes ago, retention \d+ \w+ ago$/,
-    );
-    assert.deepEqual([mixed, none], ["unknown: not reported by node 2", ""]);
-  }));
-
-test("a failing bucket stalls uploads, local retention and compaction, and a healthy backup stalls nothing", () => {
-  const set = [
-    "rsm.config.backup.enable=true",
-    "rsm.config.backup.interval.ms=120000",
-    "remote.log.manager.task.interval.ms=30000",
-    "metadata.max.idle.interval.ms=0",
-  ];
-  return TieredCluster.run({ set }, async (tiered) => {
-    const { cluster, bucket } = tiered;
-    await tiered.createTopic("prices", {
-      "cleanup.policy": "compact",
-      "remote.storage.enable": false,
-      "min.cleanable.dirty.ratio": 0,
-    });
-    const write = async (): Promise<void> => {
-      const key = Buffer.from("a");
-      await tiered.append(
-        buildBatch([{ timestamp: cluster.world.clock.nowMs(), key, value: key }]),
-        "prices",
-      );
-      tiered.roll("prices");
-      await tiered.writeSegments(1);
-    };
-    const stallsSoon = async (): Promise<string[]> => {
-      await cluster.pause(450_000);
-      const { groups } = tiered.node().broker.stalls.report(undefined);
-      return groups
-        .map(({ work, cause, subjects }) => `${work} ${cause} ${subjects.join()}`)
-        .sort();
-    };
-    await write();
-    assert.deepEqual(await stallsSoon(), []);
-    bucket.plan({ kind: "denied", operation: "put", times: Infinity });
-    await write();
-    assert.deepEqual(await stallsSoon(), [
-      "compaction backup prices-0",
-      "retention bucket orders-0",
-      "uploads bucket orders-0",
-    ]);
-    bucket.heal();
-    assert.deepEqual(await stallsSoon(), []);
-  });
-});

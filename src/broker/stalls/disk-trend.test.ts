@@ -4,43 +4,34 @@ import { DiskTrend } from "./disk-trend.ts";
 
 const TOTAL_BYTES = 100_000;
 
-/** The use by minute, the first minute that is checked, and the bounds of the rate from then on. */
-const cases: Readonly<
-  Record<string, readonly [(minute: number) => number, number, number, number]>
-> = {
-  "steady growth is found within 50 minutes": [(minute) => minute, 50, 60, 60],
-  "an hourly job is found within five hours": [
-    (minute) => 60 * Math.floor(minute / 60),
-    300,
-    60,
-    60,
-  ],
-  "growth under a sawtooth is found": [(minute) => 10 * minute + 20 * (minute % 30), 300, 600, 600],
-  "a burst of 25 minutes is ignored": [
-    (minute) => 1000 * Math.min(25, Math.max(0, minute - 400)),
-    0,
+/** The use by minute, the first minute that is checked, and the rate from then on. */
+const cases: Readonly<Record<string, readonly [(minute: number) => number, number, number]>> = {
+  "steady growth is found within an hour": [(minute) => minute, 60, 60],
+  "an hourly job is found within six hours": [(minute) => 60 * Math.floor(minute / 60), 360, 60],
+  "growth under a sawtooth is found": [(minute) => 10 * minute + 20 * (minute % 30), 360, 600],
+  "a burst of 30 minutes is ignored": [
+    (minute) => 1000 * Math.min(30, Math.max(0, minute - 400)),
     0,
     0,
   ],
-  "a fast sawtooth is ignored": [(minute) => 100 * (minute % 25), 0, 0, 0],
-  "a slow sawtooth is ignored after its first fall": [(minute) => 100 * (minute % 400), 400, 0, 0],
-  "growth that has ended is forgotten": [(minute) => Math.min(minute, 100), 120, 0, 0],
+  "a fast sawtooth is ignored": [(minute) => 100 * (minute % 25), 0, 0],
+  "a slow sawtooth is ignored after its first fall": [(minute) => 100 * (minute % 400), 400, 0],
+  "growth that has ended is forgotten": [(minute) => Math.min(minute, 100), 120, 0],
   "growth after the cleanup of a full disk is found": [
     (minute) => (minute < 10 ? TOTAL_BYTES : minute),
-    60,
-    60,
+    70,
     60,
   ],
 };
 
-for (const [name, [usedAt, firstMinute, least, most]] of Object.entries(cases)) {
+for (const [name, [usedAt, firstMinute, expected]] of Object.entries(cases)) {
   test(name, () => {
     const trend = new DiskTrend(60_000);
     for (let minute = 0; minute < 1800; minute++) {
       trend.add(usedAt(minute));
       if (minute < firstMinute || minute % 7 !== 0) continue;
       const rate = trend.bytesPerHour(TOTAL_BYTES);
-      assert.ok(least <= rate && rate <= most, `${rate} at minute ${minute}`);
+      assert.equal(rate, expected, `${rate} at minute ${minute}`);
     }
   });
 }

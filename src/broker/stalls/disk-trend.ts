@@ -3,8 +3,8 @@ import { smallest } from "../../core/lists.ts";
 const HOUR_MS = 3_600_000;
 /** Steady growth shows in short periods. Growth in steps, or under a sawtooth, shows only in longer ones. */
 const PERIODS_MS = [HOUR_MS / 6, HOUR_MS, 4 * HOUR_MS];
-/** The use must grow from each of these periods to the next, which a burst does not achieve. */
-const PERIODS = 5;
+/** The use must grow from each of these periods to the next, which a burst of half an hour does not achieve. */
+const PERIODS = 6;
 const HISTORY_MS = 24 * HOUR_MS;
 /** A peak may exceed the one before by this share of the fall between them. */
 const PEAK_MARGIN = 0.25;
