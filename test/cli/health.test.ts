@@ -78,6 +78,7 @@ test("a broker that is down is named, with its offline partitions", async () => 
     "ok: 2 directories online",
     "warning: 1 of 3 voters behind; controller 3 does not answer",
     "unknown: not reported by node 3; elsewhere none known; no complete scrub yet",
+    "ok: nothing is stalled",
   ]);
   const { health } = await assertSameIn(page, problems);
   const down = health.warnings.find(({ title }) => title === "Broker 3 is down");
@@ -104,6 +105,7 @@ test("without a quorum there is a diagnosis, which names the node that hangs and
     "unknown: not reported by brokers 2, 3",
     "failed: no active controller answers",
     "unknown: not reported by nodes 2, 3; elsewhere none known; no complete scrub yet",
+    "unknown: not reported by nodes 2, 3",
   ]);
   assert.match(problems.join("\n"), /two:9092 in time.*\n.*failed.*three:9092.*\n.*2@two:9093/);
   await assertSameIn(page, problems);
@@ -145,7 +147,7 @@ test("dedicated controllers that hang are named", async () => {
   await machines.start(4, "process.roles=broker", STATIC);
   await hang(machines, 2);
   await machines.pause(FENCED_AFTER_MS);
-  const quorum = async (flags: string) => (await diagnose(machines, flags)).checks.at(-2);
+  const quorum = async (flags: string) => (await diagnose(machines, flags)).checks.at(-3);
   assert.equal(
     await quorum("-b four:9092"),
     "warning: 1 of 3 voters behind; controller 2 does not answer",

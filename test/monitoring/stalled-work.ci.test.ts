@@ -37,21 +37,20 @@ test("compaction that meets a flipped bit shows in health, metrics and console, 
 
 test("an open transaction stalls compaction and consumers after five minutes", () =>
   StallScene.run({ set: [COMPACT] }, async (scene) => {
-    await scene.kafka.transaction(
-      "slow",
-      async (transaction) => {
-        await transaction.send("orders", { key: "a", value: "1" });
-        await scene.writeSegments(3);
-        await scene.passMinutes(5);
-        await scene.assertWarnings();
-        await scene.passMinutes(1);
-        await scene.assertWarnings(
-          /^Compaction.*orders-0, because a transaction is open from offset 0.*txn abort/,
-          /^Clients are blocked.*read_committed consumers of orders-0/,
-        );
-      },
-      { producer: { transactionTimeoutMs: 900_000 } },
-    );
+    await using producer = scene.kafka.transactionalProducer("slow", {
+      transactionTimeoutMs: 900_000,
+    });
+    await producer.transaction(async (transaction) => {
+      await transaction.send("orders", { key: "a", value: "1" });
+      await scene.writeSegments(3);
+      await scene.passMinutes(5);
+      await scene.assertWarnings();
+      await scene.passMinutes(1);
+      await scene.assertWarnings(
+        /^Compaction.*orders-0, because a transaction is open from offset 0.*txn abort/,
+        /^Clients are blocked.*read_committed consumers of orders-0/,
+      );
+    });
     await scene.assertResumes("compaction");
   }));
 
