@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  aclOperation,
-  aclResource,
-  operationsFor,
-  operationText,
-  principalOf,
-  resourceText,
-} from "./acl-words.ts";
+import { aclOperation, aclResource, operationsFor, principalOf } from "./acl-words.ts";
+import { operationText, resourceText } from "../client/admin/names/acl-text.ts";
 
 test("resources are parsed and formatted", () => {
   for (const text of [

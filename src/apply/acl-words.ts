@@ -1,8 +1,9 @@
 /** The words for ACLs that `moldau acl` and the file of `moldau apply` share. */
-import type { AclBinding, NewAcl } from "../client/admin/acls.ts";
+import type { NewAcl } from "../client/admin/acls.ts";
 import { ACL_ROLES } from "../client/admin/names/acl-roles.ts";
 import { nearest } from "../core/nearest-word.ts";
 import { ApplyProblem } from "./apply-problem.ts";
+import { resourceTypeText } from "../client/admin/names/acl-text.ts";
 
 export const ACL_OPERATIONS = [
   "all",
@@ -60,11 +61,6 @@ function plain(word: string): string {
   return word.toLowerCase().replace(/[-_]/g, "");
 }
 
-/** Formats an operation as the command line writes it. */
-export function operationText(operation: AclBinding["operation"]): string {
-  return operation.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-}
-
 const resources: Readonly<Record<string, AclResourceWord>> = {
   topic: "topic",
   group: "group",
@@ -74,11 +70,6 @@ const resources: Readonly<Record<string, AclResourceWord>> = {
   token: "delegationToken",
   "delegation-token": "delegationToken",
   user: "user",
-};
-
-const resourceTexts: Readonly<Partial<Record<AclBinding["resourceType"], string>>> = {
-  transactionalId: "txn",
-  delegationToken: "token",
 };
 
 /** The resource of an ACL. */
@@ -119,17 +110,6 @@ export function aclResource(text: string): AclResource {
   };
 }
 
-/** Formats a resource, such as `topic:orders-*`. */
-export function resourceText({
-  resourceType,
-  resourceName,
-  patternType,
-}: Pick<AclBinding, "resourceType" | "resourceName" | "patternType">): string {
-  if (resourceType === "cluster") return "cluster";
-  const type = resourceTypeText(resourceType);
-  return `${type}:${resourceName}${patternType === "prefixed" ? "*" : ""}`;
-}
-
 /** The principal of a user: `ada` becomes `User:ada`. */
 export function principalOf(text: string): string {
   return text.includes(":") ? text : `User:${text}`;
@@ -156,17 +136,6 @@ export function operationsFor(
         .join(" and ")}`,
     );
   });
-}
-
-/** The type of a resource as the command line writes it. */
-export function resourceTypeText(type: AclBinding["resourceType"]): string {
-  return resourceTexts[type] ?? type;
-}
-
-/** Formats an ACL, such as `allow User:ada read topic:orders`. */
-export function aclName(acl: AclBinding): string {
-  const host = acl.host === "*" ? "" : ` from ${acl.host}`;
-  return `${acl.permission} ${acl.principal} ${operationText(acl.operation)} ${resourceText(acl)}${host}`;
 }
 
 /** A property of a table, but none that every object inherits, such as `constructor`. */

@@ -2,26 +2,27 @@ import { createAcls, deleteAcls, type AclFilter } from "../client/admin/acls.ts"
 import type { Cluster } from "../client/cluster/cluster.ts";
 import { MoldauError } from "../core/errors.ts";
 import { refusalAt } from "./apply-problem.ts";
-import { batchesOf } from "./batches.ts";
-import type { AclCreation, AclRemoval, Change, ChangeOutcome, SchemaChange } from "./change.ts";
+import {
+  aclEditOf,
+  type AclCreation,
+  type AclRemoval,
+  type Change,
+  type ChangeOutcome,
+  type SchemaChange,
+} from "./change.ts";
 import { registryFor, schemaTextOf, type Target } from "./observe.ts";
 import { isRace, requestTopicChanges } from "./topic-requests.ts";
 import { waitForAcls, waitForSchema, waitForTopics } from "./visibility.ts";
+import { aclSteps } from "../client/admin/risks/acl-order.ts";
+import { readAclState } from "../client/admin/risks/acl-state.ts";
+import { listAcls } from "../client/admin/list-acls.ts";
 
 /** Makes the changes that belong to one step, and records their outcomes. */
 type Step = (target: Target, changes: readonly Change[], outcomes: Outcomes) => Promise<void>;
 type Outcomes = Map<Change, ChangeOutcome>;
 
 /** A step begins only if all earlier ones have succeeded and are visible, so no user gets access that the file denies. */
-const STEPS: readonly Step[] = [
-  changeTopics,
-  changeLevels,
-  registerSchemas,
-  aclStep("create", "deny"),
-  aclStep("create", "allow"),
-  aclStep("delete", "allow"),
-  aclStep("delete", "deny"),
-];
+const STEPS: readonly Step[] = [changeTopics, changeLevels, registerSchemas, changeAcls];
 
 /** Makes open changes, and waits until they are visible. Resolves with their outcomes in the same order. */
 export async function applyChanges(
@@ -123,21 +124,33 @@ async function register(
   return waitForSchema(target.cluster, () => registry.lookup(name, text));
 }
 
-function aclStep(action: "create" | "delete", permission: "allow" | "deny"): Step {
-  return async ({ cluster }, all, outcomes) => {
-    const changes = all
-      .filter((change) => change.kind === "acl")
-      .filter((change) => change.action === action && change.acl.permission === permission);
-    for (const batch of batchesOf(changes)) {
-      const errors = await requestAclChanges(cluster, batch);
-      for (const [index, change] of batch.entries()) {
-        if (errors[index] !== undefined) outcomes.set(change, { error: errors[index] });
+async function changeAcls(
+  { cluster }: Target,
+  all: readonly Change[],
+  outcomes: Outcomes,
+): Promise<void> {
+  const changeOf = new Map(
+    all.filter((change) => change.kind === "acl").map((change) => [change.acl, change]),
+  );
+  if (changeOf.size === 0) return;
+  const state = await readAclState(cluster, await listAcls(cluster));
+  for (const { requests } of aclSteps(state, aclEditOf(all))) {
+    const made: (AclCreation | AclRemoval)[] = [];
+    let hasFailed = false;
+    for (const request of requests) {
+      const changes = request.flatMap((acl) => changeOf.get(acl) ?? []);
+      const errors = await requestAclChanges(cluster, changes);
+      for (const [index, change] of changes.entries()) {
+        if (errors[index] === undefined) made.push(change);
+        else outcomes.set(change, { error: errors[index] });
       }
+      hasFailed = errors.some((error) => error !== undefined);
+      if (hasFailed) break;
     }
-    const made = changes.filter((change) => !outcomes.has(change));
     await waitForAcls(cluster, made);
     for (const change of made) outcomes.set(change, {});
-  };
+    if (hasFailed) return;
+  }
 }
 
 /** The changes are either all creations or all removals. Resolves with the error of each. */

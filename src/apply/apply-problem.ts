@@ -14,6 +14,11 @@ export function problemAt(where: string, message: string, remedy?: string): Appl
   return new ApplyProblem(`${where}: ${message}`, remedy);
 }
 
+/** A file exceeds one of the limits that bound the memory of a run. */
+export function tooMany(where: string, max: number, things: string): ApplyProblem {
+  return problemAt(where, `a file has at most ${max} ${things}`, "split it, and apply each part");
+}
+
 /** Adds the place to an error about a word or a file of the declaration. A defect is returned unchanged. */
 export function placed(where: string, thrown: unknown): unknown {
   if (!(thrown instanceof Error && "remedy" in thrown)) return thrown;

@@ -1,7 +1,9 @@
 import type { AclBinding } from "../client/admin/acls.ts";
+import type { AclEdit } from "../client/admin/risks/acl-state.ts";
 import type { MoldauError } from "../core/errors.ts";
 import type { CompatibilityLevel } from "../schemas/registry-client.ts";
 import type { Acl, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
+import { ALL_USERS } from "../client/admin/names/acl-text.ts";
 
 /** A field with its present and its declared value; `null` if there is none. */
 export interface Difference {
@@ -16,8 +18,6 @@ interface Planned {
   readonly where: string;
   readonly isUnchanged: boolean;
   readonly differences: readonly Difference[];
-  /** Sentences that say what can be lost. A change with a risk needs confirmation. */
-  readonly risks: readonly string[];
   /** The reason why the change cannot be made. */
   readonly refusal: MoldauError | undefined;
 }
@@ -26,6 +26,8 @@ export interface TopicChange extends Planned {
   readonly kind: "topic";
   readonly action: "create" | "alter";
   readonly topic: DeclaredTopic;
+  /** Sentences that say what can be lost. A change with a risk needs confirmation. */
+  readonly risks: readonly string[];
   /** The settings to set, or to remove with `null`. */
   readonly config: ReadonlyMap<string, string | null>;
   /** The new number of partitions of an existing topic. */
@@ -80,4 +82,18 @@ export interface ChangeOutcome {
 /** Whether a change is still to be made, and can be made. */
 export function isOpen({ isUnchanged, refusal }: Change): boolean {
   return !isUnchanged && refusal === undefined;
+}
+
+/** The ACLs that the changes create and delete. */
+export function aclEditOf(changes: readonly Change[]): AclEdit {
+  const aclsTo = (action: Change["action"]): AclBinding[] =>
+    changes.flatMap((change) =>
+      change.kind === "acl" && change.action === action && isOpen(change) ? change.acl : [],
+    );
+  return { created: aclsTo("create"), deleted: aclsTo("delete") };
+}
+
+/** Pruning and ACLs for all users need confirmation. The other risks of ACLs only cause warnings. */
+export function needsConfirmation({ created, deleted }: AclEdit): boolean {
+  return deleted.length > 0 || created.some(({ principal }) => principal === ALL_USERS);
 }

@@ -9,6 +9,7 @@ import { SchemaProblem } from "../schemas/schema-problem.ts";
 import { subjectIncompatibilities } from "../schemas/subject-comparison.ts";
 import { problemAt, refusalAt } from "./apply-problem.ts";
 import {
+  aclEditOf,
   isOpen,
   type AclCreation,
   type AclRemoval,
@@ -20,6 +21,10 @@ import { placeOf } from "./declaration.ts";
 import { registryFor, schemaTextOf, type Target } from "./observe.ts";
 import { unknownRemoval } from "./plan-topic.ts";
 import { isRace, requestTopicChanges, type TopicResponse } from "./topic-requests.ts";
+import { aclSteps } from "../client/admin/risks/acl-order.ts";
+import { readAclState } from "../client/admin/risks/acl-state.ts";
+import { listAcls } from "../client/admin/list-acls.ts";
+import { isOnCluster, losesForCertain } from "../client/admin/risks/cluster-access.ts";
 
 /** The level of `metadata.version` (4.4-IV1) from which the host of an ACL can be a CIDR range. */
 const HOST_RANGES_LEVEL = 32;
@@ -120,6 +125,8 @@ async function aclRefusals(
     });
     return changes.map((change) => [change, refusal]);
   }
+  const lockout = await lockoutRefusal(cluster, changes);
+  if (lockout !== undefined) return changes.map((change) => [change, lockout]);
   const ranges = changes.filter(({ action, acl }) => action === "create" && acl.host.includes("/"));
   if (ranges.length === 0) return [];
   const { features } = await describeFeatures(cluster);
@@ -134,4 +141,24 @@ async function aclRefusals(
       "write a rule for each address",
     ),
   ]);
+}
+
+/** Refuses a run that would take from its own user the permission to send the remaining requests, or to see the result. */
+async function lockoutRefusal(
+  cluster: Cluster,
+  changes: readonly (AclCreation | AclRemoval)[],
+): Promise<MoldauError | undefined> {
+  const cause = changes.find(({ acl }) => isOnCluster(acl));
+  if (cause === undefined) return undefined;
+  const state = await readAclState(cluster, await listAcls(cluster));
+  const edit = aclEditOf(changes);
+  const lastRequest = new Set(aclSteps(state, edit).at(-1)?.requests.at(-1));
+  const earlier = aclEditOf(changes.filter(({ acl }) => !lastRequest.has(acl)));
+  if (!losesForCertain(state, earlier, "alter") && !losesForCertain(state, edit, "describe"))
+    return undefined;
+  return refusalAt(
+    cause.where,
+    `you are logged in as ${state.principal}, and these ACLs would lock you out of the cluster`,
+    `give ${state.principal} the rule { allow: all, resources: [cluster] } and no deny rule for the cluster, or log in as a user who keeps that permission`,
+  );
 }

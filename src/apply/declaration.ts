@@ -19,9 +19,12 @@ export interface DeclaredTopic {
   readonly replicas: number | undefined;
   /** `null` removes the topic's own value. */
   readonly config: ReadonlyMap<string, string | null>;
-  /** The places of `partitions`, `replicas` and the settings. */
-  readonly places?: ReadonlyMap<string, string>;
+  /** The places of `partitions`, `replicas` and the settings, unless all are on the line of the topic. */
+  readonly places?: ReadonlyMap<string, string> | undefined;
 }
+
+/** Topics without settings share this map, because even an empty one takes 200 bytes. */
+export const NO_SETTINGS: DeclaredTopic["config"] = new Map();
 
 /** A subject of the schema registry, with the text of a schema file. */
 export interface DeclaredSubject {

@@ -9,14 +9,18 @@ import { findSuspended, wantedEntries } from "../client/admin/restored-topics.ts
 import { findTopicOwners } from "../client/admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../client/cluster/cluster.ts";
 import { KafkaError } from "../client/errors.ts";
-import { aclName, operationText, resourceText } from "./acl-words.ts";
 import { ApplyProblem } from "./apply-problem.ts";
 import { batchesOf } from "./batches.ts";
 import { exportSchemas } from "./export-schemas.ts";
 import { memoryFiles } from "./memory-files.ts";
 import type { Target } from "./observe.ts";
-import { aclKey, checkedHost, checkedPrincipal, checkedResource, EXACT } from "./read-acls.ts";
+import { checkedHost, checkedPrincipal, checkedResource, EXACT } from "./read-acls.ts";
 import { readDeclaration } from "./read-declaration.ts";
+import { aclName, operationText, resourceText, aclKey } from "../client/admin/names/acl-text.ts";
+import { listedReplicaCounts, readReplicaCounts, type ReplicaCounts } from "./replica-counts.ts";
+import { canMatch } from "../client/admin/names/resource-operations.ts";
+import { pushAll } from "../core/lists.ts";
+import { InheritedSettings } from "./inherited-settings.ts";
 
 /** The files that declare a cluster as it is. */
 export interface Export {
@@ -33,6 +37,8 @@ const TEMPORARY_SETTING = /\.throttled\.replicas$|^moldau\./;
 export async function exportCluster(target: Target, path: string): Promise<Export> {
   const { cluster } = target;
   const omissions: string[] = [];
+  const countReplicas = await readReplicaCounts(cluster);
+  const inherited = new InheritedSettings();
   const listed = await listTopics(cluster);
   const owners = await findTopicOwners(cluster, { all: listed.map(({ name }) => name) });
   const own = listed.filter((topic) => !isInternalTopic(topic, owners.get(topic.name)));
@@ -46,10 +52,11 @@ export async function exportCluster(target: Target, path: string): Promise<Expor
   const topics = new Map<string, unknown>();
   for (const batch of batchesOf(own)) {
     const resources = batch.map(({ name }) => ({ type: "topic", name }) as const);
-    const configs = valuesOf(await describeConfigs(cluster, resources, { includeSynonyms: false }));
+    const configs = valuesOf(await describeConfigs(cluster, resources));
     const entries = new Map(batch.map(({ name }, index) => [name, configs[index] ?? []]));
     const suspended = await findSuspended(cluster, entries);
     for (const topic of batch) {
+      inherited.add(topic.name, entries.get(topic.name) ?? []);
       const config = new Map<string, string | bigint>();
       const own = wantedEntries(entries.get(topic.name) ?? [], suspended.get(topic.name));
       for (const { name, value } of own) {
@@ -60,12 +67,13 @@ export async function exportCluster(target: Target, path: string): Promise<Expor
       }
       topics.set(topic.name, {
         partitions: topic.partitions.length,
-        replicas: replicasOf(topic, omissions),
+        replicas: replicasOf(topic, countReplicas, omissions),
         config: config.size === 0 ? undefined : new Map([...config].sort(byName)),
         schemas: schemas.byTopic.get(topic.name),
       });
     }
   }
+  pushAll(omissions, inherited.omissions());
   const acls = rulesOf(await allAcls(cluster), omissions);
   const text = yamlOf({ topics, acls: acls.size === 0 ? undefined : acls }, omissions);
   const files = new Map([...schemas.files, [basename(path), text]]);
@@ -78,10 +86,23 @@ function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]
   return a < b ? -1 : 1;
 }
 
-function replicasOf(topic: TopicDescription, omissions: string[]): number | undefined {
-  const { name, partitions, replicationFactor } = topic;
-  if (partitions.every(({ replicas }) => replicas.length === replicationFactor))
-    return replicationFactor;
+function replicasOf(
+  topic: TopicDescription,
+  countReplicas: ReplicaCounts | undefined,
+  omissions: string[],
+): number | undefined {
+  const { name, partitions } = topic;
+  if (
+    countReplicas === undefined &&
+    partitions.some(({ replicas, isr }) => isr.length < replicas.length)
+  ) {
+    omissions.push(
+      `The replicas of the topic ${name} may be moving, and the moves cannot be listed.`,
+    );
+    return undefined;
+  }
+  const [first, ...others] = (countReplicas ?? listedReplicaCounts)(topic);
+  if (others.every((count) => count === first)) return first;
   omissions.push(`The partitions of the topic ${name} have different numbers of replicas.`);
   return undefined;
 }
@@ -122,7 +143,10 @@ function rulesOf(all: readonly AclBinding[], omissions: string[]): Map<string, u
         resources: [],
         ...(host === "*" ? {} : { host }),
       };
-      rule.resources.push(written(resourceText(first), checkedResource));
+      const resource = resourceText(first);
+      rule.resources.push(
+        group.every(canMatch) ? written(resource, checkedResource) : EXACT + resource,
+      );
       merged.set(key, rule);
     }
     rules.set(written(principal, checkedPrincipal), [...merged.values()]);

@@ -1,4 +1,4 @@
-import { describeAcls, type AclBinding } from "../client/admin/acls.ts";
+import type { AclBinding } from "../client/admin/acls.ts";
 import type { ConfigEntry } from "../client/admin/config-values.ts";
 import { describeConfigs } from "../client/admin/configs.ts";
 import { describeTopics } from "../client/admin/describe-topics.ts";
@@ -12,6 +12,8 @@ import type { SchemaText } from "../schemas/schema-format.ts";
 import { problemAt } from "./apply-problem.ts";
 import { batchesOf } from "./batches.ts";
 import type { Declaration, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
+import { listAcls } from "../client/admin/list-acls.ts";
+import { listedReplicaCounts, readReplicaCounts } from "./replica-counts.ts";
 
 /** The cluster to change, with its schema registry if it has one. */
 export interface Target {
@@ -23,8 +25,10 @@ export interface ObservedTopic {
   readonly isInternal: boolean;
   /** The number of replicas of each partition. */
   readonly replicas: readonly number[];
-  /** All settings, also the inherited ones; empty if the declaration has no setting. */
+  /** The present values of the declared settings, also inherited ones. */
   readonly config: ReadonlyMap<string, ConfigEntry>;
+  /** The names of all settings that the broker lists. */
+  readonly settingNames?: readonly string[];
   /** Set if a restore has suspended the cleanup of the topic. */
   readonly suspended?: readonly SuspendedSetting[] | undefined;
 }
@@ -56,9 +60,11 @@ const UNKNOWN_TOPIC = "UNKNOWN_TOPIC_OR_PARTITION";
 export async function observe(target: Target, declaration: Declaration): Promise<Observed> {
   const { cluster } = target;
   const subjects = await observeSubjects(target, declaration.subjects);
-  const topics = await observeTopics(cluster, declaration.topics);
+  const hasReplicas = declaration.topics.some(({ replicas }) => replicas !== undefined);
+  const countReplicas = hasReplicas ? await readReplicaCounts(cluster) : undefined;
+  const topics = await observeTopics(cluster, declaration.topics, {}, countReplicas);
   const owners = await topicOwners(cluster, [...topics.keys()]);
-  const acls = declaration.principals.length === 0 ? [] : await describeAcls(cluster);
+  const acls = declaration.principals.length === 0 ? [] : await listAcls(cluster);
   return { topics, owners, subjects, acls, copyDenials: await findCopyDenials(cluster, acls) };
 }
 
@@ -83,7 +89,8 @@ export async function observeTopics(
   cluster: Cluster,
   declared: readonly DeclaredTopic[],
   { brokerId, ...call }: CallOptions & { readonly brokerId?: number } = {},
-): Promise<ReadonlyMap<string, ObservedTopic>> {
+  countReplicas = listedReplicaCounts,
+): Promise<Map<string, ObservedTopic>> {
   const topics = new Map<string, ObservedTopic>();
   for (const batch of batchesOf(declared)) {
     const names = batch.map(({ name }) => name);
@@ -94,8 +101,9 @@ export async function observeTopics(
     const configs = await describeConfigs(cluster, resources, call, brokerId);
     const configOf = new Map(resources.map(({ name }, index) => [name, configs[index]]));
     const entries = Array.from(configOf, ([name, config]) => [name, config?.value ?? []] as const);
+    const settingNames = [...new Set(entries.flatMap(([, all]) => all.map(({ name }) => name)))];
     const suspended = await findSuspended(cluster, entries, call);
-    for (const [index, { name, where }] of batch.entries()) {
+    for (const [index, { name, where, config: settings }] of batch.entries()) {
       const [topic, config] = [described[index], configOf.get(name)];
       const error = topic?.error ?? config?.error;
       if (error?.code === UNKNOWN_TOPIC) continue;
@@ -107,13 +115,23 @@ export async function observeTopics(
       if (topic?.value === undefined) continue;
       topics.set(name, {
         isInternal: topic.value.isInternal,
-        replicas: topic.value.partitions.map(({ replicas }) => replicas.length),
-        config: new Map(config?.value?.map((entry) => [entry.name, entry])),
+        replicas: countReplicas(topic.value),
+        config: neededSettings(config?.value ?? [], settings),
+        settingNames,
         suspended: suspended.get(name),
       });
     }
   }
   return topics;
+}
+
+/** All settings would take about 15 kB for each topic. A local limit can stand for the topic's whole limit. */
+function neededSettings(
+  entries: readonly ConfigEntry[],
+  declared: DeclaredTopic["config"],
+): Map<string, ConfigEntry> {
+  const needed = entries.filter(({ name }) => declared.has(name) || declared.has(`local.${name}`));
+  return new Map(needed.map((entry) => [entry.name, entry]));
 }
 
 /** The registry of a target, for a subject at the place `where`. */

@@ -1,10 +1,9 @@
 import type { AclBinding } from "../client/admin/acls.ts";
 import type { MoldauError } from "../core/errors.ts";
-import { aclName, resourceText } from "./acl-words.ts";
 import { refusalAt } from "./apply-problem.ts";
 import type { AclCreation, AclRemoval } from "./change.ts";
 import type { DeclaredPrincipal } from "./declaration.ts";
-import { aclKey, ALL_USERS } from "./read-acls.ts";
+import { aclName, aclKey, ALL_USERS } from "../client/admin/names/acl-text.ts";
 
 /** What a client knows about its own principal. Kafka has no request that returns it. */
 export interface Identity {
@@ -24,10 +23,6 @@ export function planAclCreations(
     acls.map((acl): AclCreation => {
       const name = aclName(acl);
       const isUnchanged = keys.has(aclKey(acl));
-      const isForAll = acl.principal === ALL_USERS && !isUnchanged;
-      const risks = isForAll
-        ? [`The ACL "${name}" applies to every user, also to anonymous ones.`]
-        : [];
       return {
         kind: "acl",
         action: "create",
@@ -36,7 +31,6 @@ export function planAclCreations(
         acl,
         isUnchanged,
         differences: [],
-        risks,
         refusal: undefined,
       };
     }),
@@ -55,9 +49,6 @@ export function planAclRemovals(
   const named = new Set(principals.map(({ name }) => name));
   const isPruned = (acl: AclBinding): boolean =>
     named.has(acl.principal) && !declaredKeys.has(aclKey(acl));
-  const guarded = new Set(
-    [...declared, ...present.filter((acl) => !isPruned(acl))].map(resourceText),
-  );
   const byPrincipal = Map.groupBy(present, ({ principal }) => principal);
   const changes = principals.flatMap((principal) => {
     const acls = byPrincipal.get(principal.name) ?? [];
@@ -70,7 +61,6 @@ export function planAclRemovals(
       acl,
       isUnchanged: false,
       differences: [],
-      risks: removalRisks(acl, guarded),
       refusal: refusal ?? unknownField(principal, acl),
     }));
   });
@@ -79,20 +69,6 @@ export function planAclRemovals(
 
 function isDenial({ acl }: AclCreation | AclRemoval): boolean {
   return acl.permission === "deny";
-}
-
-/** `guarded` has the resources that still have an ACL afterwards. */
-function removalRisks(acl: AclBinding, guarded: ReadonlySet<string>): string[] {
-  const risks = [
-    acl.permission === "deny"
-      ? `Without the ACL "${aclName(acl)}", ${acl.principal} can gain access.`
-      : `${acl.principal} loses the permissions that the file does not list.`,
-  ];
-  if (guarded.has(resourceText(acl))) return risks;
-  return [
-    ...risks,
-    "A resource loses its last ACL. If the brokers have allow.everyone.if.no.acl.found=true, every user can gain access to it.",
-  ];
 }
 
 /**

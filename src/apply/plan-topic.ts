@@ -5,9 +5,13 @@ import { countText } from "../core/quantity-text.ts";
 import { isCleanupSetting, resumeCleanupCommand } from "../core/restored-topic.ts";
 import { problemAt, refusalAt } from "./apply-problem.ts";
 import type { Difference, TopicChange } from "./change.ts";
-import { placeOf, type DeclaredTopic } from "./declaration.ts";
+import { NO_SETTINGS, placeOf, type DeclaredTopic } from "./declaration.ts";
 import type { ObservedTopic } from "./observe.ts";
-import { inheritedValue, settingRisks } from "../client/admin/restore/setting-risks.ts";
+import {
+  inheritedValue,
+  morePartitionsRisk,
+  topicRisks,
+} from "../client/admin/risks/setting-risks.ts";
 
 /** The change that makes a topic as declared. `program` is the stream program that owns the topic. */
 export function planTopic(
@@ -37,17 +41,15 @@ export function planTopic(
     const after = value ?? inheritedValue(entry) ?? "(default)";
     return { field, before: isPinned ? `${before} (inherited)` : before, after };
   });
-  const risks = settingRisks(name, found.config, config);
+  const risks = topicRisks(name, found.config, config).map(({ message }) => message);
   if (growTo !== undefined) {
     differences.unshift({ field: "partitions", before: String(count), after: String(growTo) });
-    risks.push(
-      `With more partitions in the topic ${name}, keys move, so a key's new records can be read before its old ones. Partitions cannot be removed.`,
-    );
+    risks.push(morePartitionsRisk(name));
   }
   const refusal =
     internalRefusal(topic, found, program) ??
     shapeRefusal(topic, found) ??
-    unknownRemoval(topic, [...found.config.keys()]);
+    unknownRemoval(topic, found.settingNames ?? [...found.config.keys()]);
   const isUnchanged = differences.length === 0 && refusal === undefined;
   return {
     kind: "topic",
@@ -55,7 +57,7 @@ export function planTopic(
     name,
     where,
     topic,
-    config,
+    config: config.size === 0 ? NO_SETTINGS : config,
     growTo,
     differences,
     risks,
@@ -67,7 +69,8 @@ export function planTopic(
 
 function creationOf(topic: DeclaredTopic): TopicChange {
   const { name, where, partitions, replicas } = topic;
-  const config = new Map([...topic.config].filter(([, value]) => value !== null));
+  const given = [...topic.config].filter(([, value]) => value !== null);
+  const config = given.length === topic.config.size ? topic.config : new Map(given);
   const fields: (readonly [string, string | number | null | undefined])[] = [
     ["partitions", partitions],
     ["replicas", replicas],

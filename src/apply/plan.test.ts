@@ -7,6 +7,7 @@ import type { DeclaredTopic } from "./declaration.ts";
 import type { ObservedTopic } from "./observe.ts";
 import { planAclCreations, planAclRemovals, type Identity } from "./plan-acls.ts";
 import { planTopic } from "./plan-topic.ts";
+import { aclEditOf, needsConfirmation } from "./change.ts";
 
 /** A present setting: the topic's own value, or `null`, and the broker's value if the broker lists it. */
 type Present = readonly [own: string | null, inherited?: string];
@@ -194,21 +195,15 @@ test("pruning is refused for every principal that can be the user's own", () => 
   }
 });
 
-test("an ACL for all users and the last ACL of a resource are risks", () => {
-  const [forAll] = planAclCreations(
-    [{ name: "User:*", where: "k:1", acls: [{ ...READ, principal: "User:*" }] }],
-    [],
-  );
-  assert.match(forAll?.risks.join() ?? "", /every user/);
-  const risksAmong = (present: readonly AclBinding[]): string =>
-    planAclRemovals([{ name: "User:x", where: "k:1", acls: [] }], present, {
-      principals: [],
-      isCertain: true,
-    })
-      .flatMap(({ risks }) => risks)
-      .join();
-  assert.match(risksAmong([READ]), /last ACL/);
-  assert.doesNotMatch(risksAmong([READ, { ...READ, principal: "User:y" }]), /last ACL/);
+test("an ACL for all users and pruning need confirmation", () => {
+  const isAsked = (principal: string): boolean =>
+    needsConfirmation(
+      aclEditOf(
+        planAclCreations([{ name: principal, where: "k:1", acls: [{ ...READ, principal }] }], []),
+      ),
+    );
+  assert.deepEqual([isAsked("User:*"), isAsked("User:x")], [true, false]);
+  assert.ok(needsConfirmation({ created: [], deleted: [READ] }));
 });
 
 test("a request has a limited number of items and records", () => {

@@ -48,7 +48,6 @@ function planLevel(subject: DeclaredSubject, observed: Observed): LevelChange | 
     level,
     isUnchanged: before === level,
     differences: before === level ? [] : [{ field: "compatibility", before, after: level }],
-    risks: [],
     refusal: undefined,
   };
 }
@@ -73,7 +72,6 @@ function planSchema(subject: DeclaredSubject, observed: Observed): SchemaChange 
     changesLevel: planLevel(subject, observed)?.isUnchanged === false,
     isUnchanged: version !== undefined,
     differences: version === undefined ? [{ field: "version", before, after: "new" }] : [],
-    risks: [],
     refusal: undefined,
   };
 }

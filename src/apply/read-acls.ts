@@ -2,13 +2,19 @@
  * Reads `acls`. Kafka stores any text as a principal, host or name, and a deny rule that matches no client protects
  * nothing. So such texts are refused here.
  */
-import type { AclBinding } from "../client/admin/acls.ts";
 import { ipAddressText, parseIpAddress } from "../core/ip-address.ts";
 import { aclResource, CLUSTER_NAME, operationsFor, principalOf } from "./acl-words.ts";
-import { ApplyProblem, placed, problemAt, quoted } from "./apply-problem.ts";
+import { tooMany, ApplyProblem, placed, problemAt, quoted } from "./apply-problem.ts";
 import type { Acl, DeclaredPrincipal } from "./declaration.ts";
 import { hasTopicCharacters } from "./topic-names.ts";
 import { entriesOf, fieldsOf, itemsOf, scalarText, type Tree } from "./yaml-tree.ts";
+import {
+  aclKey,
+  aclName,
+  operationText,
+  resourceTypeText,
+} from "../client/admin/names/acl-text.ts";
+import { canMatch, RESOURCE_OPERATIONS } from "../client/admin/names/resource-operations.ts";
 
 const ACLS_MAX = 100_000;
 const NAME_LENGTH_MAX = 4096;
@@ -23,28 +29,12 @@ const UNUSUAL_SUBJECT = /(?<!\\),(?![\w.]+=)|\sUser:|\$[\w(]|%\w+%/;
 /** Before a principal or a resource, this prefix says that an unusual name is intended. */
 export const EXACT = "exact:";
 
-/** The principal that stands for all users. */
-export const ALL_USERS = "User:*";
-
-/** A text that is equal for equal ACLs only. */
-export function aclKey(acl: AclBinding): string {
-  const { resourceType, resourceName, patternType, principal, host, operation, permission } = acl;
-  return JSON.stringify([
-    principal,
-    permission,
-    host,
-    resourceType,
-    resourceName,
-    patternType,
-    operation,
-  ]);
-}
-
 export function readPrincipals(tree: Tree): DeclaredPrincipal[] {
   const principals = new Map<string, DeclaredPrincipal>();
   let count = 0;
   for (const [key, { where, value }] of entriesOf(tree, "acls")) {
     const name = at(where, () => checkedPrincipal(key));
+    if (principals.size === ACLS_MAX) throw tooMany(where, ACLS_MAX, "principals");
     const first = principals.get(name);
     if (first !== undefined) {
       throw problemAt(where, `the principal ${name} is repeated; the first is at ${first.where}`);
@@ -58,7 +48,7 @@ export function readPrincipals(tree: Tree): DeclaredPrincipal[] {
     for (const rule of value.items) {
       for (const acl of aclsOfRule(name, rule)) {
         acls.set(aclKey(acl), acl);
-        if (++count > ACLS_MAX) throw problemAt(rule.where, `a file has at most ${ACLS_MAX} ACLs`);
+        if (++count > ACLS_MAX) throw tooMany(rule.where, ACLS_MAX, "ACLs");
       }
     }
     principals.set(name, { name, where, acls: [...acls.values()] });
@@ -90,6 +80,7 @@ function* aclsOfRule(principal: string, rule: Tree): Generator<Acl> {
   const hostText = hostTree === undefined ? "*" : scalarText(hostTree, "host");
   const host = at((hostTree ?? rule).where, () => checkedHost(hostText));
   const byType = new Map<Acl["resourceType"], ReadonlySet<Acl["operation"]>>();
+  const samples = new Map<string, Sample>();
   for (const item of resources) {
     const text = scalarText(item, "a resource", "write topic:orders, without a space");
     const resource = at(item.where, () => checkedResource(text));
@@ -97,8 +88,49 @@ function* aclsOfRule(principal: string, rule: Tree): Generator<Acl> {
     const ofType =
       byType.get(type) ?? new Set(at(operations.where, () => operationsFor(list, type)));
     byType.set(type, ofType);
-    for (const operation of ofType) yield { ...resource, principal, host, operation, permission };
+    const isExact = text.startsWith(EXACT);
+    const { resourceName, patternType } = resource;
+    for (const operation of ofType) {
+      const acl: Acl = {
+        resourceType: type,
+        resourceName,
+        patternType,
+        principal,
+        host,
+        operation,
+        permission,
+      };
+      samples.set(`${type} ${operation} ${isExact}`, { acl, isValid: isExact || canMatch(acl) });
+      yield acl;
+    }
   }
+  at(operations.where, () => checkOperations([...samples.values()]));
+}
+
+/** One ACL of a rule for each pair of an operation and a type of resource. */
+interface Sample {
+  readonly acl: Acl;
+  readonly isValid: boolean;
+}
+
+/**
+ * A rule such as `read, write` on a topic and a group is usual, although groups have no `write`. But each operation and
+ * each resource of a deny rule must have an effect, and an allow rule must have any.
+ */
+function checkOperations(samples: readonly Sample[]): void {
+  const valid = samples.filter(({ isValid }) => isValid).map(({ acl }) => acl);
+  const useless = samples.find(({ acl }) =>
+    acl.permission === "allow"
+      ? valid.length === 0
+      : !valid.some(({ operation }) => operation === acl.operation) ||
+        !valid.some(({ resourceType }) => resourceType === acl.resourceType),
+  )?.acl;
+  if (useless === undefined) return;
+  const { resourceType, operation } = useless;
+  throw new ApplyProblem(
+    `a ${resourceTypeText(resourceType)} has no operation ${operationText(operation)}, so no request matches ${quoted(aclName(useless))}`,
+    `use one of all, ${RESOURCE_OPERATIONS.get(resourceType)?.map(operationText).join(", ")}; if this ACL is intended, write ${EXACT} before the resource`,
+  );
 }
 
 function at<T>(where: string, parse: () => T): T {

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { UserFiles } from "../platform/disk.ts";
-import { aclName, principalOf } from "./acl-words.ts";
+import { principalOf } from "./acl-words.ts";
 import type { Declaration } from "./declaration.ts";
 import { memoryFiles } from "./memory-files.ts";
 import { readDeclaration } from "./read-declaration.ts";
+import { aclName } from "../client/admin/names/acl-text.ts";
 
 const SCHEMAS = { "schemas/long.avsc": '"long"', "int.avsc": '"int"', "broken.avsc": "{\n\n]" };
 
@@ -154,6 +155,27 @@ test("an ACL that would match other clients or resources than it seems to is ref
       (host) => [rule(`deny: read, resources: cluster, host: ${host}`), /not an IP/] as const,
     ),
   ]);
+});
+
+test("an operation that its resource does not have is refused where it leaves a rule without effect", async () => {
+  await assertRefused(
+    [
+      "deny: [read, write], resources: cluster",
+      "deny: [alter, write], resources: cluster",
+      "deny: write, resources: [topic:a, group:a]",
+      "deny: read, resources: txn:a",
+      "deny: delete, resources: token:a",
+      "deny: describe, resources: user:a",
+      "allow: cluster-action, resources: topic:a",
+    ].map((fields) => [rule(fields), /has no operation .* no request matches/] as const),
+  );
+  for (const fields of [
+    "deny: write, resources: exact:group:a",
+    "deny: delete, resources: cluster",
+    "allow: read, resources: cluster",
+    "allow: create, resources: [topic:a, group:a]",
+  ])
+    await read(rule(fields));
 });
 
 test("a name that looks like a mistake is refused, unless it is marked as exact", async () => {

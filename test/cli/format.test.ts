@@ -8,7 +8,7 @@ import { testBroker } from "../../src/testing/test-broker.ts";
 const scratch = scratchFolder();
 after(() => scratch.remove());
 
-test("a folder of kafka-storage format can be started", async () => {
+test("a folder of kafka-storage format can be started, and only config providers see variables", async () => {
   const data = join(scratch.path, "formatted");
   const file = join(scratch.path, "format.properties");
   fs.writeFileSync(
@@ -19,22 +19,25 @@ test("a folder of kafka-storage format can be started", async () => {
       "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
       "controller.listener.names=CONTROLLER",
       "controller.quorum.voters=1@127.0.0.1:9093",
-      `log.dirs=${data.replaceAll("\\", "/")}`,
+      "config.providers=env",
+      "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider",
+      "log.dirs=${env:KAFKA_DATA}",
     ].join("\n"),
   );
   const { stdout: uuid } = await moldauHere(["kafka-storage", "random-uuid"]);
   assert.match(uuid, /^[\w-]{22}\n$/);
   const args = ["kafka-storage", "format", "-t", uuid.trim(), "-c", file];
-  const formatted = await moldauHere(args);
+  const env = { KAFKA_DATA: data, KAFKA_NODE_ID: "ignored" };
+  const formatted = await moldauHere(args, { env });
   assert.equal(formatted.code, 0, formatted.stderr);
   assert.match(
     formatted.stdout,
     /^Formatting data directory .*formatted with metadata\.version 4\.4/,
   );
-  const again = await moldauHere(args);
+  const again = await moldauHere(args, { env });
   assert.equal(again.code, 1);
   assert.match(again.stderr, /MLD1011/);
-  const ignored = await moldauHere([...args, "--ignore-formatted"]);
+  const ignored = await moldauHere([...args, "--ignore-formatted"], { env });
   assert.equal(ignored.stdout, "All of the log directories are already formatted.\n");
   await using started = await testBroker({ clock: "virtual", disk: "directory", path: data });
   assert.equal(started.clusterId, uuid.trim());

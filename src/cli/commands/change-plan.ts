@@ -8,6 +8,7 @@ import type { ChangeAction, ChangeItem, ChangeResult, Difference } from "../shap
 import { displayWidth } from "../output/table.ts";
 import { paintFor, write, type Paint, type Terminal } from "../terminal/terminal.ts";
 import { noteDryRun } from "../terminal/dry-run.ts";
+import { printWarnings } from "../terminal/warnings.ts";
 
 /** A planned change of one thing. */
 export interface Change {
@@ -19,6 +20,8 @@ export interface Change {
   readonly details?: Readonly<Record<string, unknown>>;
   /** Says what the change destroys beyond its own name. Such a change always needs a confirmation. */
   readonly loss?: string | readonly string[] | undefined;
+  /** Risks that are printed like a loss, but need no confirmation. */
+  readonly warnings?: readonly string[];
   /** A side effect that needs no confirmation. It is left out of the formats that programs read. */
   readonly note?: string | undefined;
   /** A result that is known in advance: nothing to change, or an error. */
@@ -40,6 +43,8 @@ export interface Plan<C extends Change = Change> {
   readonly changes: readonly C[];
   /** A question to confirm changes that lose data; `--yes` confirms it. */
   readonly question?: string;
+  /** The risks of all changes together. They need no confirmation. */
+  readonly warnings?: readonly string[];
   /** Runs after the confirmation. If it resolves with false, nothing is changed. */
   readonly prepare?: () => Promise<boolean>;
   /** Makes the changes that are not settled; resolves with their outcomes in the same order. */
@@ -97,7 +102,11 @@ export async function confirmPlan<C extends Change>(
   const forPeople = readByPeople(terminal, options);
   const losses = new Set(open.flatMap(({ loss }) => loss ?? []));
   const { yellow } = paintFor(terminal, terminal.stderr);
-  for (const loss of losses) await write(terminal.stderr, `${yellow("warning:")} ${loss}\n`);
+  await printWarnings(terminal, [
+    ...losses,
+    ...open.flatMap(({ warnings = [] }) => warnings),
+    ...(plan.warnings ?? []),
+  ]);
   const notes = new Set(forPeople ? open.flatMap(({ note }) => note ?? []) : []);
   for (const note of notes) await write(terminal.stderr, `${yellow("note:")} ${note}\n`);
   const question = plan.question ?? (losses.size > 0 ? "Change it anyway?" : undefined);

@@ -21,6 +21,9 @@ import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { oneAction, withKafkaCluster } from "./options.ts";
 import { noteDryRun } from "../terminal/dry-run.ts";
+import { assessAcls } from "../../client/admin/risks/acl-risks.ts";
+import { orUnknown } from "../../client/admin/risks/optional-reads.ts";
+import { printWarnings } from "../terminal/warnings.ts";
 
 type Pattern = "literal" | "prefixed" | "any" | "match";
 
@@ -40,15 +43,17 @@ export function run(
     const resources = resourcesOf(options);
     if (action === "add") {
       const acls = newAcls(options, resources);
+      await printWarnings(terminal, await assessAcls(cluster, { created: acls.map(bindingOf) }));
       if (options["dry-run"]) return showPlanned(terminal, "Would add ACLs", acls.map(bindingOf));
       for (const outcome of await createAcls(cluster, acls)) valueOf(outcome);
       await write(terminal.stdout, aclsText("Adding ACLs", acls.map(bindingOf)));
     } else if (action === "remove") {
       const filters = removalFilters(options, resources);
-      if (options["dry-run"]) {
-        const found = await Promise.all(filters.map((filter) => describeAcls(cluster, filter)));
-        return showPlanned(terminal, "Would remove ACLs", found.flat());
-      }
+      const finding = Promise.all(filters.map((filter) => describeAcls(cluster, filter)));
+      const deleted = (await orUnknown(finding))?.flat() ?? [];
+      await printWarnings(terminal, await assessAcls(cluster, { deleted }));
+      if (options["dry-run"])
+        return showPlanned(terminal, "Would remove ACLs", (await finding).flat());
       const question = "Are you sure you want to delete these ACLs?";
       if (!options.force && !(await confirm(terminal, question))) return ExitCode.failed;
       for (const outcome of await deleteAcls(cluster, filters)) valueOf(outcome);

@@ -33,8 +33,10 @@ import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { oneAction, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { settingSubjects } from "../../client/admin/undo.ts";
 import { withUndo } from "../commands/undo.ts";
+import { assessSettings } from "../../client/admin/risks/assess-settings.ts";
+import { printWarnings } from "../terminal/warnings.ts";
+import { assessLogins } from "../../client/admin/risks/login-risks.ts";
 
 /** Types of entities with settings, by their names in this tool. */
 const RESOURCE_TYPES: Readonly<Record<string, ConfigResourceType>> = {
@@ -222,8 +224,9 @@ async function alterResource(
   if (name === undefined) throw usageProblem("--alter needs --entity-name or --entity-default");
   const resource = { type, name: name ?? "" };
   const [changes, validateOnly] = [changesOf(options), options["dry-run"]];
-  const subjects = validateOnly ? [] : await settingSubjects(cluster, resource, changes);
-  const [outcome] = await withUndo(terminal, cluster, subjects, () =>
+  const { warnings, subjects } = await assessSettings(cluster, resource, changes);
+  await printWarnings(terminal, warnings);
+  const [outcome] = await withUndo(terminal, cluster, validateOnly ? [] : subjects, () =>
     alterConfigs(cluster, [{ resource, changes }], { validateOnly }),
   );
   if (outcome !== undefined) valueOf(outcome);
@@ -360,6 +363,7 @@ async function alterQuotas(
   if (credentials.length > 0) {
     if (first?.type !== "users" || first.name === null)
       throw usageProblem("SCRAM credentials need a user name");
+    await printWarnings(terminal, await assessLogins(cluster, credentials));
     const outcomes = options["dry-run"] ? [] : await alterCredentials(cluster, credentials);
     for (const outcome of outcomes) valueOf(outcome);
   }

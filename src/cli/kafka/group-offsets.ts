@@ -24,6 +24,8 @@ import { column, kafkaTable, oneAction, warn } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { offsetsSubject, subjectsOf } from "../../client/admin/undo.ts";
 import { withUndo } from "../commands/undo.ts";
+import { offsetRisks } from "../../client/admin/risks/copy-risks.ts";
+import { printWarnings } from "../terminal/warnings.ts";
 
 /** The topics that the flags of a tool name. */
 export interface NamedTopics {
@@ -105,6 +107,7 @@ export async function resetOffsets(
   if (file !== undefined && [...moves.values()].every((of) => of.length === 0)) {
     throw noOffsets(file, groups.join(", "));
   }
+  await printWarnings(terminal, [...moves.values()].flatMap(offsetRisks));
   if (options.execute) {
     const subjects = [
       ...subjectsOf("topic", deletedTopics),

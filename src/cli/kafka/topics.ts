@@ -25,6 +25,8 @@ import {
   type TargetedPartition,
   type TargetedTopic,
 } from "../../client/admin/placement/target-replicas.ts";
+import { morePartitionsRisk } from "../../client/admin/risks/setting-risks.ts";
+import { printWarnings } from "../terminal/warnings.ts";
 
 /** Filters of `--describe`. */
 const FILTERS = [
@@ -293,6 +295,11 @@ async function alter(
     // The list starts with the existing partitions, which stay where they are.
     assignments: all?.slice(partitions.length),
   }));
+  const growing = topics.filter(({ partitions }) => partitions.length < count);
+  await printWarnings(
+    terminal,
+    growing.map(({ name }) => morePartitionsRisk(name)),
+  );
   for (const { error } of await createPartitions(cluster, wanted, {
     validateOnly: options["dry-run"],
   })) {

@@ -1,6 +1,7 @@
-import { operationText, resourceTypeText, type AclResource } from "../../apply/acl-words.ts";
+import { type AclResource } from "../../apply/acl-words.ts";
 import type { AclBinding, AclFilter } from "../../client/admin/acls.ts";
 import type { AclRow } from "../shapes/security.ts";
+import { operationText, resourceTypeText } from "../../client/admin/names/acl-text.ts";
 
 /** An ACL as a row of the output. */
 export function aclRow(acl: AclBinding): AclRow {

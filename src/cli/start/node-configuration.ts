@@ -46,14 +46,18 @@ export function readNodeConfiguration(
       Options<typeof start>,
       "data" | "port" | "advertised" | "tier" | "set" | "secure-folder" | "development"
     >
-  >,
+  > & {
+    /** Takes no settings from variables, as Kafka's tools do. Config providers still see all variables. */
+    readonly ignoresVariables?: boolean;
+  },
   dataFolder = options.data,
 ): NodeConfiguration {
-  const environment = readEnvironment(terminal.env);
+  const env: Terminal["env"] = options.ignoresVariables === true ? {} : terminal.env;
+  const environment = readEnvironment(env);
   const file = typeof given === "string" ? readSettingsFile(given) : given;
   const port = options.port;
   const advertised = options.advertised;
-  const tier = tierOf(options.tier ?? (terminal.env["MOLDAU_TIER"]?.trim() || undefined));
+  const tier = tierOf(options.tier ?? (env["MOLDAU_TIER"]?.trim() || undefined));
   const { set = [], "secure-folder": secure } = options;
   const base = secure === undefined ? undefined : new SecureFolder(secure).settings;
   for (const entry of set) {

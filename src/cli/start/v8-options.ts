@@ -1,4 +1,4 @@
-/** Options of V8 for a process that runs only a node. The library never sets them, because its process is the user's. */
+/** Options of V8 for a process that runs only a node or a command. The library never sets them, because its process is the user's. */
 import type { Clock } from "../../platform/clock.ts";
 
 /**
@@ -49,6 +49,13 @@ export function compileEarlierWhenBusy(
     for (const flag of EARLY_COMPILATION) if (!given.has(nameOf(flag))) v8.setFlag(flag);
   }
   return { close: () => Promise.resolve(timer.cancel()) };
+}
+
+/** Trades speed for memory. By default, V8 lets garbage grow to several times the size of the live objects. */
+export function collectGarbageEarly(): void {
+  if ("bun" in process.versions || "deno" in process.versions) return;
+  thisProcess.setFlag("--semi-space-growth-factor=1");
+  thisProcess.setFlag("--heap-growing-percent=15");
 }
 
 /** V8 accepts underscores in place of dashes. */

@@ -170,17 +170,18 @@ export async function describeAcls(
   return bindingsIn(response);
 }
 
-/** Lists all ACLs as one broker knows them. The broker is asked once. */
+/** Lists ACLs as one broker knows them. The broker is asked once. */
 export async function describeAclsAt(
   cluster: Cluster,
   brokerId: number,
   options: CallOptions = {},
+  filter: AclFilter = {},
 ): Promise<readonly AclBinding[]> {
   const deadline = cluster.deadline(options);
   const connection = await cluster.connectionTo(brokerId, deadline);
   const response = await connection.request(
     describeAclsCall,
-    wireFilter({}),
+    wireFilter(filter),
     cluster.bounds(deadline),
   );
   throwOnError(response.errorCode, { api: "DescribeAcls" }, response.errorMessage);

@@ -26,6 +26,8 @@ export interface OffsetMove extends PartitionOffset {
   readonly committed: number | null;
   /** The end of the log. */
   readonly end: number;
+  /** The offset that the user has named, which can be outside the log. */
+  readonly given?: number | undefined;
 }
 
 /**
@@ -55,8 +57,13 @@ export async function planOffsetMoves(
       offset,
       committed: committedOffsets.get(topicPartitionName(topic, partition)) ?? null,
       end: bounds[index]?.end ?? 0,
+      given: givenOffset(wanted[index]?.target),
     }))
     .sort(byPartition);
+}
+
+function givenOffset(target: OffsetTarget | undefined): number | undefined {
+  return target?.kind === "offset" ? target.offset : undefined;
 }
 
 function positionOf(

@@ -12,9 +12,6 @@ import { AuthorizationError } from "../errors.ts";
 import { requestBackup } from "./backup.ts";
 import { describeTopics } from "./describe-topics.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import { settingRisks } from "./restore/setting-risks.ts";
-import { describeConfigs, type ConfigChange, type ConfigResource } from "./configs.ts";
-import { ConfigResourceType } from "./config-values.ts";
 import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
 
 /** A bucket that hangs must not keep an operator from deleting a topic that fills the disks. */
@@ -22,16 +19,6 @@ const WAIT_MS_MAX = 20_000;
 
 /** Every undo reads the state of groups. */
 const GROUP_TOPICS = ["__consumer_offsets", "__share_group_state"];
-
-const CLEANUP_SETTINGS = [
-  "cleanup.policy",
-  "retention.ms",
-  "retention.bytes",
-  "delete.retention.ms",
-  "min.compaction.lag.ms",
-  "max.compaction.lag.ms",
-  "remote.storage.enable",
-];
 
 /** A topic that loses records, or a group that loses offsets. Without `topics`, it loses all. */
 export type UndoSubject =
@@ -66,24 +53,6 @@ export function subjectsOf(kind: UndoSubject["kind"], names: readonly string[]):
 
 export function offsetsSubject(group: string, partitions: readonly TopicPartition[]): UndoSubject {
   return { kind: "group", name: group, topics: partitions.map(({ topic }) => topic) };
-}
-
-/** Returns the topic if the changes can delete its records. An unknown present value counts as such a change. */
-export async function settingSubjects(
-  cluster: Cluster,
-  resource: ConfigResource,
-  changes: readonly ConfigChange[],
-): Promise<UndoSubject[]> {
-  const cleanup = changes.filter(({ name }) => CLEANUP_SETTINGS.includes(name));
-  if (resource.type !== ConfigResourceType.topic || cleanup.length === 0) return [];
-  const [described] = await describeConfigs(cluster, [resource], { names: CLEANUP_SETTINGS });
-  const present = new Map(described?.value?.map((entry) => [entry.name, entry]));
-  const changed = new Map(
-    cleanup.map(({ name, value }) => [name, value === null ? null : String(value)]),
-  );
-  return settingRisks(resource.name, present, changed).length === 0
-    ? []
-    : subjectsOf("topic", [resource.name]);
 }
 
 /** The topic of a registry that keeps its schemas in this cluster. */

@@ -45,6 +45,7 @@ import {
   type TopicMetadata,
 } from "./metadata-cache.ts";
 import { MetadataRefresher } from "./metadata-refresher.ts";
+import { loginIn, type OwnLogin } from "./own-login.ts";
 
 export type { CallOptions, ClientPlatform, ClusterOptions, ConnectCall };
 export type { BrokerMetadata, CoordinatorType, LeaderAndEpoch, PartitionMetadata, TopicMetadata };
@@ -75,6 +76,9 @@ export interface CoordinatorOptions {
 /** The error of the last request for metadata, if it has failed. */
 export let metadataErrorOf: (cluster: Cluster) => unknown;
 
+/** The user of a cluster's connections, for the warnings about changes that lock this user out. */
+export let ownLoginOf: (cluster: Cluster) => OwnLogin | undefined;
+
 /**
  * A client's view of a cluster: brokers, leaders and coordinators, and the connections to them. Producers, consumers
  * and the admin share one.
@@ -96,6 +100,7 @@ export class Cluster {
   readonly #coordinators: Coordinators;
   readonly #reporter: TelemetryReporter;
   readonly #hooks: ConnectionHooks;
+  readonly #login: OwnLogin | undefined;
   #channels = 0;
   /** Whether any broker has ever answered. If so, silence means an outage and not a wrong address. */
   #hasAnswered = false;
@@ -104,6 +109,7 @@ export class Cluster {
 
   static {
     metadataErrorOf = (cluster) => cluster.#metadataError;
+    ownLoginOf = (cluster) => cluster.#login;
   }
 
   private constructor(given: ClusterOptions, isOfControllers: boolean) {
@@ -112,6 +118,7 @@ export class Cluster {
     const { platform, requestTimeoutMs, clientId } = options;
     const hooks = hooksOf(platform);
     this.#hooks = hooks;
+    this.#login = loginIn(options);
     this.platform = platform;
     this.logger = loggerOf(options.logger, () => platform.clock.nowMs());
     this.requestTimeoutMs = requestTimeoutMs;

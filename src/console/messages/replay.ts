@@ -9,6 +9,8 @@ import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import { BadRequest, wholeIn } from "../http/request.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
+import { ExpiringRecords } from "../../client/admin/risks/copy-risks.ts";
+import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;
 const PROGRESS_EVERY_MS = 250;
@@ -40,6 +42,7 @@ export async function replay(
   const total = countOffsets(ranges);
   const partitions = await prepareTarget(kafka, topic, target);
   if (total === 0) return onProgress({ copied: 0, total: 0, done: true });
+  const expiring = await ExpiringRecords.of(kafka.cluster, target);
   const writer = new TopicWriter({
     producer: kafka.producer(WRITE_LARGE_RECORDS),
     topic: target,
@@ -66,6 +69,7 @@ export async function replay(
         const keepPartition = record.partition < partitions;
         const copy = copyOfRecord(record, { keepPartition });
         if (!(await writer.write(returnDeadLetter(copy, { topic: target, partitions })))) return;
+        expiring.add(copy);
         const nowMs = clock.monotonicMs();
         if (nowMs - progressMs < PROGRESS_EVERY_MS) continue;
         progressMs = nowMs;
@@ -79,7 +83,8 @@ export async function replay(
     await Promise.all([consumer.close(), writer.close()]);
   }
   if (writer.error !== undefined) throw afterChanges(writer.written, writer.error);
-  if (!signal.aborted) await onProgress({ copied: writer.written, total, done: true });
+  if (!signal.aborted)
+    await onProgress({ copied: writer.written, total, done: true, ...warned(expiring.warnings()) });
 }
 
 /** The dry run of {@link replay}: counts the records in the range. */

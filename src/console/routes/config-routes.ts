@@ -5,8 +5,9 @@ import { readBody } from "../http/request.ts";
 import type { ConfigPatch } from "../shared/api.ts";
 import { CALL_MAX_MS, checkChanges, configRows } from "./config-rows.ts";
 import { isDryRun, planned } from "../http/dry-run.ts";
-import { settingSubjects } from "../../client/admin/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
+import { assessSettings } from "../../client/admin/risks/assess-settings.ts";
+import { warned } from "../shared/warned.ts";
 
 export interface ConfigRoutesOptions {
   readonly path: string;
@@ -27,14 +28,14 @@ export function configRoutes(
     const changes = checkChanges(await readBody<ConfigPatch>(context, "changes"));
     const dryRun = isDryRun(context);
     const list = Object.entries(changes).map(([name, value]) => ({ name, value }));
-    const subjects = dryRun ? [] : await settingSubjects(kafka.cluster, resource, list);
-    const advise = await prepareRouteUndo(context, kafka, subjects);
+    const { warnings, subjects } = await assessSettings(kafka.cluster, resource, list);
+    const advise = await prepareRouteUndo(context, kafka, dryRun ? [] : subjects);
     await kafka.admin.alterConfigs(resource, changes, {
       validateOnly: dryRun,
       timeoutMs: CALL_MAX_MS,
     });
-    if (dryRun) return planned(context);
+    if (dryRun) return planned(context, warned(warnings));
     onChanged?.(resource);
-    return context.json(advise());
+    return context.json({ ...advise(), ...warned(warnings) });
   });
 }

@@ -14,6 +14,8 @@ import { throwFirstError } from "../audit/change-outcome.ts";
 import { checkGroupDeletion } from "../groups/check-deletion.ts";
 import { offsetsSubject, subjectsOf } from "../../client/admin/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
+import { offsetRisks } from "../../client/admin/risks/copy-risks.ts";
+import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;
 const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
@@ -82,14 +84,15 @@ async function resetOffsets(
     endOffset: move.end,
   }));
   const advise = await prepareRouteUndo(context, kafka, [offsetsSubject(group, moves)]);
-  if (reset.dryRun) return { applied: false, rows, ...advise() };
+  const risks = warned(offsetRisks(moves));
+  if (reset.dryRun) return { applied: false, rows, ...risks, ...advise() };
   const offsets = moves.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
   const starts = offsets.map(({ offset, ...place }) => ({ ...place, startOffset: offset }));
   const outcomes = await (type === "Share"
     ? kafka.admin.alterShareGroupOffsets(group, starts, bounds)
     : kafka.admin.alterGroupOffsets(group, offsets, bounds));
   throwFirstError(outcomes);
-  return { applied: true, rows, ...advise() };
+  return { applied: true, rows, ...risks, ...advise() };
 }
 
 /** The partitions that the request names; all with a committed offset if it names none. */

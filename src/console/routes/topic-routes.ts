@@ -34,6 +34,8 @@ import type { Bounds } from "../messages/message-reader.ts";
 import { subjectsOf } from "../../client/admin/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
 import { targetFactorOf } from "../../client/admin/placement/target-replicas.ts";
+import { morePartitionsRisk } from "../../client/admin/risks/setting-risks.ts";
+import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
@@ -72,7 +74,7 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
       wholeIn(count, 1, PARTITIONS_MAX, "The number of partitions"),
       { timeoutMs: CALL_MAX_MS, validateOnly: isDryRun(context) },
     );
-    return plannedOrDone(context);
+    return plannedOrDone(context, warned([morePartitionsRisk(context.req.param("name"))]));
   });
 
   app.post("/api/topics/:name/delete-records", async (context) => {

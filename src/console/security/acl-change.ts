@@ -4,6 +4,8 @@ import type { Kafka } from "../../client/kafka.ts";
 import { list, object, text } from "../http/request.ts";
 import type { AclChange, AclInfo, SecurityPlan } from "../shared/security-api.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
+import { assessAcls } from "../../client/admin/risks/acl-risks.ts";
+import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;
 const fields = [
@@ -20,14 +22,19 @@ const fields = [
  * Creates and deletes ACLs. New ones come first, so that a client keeps its rights while one ACL replaces another.
  * With `dryRun` nothing changes.
  */
-export async function changeAcls({ admin }: Kafka, change: AclChange): Promise<SecurityPlan> {
+export async function changeAcls(
+  { admin, cluster }: Kafka,
+  change: AclChange,
+): Promise<SecurityPlan> {
   const bounds = { timeoutMs: CALL_MAX_MS };
   const wanted = list(change.create, '"create"').map(aclOf);
   const unwanted = list(change.delete, '"delete"').map(aclOf);
-  const existing = new Set((await admin.describeAcls({}, bounds)).map(aclText));
+  const present = await admin.describeAcls({}, bounds);
+  const existing = new Set(present.map(aclText));
   const created = wanted.filter((acl) => !existing.has(aclText(acl)));
   const kept = new Set(wanted.map(aclText));
   const deleted = unwanted.filter((acl) => existing.has(aclText(acl)) && !kept.has(aclText(acl)));
+  const warnings = await assessAcls(cluster, { created, deleted }, present);
   if (!change.dryRun) {
     if (created.length > 0) throwFirstError(await admin.createAcls(created, bounds));
     if (deleted.length > 0) {
@@ -40,6 +47,7 @@ export async function changeAcls({ admin }: Kafka, change: AclChange): Promise<S
   }
   return {
     applied: !change.dryRun,
+    ...warned(warnings),
     rows: [
       ...wanted.map((acl) => {
         const action = created.includes(acl) ? ("create" as const) : ("unchanged" as const);

@@ -5,6 +5,8 @@ import { NEW_USER_ITERATIONS } from "../../core/scram-iterations.ts";
 import { BadRequest, list, text } from "../http/request.ts";
 import type { SecurityPlan, UserChange, UserInfo } from "../shared/security-api.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
+import { assessLogins } from "../../client/admin/risks/login-risks.ts";
+import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;
 const MECHANISMS: readonly ScramMechanism[] = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
@@ -26,13 +28,15 @@ export async function changeUser(kafka: Kafka, change: UserChange): Promise<Secu
   const found = (await usersOf(kafka)).find((one) => one.user === user)?.credentials ?? [];
   const had = new Set<string>(found.map(({ mechanism }) => mechanism));
   const gone = deleted.filter((mechanism) => had.has(mechanism));
+  const needsPassword = set.length > 0 && !change.dryRun;
+  const password = needsPassword ? text(change.password, "The password") : "";
+  if (needsPassword && password === "") throw new BadRequest("The password is empty.");
+  const alterations = [
+    ...set.map((mechanism) => ({ user, mechanism, password, iterations: NEW_USER_ITERATIONS })),
+    ...gone.map((mechanism) => ({ user, mechanism, password: null })),
+  ];
+  const warnings = await assessLogins(kafka.cluster, alterations);
   if (!change.dryRun) {
-    const password = set.length === 0 ? "" : text(change.password, "The password");
-    if (set.length > 0 && password === "") throw new BadRequest("The password is empty.");
-    const alterations = [
-      ...set.map((mechanism) => ({ user, mechanism, password, iterations: NEW_USER_ITERATIONS })),
-      ...gone.map((mechanism) => ({ user, mechanism, password: null })),
-    ];
     // A controller accepts one change per user in a request.
     for (const [index, one] of alterations.entries()) {
       throwFirstError(
@@ -43,6 +47,7 @@ export async function changeUser(kafka: Kafka, change: UserChange): Promise<Secu
   }
   return {
     applied: !change.dryRun,
+    ...warned(warnings),
     rows: [
       ...set.map((mechanism) => {
         const isNew = !had.has(mechanism);

@@ -3,6 +3,7 @@
 import type { MessageRow } from "./message-api.ts";
 import type { Counted } from "./upper-bounds.ts";
 import type { StreamHealth } from "../../client/admin/stream-programs/program-types.ts";
+import type { Warned } from "./warned.ts";
 
 export interface GroupRow extends Counted {
   readonly name: string;
@@ -148,7 +149,7 @@ export interface OffsetsReset {
       };
   readonly dryRun: boolean;
 }
-export interface OffsetsPlan {
+export interface OffsetsPlan extends Warned {
   readonly applied: boolean;
   readonly rows: readonly {
     readonly topic: string;

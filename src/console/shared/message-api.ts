@@ -1,6 +1,7 @@
 /** Types of the console's API for reading, producing and replaying records. */
 
 import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
+import type { Warned } from "./warned.ts";
 
 /** A key, a value or the value of a header. */
 export interface Payload {
@@ -141,7 +142,7 @@ export interface ReplayRequest {
   /** Limit in records per second; no limit if missing. */
   readonly perSecond?: number;
 }
-export interface ReplayProgress {
+export interface ReplayProgress extends Warned {
   readonly copied: number;
   readonly total: number;
   readonly done: boolean;

@@ -1,4 +1,5 @@
 /** Types of the console's API for ACLs, users and quotas. */
+import type { Warned } from "./warned.ts";
 
 /** An ACL, with the words of `AclBinding` in the client. */
 export interface AclInfo {
@@ -51,7 +52,7 @@ export interface QuotaChange {
 }
 
 /** Response to a change: what it does, or has done. */
-export interface SecurityPlan {
+export interface SecurityPlan extends Warned {
   readonly applied: boolean;
   readonly rows: readonly {
     readonly action: "create" | "change" | "delete" | "unchanged";

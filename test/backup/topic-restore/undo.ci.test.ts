@@ -106,6 +106,8 @@ test("a command says that it cannot make a point, and then advises no undo", () 
 test("a change of settings makes a point first if it can delete records", () =>
   withApplication(async (_, operator) => {
     for (const line of [
+      "config set broker default log.retention.bytes=300000",
+      "kafka-configs --alter --broker 1 --add-config log.retention.bytes=200000",
       "topic alter jobs -c retention.ms=500000",
       "config set topic jobs retention.bytes=100000",
       "kafka-configs --alter --topic jobs --add-config retention.ms=400000",

@@ -131,7 +131,11 @@ test("a change is done only when every broker shows it", async () => {
   for (const broker of [1, 3]) {
     faults.answer("DescribeConfigs", "UNKNOWN_TOPIC_OR_PARTITION", { broker, times: Infinity });
     const yaml = `topics: { new-${broker}: { config: { retention.ms: -1 } } }`;
-    assertExit(await project.apply(yaml, "--timeout 2s"), 124, /not visible everywhere/);
+    assertExit(
+      await project.apply(yaml, "--timeout 2s"),
+      124,
+      /was accepted, but broker \d (?:reports|does not respond)/,
+    );
     faults.heal();
   }
 });

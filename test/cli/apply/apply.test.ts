@@ -110,8 +110,11 @@ test("a run records the ACLs that it has created or found, and says so if it may
   const defaults = await admin.describeConfigs({ type: "broker", name: "" });
   assert.equal(defaults.filter(({ name }) => name.startsWith("moldau.applied.acls.")).length, 2);
   // A managed service can refuse to describe its brokers.
-  project.features.cluster.broker.faults.answer("DescribeConfigs", "POLICY_VIOLATION");
-  assertExit(await project.apply(yaml("managed")), 0, /^$/);
+  project.features.cluster.broker.faults.answer("DescribeConfigs", "POLICY_VIOLATION", {
+    times: Infinity,
+  });
+  assertExit(await project.apply(yaml("managed")), 0, /^warning: .*first ACL: topic:managed.*\n$/);
+  project.features.cluster.broker.faults.heal();
   await project.moldau.ok("acl create eve alter cluster");
   const warning = /warning: The ACLs are not recorded.*alter-configs/;
   assertExit(await project.apply(yaml("other"), "", project.as("eve")), 0, warning);

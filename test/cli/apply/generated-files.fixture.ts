@@ -106,7 +106,9 @@ export class GeneratedFiles {
     const rules = this.#some(RESOURCES).map(([written, resource]) => {
       const [permission, operation] = [
         random.pick(["allow", "deny"]),
-        random.pick(["read", "write", "describe"]),
+        random.pick(
+          resource.startsWith("topic") ? ["read", "write", "describe"] : ["all", "describe"],
+        ),
       ];
       const [host, storedHost] = random.pick(HOSTS);
       lines.add([name, permission, operation, resource, storedHost].join(" "));

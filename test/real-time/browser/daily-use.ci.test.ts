@@ -48,6 +48,8 @@ test("a setting takes 3 days, and a refusal stays in the dialog until a change",
   await refusal.waitFor({ state: "detached" });
   await page.getByText("259200000 = 3 d").waitFor();
   await button("Save").click();
+  await page.getByText(/is lowered from .* to 3 days/).waitFor();
+  await button("Save anyway").click();
   await page.getByRole("cell", { name: /^259200000/ }).waitFor();
 });
 

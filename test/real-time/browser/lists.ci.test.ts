@@ -109,6 +109,7 @@ test("two topics are compared, and one is created like another", async () => {
   assert.deepEqual(await violationsIn(page), []);
   await button("Take over retention.ms").click();
   await button("Save").click();
+  await button("Save anyway").click();
   await page.getByText("3 differences").waitFor();
   await open("#/topics/model/config");
   await page.getByRole("link", { name: "Create a topic like this" }).click();

@@ -117,6 +117,7 @@ test("a topic is created, searched for, configured and deleted", async () => {
     .waitFor();
   await page.getByLabel(/^Value/).fill("3600000");
   await page.getByRole("button", { name: "Save", exact: true }).click();
+  await page.getByRole("button", { name: "Save anyway" }).click();
   await page.getByText("retention.ms changed").waitFor();
   await open("#/topics");
   await page.getByLabel("Search topics").fill("logins");

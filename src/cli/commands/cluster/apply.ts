@@ -1,7 +1,13 @@
 import { presentDigests, readAppliedAcls, rememberAcls } from "../../../apply/applied-acls.ts";
 import { applyChanges } from "../../../apply/apply-changes.ts";
-import type { Change as Planned, ChangeOutcome } from "../../../apply/change.ts";
+import {
+  aclEditOf,
+  needsConfirmation,
+  type Change as Planned,
+  type ChangeOutcome,
+} from "../../../apply/change.ts";
 import { checkChanges } from "../../../apply/check-changes.ts";
+import type { Declaration } from "../../../apply/declaration.ts";
 import { observe } from "../../../apply/observe.ts";
 import { planChanges } from "../../../apply/plan.ts";
 import { readDeclaration } from "../../../apply/read-declaration.ts";
@@ -14,9 +20,15 @@ import type { apply } from "../../specs/apply.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, problemOf, usageProblem } from "../../terminal/problem.ts";
-import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
 import type { Change } from "../change-plan.ts";
 import { carryOutWithUndo, ownSubject } from "../undo.ts";
+import { assessAcls } from "../../../client/admin/risks/acl-risks.ts";
+import { printWarnings } from "../../terminal/warnings.ts";
+import { collectGarbageEarly } from "../../start/v8-options.ts";
+
+const LARGE_FILE_BYTES = 128 * 1024;
+const MANY_ITEMS = 5000;
 
 interface Item extends Change {
   readonly planned: Planned;
@@ -37,7 +49,7 @@ export async function run(
       throw usageProblem("--export cannot be used with --check or --prune-acls");
     return (await import("./apply-export.ts")).runExport(terminal, file, options);
   }
-  const declaration = await readDeclaration(file, userFiles);
+  const declaration = await readInLittleMemory(file);
   const registry =
     declaration.subjects.length === 0 ? undefined : await registryOf(terminal, options);
   return withCluster(terminal, options, async (cluster, properties) => {
@@ -45,21 +57,25 @@ export async function run(
     const pruning = pruneAcls
       ? { pruneAcls, identity: await identityOf(properties, terminal.platform) }
       : {};
-    const plan = planChanges(declaration, await observe(target, declaration), pruning);
+    const observed = await observe(target, declaration);
+    const plan = planChanges(declaration, observed, pruning);
     // Brokers validate only for users who may make the change, and `--check` must work for users who only read.
     const changes = check ? plan : await checkChanges(target, plan);
     const refusal = refusalOf(changes);
     const isDry = check || options["dry-run"];
     if (refusal !== undefined && !isDry) throw refusal;
-    const label = paintFor(terminal, terminal.stderr).yellow("warning:");
-    for (const change of changes) {
-      if (change.kind === "topic" && change.deferral !== undefined)
-        await write(terminal.stderr, `${label} ${change.deferral}\n`);
-    }
+    await printWarnings(
+      terminal,
+      changes.flatMap((change) => (change.kind === "topic" ? (change.deferral ?? []) : [])),
+    );
+    const edit = aclEditOf(plan);
     const outcomes = new Map<Planned, ChangeOutcome | undefined>();
     const exitCode = await carryOutWithUndo(terminal, { ...options, "dry-run": isDry }, cluster, {
+      warnings: await assessAcls(cluster, edit, observed.acls),
+      ...(needsConfirmation(edit) && { question: "Change it anyway?" }),
       changes: changes.map(itemOf),
-      subjectsOf: (item) => (item.planned.risks.length > 0 ? ownSubject(item) : []),
+      subjectsOf: (item) =>
+        item.planned.kind === "topic" && item.planned.risks.length > 0 ? ownSubject(item) : [],
       async apply(open) {
         const planned = open.map((item) => item.planned);
         const results = await applyChanges(target, planned);
@@ -75,6 +91,16 @@ export async function run(
     // Nothing is partly done in a dry run, so its exit code is that of the real run.
     return refusal?.exitCode ?? exitCode;
   });
+}
+
+async function readInLittleMemory(file: string): Promise<Declaration> {
+  if ((userFiles.status(file)?.sizeBytes ?? 0) > LARGE_FILE_BYTES) collectGarbageEarly();
+  const declaration = await readDeclaration(file, userFiles);
+  // With aliases, a small file can declare much.
+  const settings = declaration.topics.reduce((sum, { config }) => sum + 1 + config.size, 0);
+  const acls = declaration.principals.reduce((sum, principal) => sum + principal.acls.length, 0);
+  if (settings + acls > MANY_ITEMS) collectGarbageEarly();
+  return declaration;
 }
 
 /** Records ACLs in the cluster, so that a start with `--apply` does not create them again after they are revoked. */
@@ -101,15 +127,15 @@ async function recordAcls(
         exitCode: ExitCode.partial,
       });
     }
-    const label = paintFor(terminal, terminal.stderr).yellow("warning:");
     const cause = "that needs describe-configs and alter-configs on the cluster";
-    await write(terminal.stderr, `${label} The ACLs are not recorded, because ${cause}. ${risk}\n`);
+    await printWarnings(terminal, [`The ACLs are not recorded, because ${cause}. ${risk}`]);
   }
 }
 
 function itemOf(planned: Planned): Item {
-  const { kind, name, action, differences, risks, refusal, isUnchanged } = planned;
-  const item = { kind, name, action, differences, loss: risks, planned };
+  const { kind, name, action, differences, refusal, isUnchanged } = planned;
+  const loss = planned.kind === "topic" ? planned.risks : undefined;
+  const item = { kind, name, action, differences, loss, planned };
   if (refusal !== undefined) return { ...item, settled: { result: "failed", error: refusal } };
   return isUnchanged ? { ...item, settled: { result: "unchanged" } } : item;
 }

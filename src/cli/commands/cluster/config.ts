@@ -35,8 +35,9 @@ import type { ConfigRow } from "../../shapes/config.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { lossBySettings } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
-import { settingSubjects } from "../../../client/admin/undo.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import { assessSettings } from "../../../client/admin/risks/assess-settings.ts";
+import { newValue } from "../../../client/admin/risks/setting-risks.ts";
 
 /** `moldau config describe`. */
 export function runDescribe(
@@ -264,11 +265,11 @@ function change(
         : checked?.error === undefined
           ? undefined
           : ({ result: "failed", error: checked.error } as const);
-    const subjects = await settingSubjects(cluster, resource, changes);
+    const { warnings, subjects } = await assessSettings(cluster, resource, changes);
     return carryOutWithUndo(terminal, options, cluster, {
       isRoutine: true,
       subjectsOf: () => subjects,
-      changes: [{ ...base, ...(settled === undefined ? {} : { settled }) }],
+      changes: [{ ...base, warnings, ...(settled === undefined ? {} : { settled }) }],
       apply: () => alter(false),
     });
   });
@@ -297,20 +298,7 @@ function differenceOf(
     const fallback = valueWithout(entry, resource);
     return entry?.source === own ? [difference(name, before, fallback ?? "(default)")] : [];
   }
-  const after = operation === "set" ? String(value) : listAfter(before, String(value), operation);
+  const after = newValue({ name, value, operation }, before);
   if (entry?.isSensitive === true) return [difference(name, HIDDEN, HIDDEN)];
   return before === after && entry?.source === own ? [] : [difference(name, before, after)];
-}
-
-function listAfter(
-  before: string | null,
-  value: string,
-  operation: ConfigChange["operation"],
-): string {
-  const split = (text: string): string[] => text.split(",").filter((item) => item !== "");
-  const items = split(before ?? "");
-  const given = split(value);
-  return operation === "append"
-    ? [...items, ...given.filter((item) => !items.includes(item))].join(",")
-    : items.filter((item) => !given.includes(item)).join(",");
 }

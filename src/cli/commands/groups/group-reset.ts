@@ -32,6 +32,7 @@ import { renderTable } from "../../output/table.ts";
 import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import { carryOutWithUndo, ownSubject } from "../undo.ts";
+import { offsetRisks } from "../../../client/admin/risks/copy-risks.ts";
 
 /** `moldau group reset`. */
 export function runReset(
@@ -261,6 +262,7 @@ async function moveGroup(
       "topic" in change
         ? [{ kind: "group", name: group, topics: [change.topic] }]
         : ownSubject(change),
+    warnings: offsetRisks(moves),
     question: `Move the offsets of ${group} in ${countText(count, "partition")}${andDelete}?`,
     countsOffsets: true,
     view: (wide) => movesTable(terminal, moves, wide) + deletionsText(topics),

@@ -35,6 +35,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { describeStates } from "./reset-states.ts";
 import { carryOutWithUndo, ownSubject } from "../undo.ts";
 import { manifestTopicOf } from "../../../client/admin/stream-programs/program-names.ts";
+import { offsetRisks } from "../../../client/admin/risks/copy-risks.ts";
 
 /** `moldau streams reset`. */
 export function run(
@@ -110,6 +111,7 @@ async function moveProgram(
       change.kind === "group"
         ? [{ kind: "topic", name: manifestTopicOf(name) }, ...ownSubject(change)]
         : ownSubject(change),
+    warnings: offsetRisks(moves),
     question: `Reset ${what} state with ${countText(topics.length, "internal topic")}${states.although}?`,
     countsOffsets: true,
     view: (wide) => movesTable(terminal, moves, wide) + deletionsText(topics) + states.plan,

@@ -64,7 +64,7 @@ export async function runKafkaStorage(
       "create one: moldau kafka-storage random-uuid",
     );
   }
-  const { loaded } = readNodeConfiguration({ ...terminal, env: {} }, file, {});
+  const { loaded } = readNodeConfiguration(terminal, file, { ignoresVariables: true });
   const result = formatNode(terminal.platform, loaded.config, clusterId, options);
   if (options["dry-run"])
     return reportDryRun(

@@ -17,6 +17,8 @@ import { PLAIN_INPUT, type InputOptions } from "../../records/record-maker.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { producerOptions } from "./produce.ts";
+import { ExpiringRecords } from "../../../client/admin/risks/copy-risks.ts";
+import { printWarnings } from "../../terminal/warnings.ts";
 
 /** `moldau replay --from-file`: sends the records of a file of ndjson to a topic. */
 export function fromFile(
@@ -37,9 +39,14 @@ export function fromFile(
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
       const check = await prepareTopic(cluster, target, options);
+      const expiring = await ExpiringRecords.of(cluster, target);
       if (options["dry-run"]) {
         let found = 0;
-        for await (const _record of checkedRecords({ runs, position, count }, check)) found++;
+        for await (const record of checkedRecords({ runs, position, count }, check)) {
+          found++;
+          expiring.add(record);
+        }
+        await printWarnings(terminal, expiring.warnings());
         return printPlan(terminal, options, target, found);
       }
       await checkFiles([file], input, { count, check }).catch((thrown: unknown) => {
@@ -54,7 +61,10 @@ export function fromFile(
         count,
         check,
         howToContinue: (line) => `continue with line ${line}: --from-line ${line}`,
-        before: () => rate.next(stop),
+        before(record) {
+          expiring.add(record);
+          return rate.next(stop);
+        },
       });
       return carryOut(terminal, options, {
         changes: [changeOf(target, [])],
@@ -68,6 +78,7 @@ export function fromFile(
             record.partition === undefined ? returnDeadLetter(record, to) : record,
           );
           await importing.run(terminal, producer, placed, stop);
+          await printWarnings(terminal, expiring.warnings());
           return [outcomeOf(importing)];
         },
       });

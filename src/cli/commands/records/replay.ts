@@ -27,6 +27,8 @@ import { read, readingOf, schemaDecoderOf, type Reading } from "./consume.ts";
 import { producerOptions } from "./produce.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
 import { isFiltered } from "../../records/filter.ts";
+import { ExpiringRecords, ShiftedOffsets } from "../../../client/admin/risks/copy-risks.ts";
+import { printWarnings } from "../../terminal/warnings.ts";
 
 /** Flags that only apply to a topic, not to a file. */
 const TOPIC_FLAGS = ["from", "until", "partition", "uncommitted", "follow"] as const;
@@ -89,6 +91,7 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
   if (!isStdout && !isDry && !(await mayWriteTo(terminal, options, file))) return ExitCode.failed;
   const out = isStdout || isDry ? undefined : new OutputFile(file);
   let count = 0;
+  const shifted = new ShiftedOffsets();
   await read(
     { cluster, properties, reading, signal },
     {
@@ -97,6 +100,7 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
           await rate.next(signal);
           if (signal.aborted) return;
           count++;
+          shifted.add(record);
           const line = `${stringifyJson(recordToJson(record))}\n`;
           if (isStdout && !isDry) await write(terminal.stdout, line);
           else await out?.write(line);
@@ -105,6 +109,9 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
     },
   );
   await out?.close();
+  // Nobody expects the offsets of a topic in a selection of its records.
+  if (options.from === undefined && !isFiltered(options))
+    await printWarnings(terminal, shifted.warnings());
   const what = `${countText(count, "record")} of ${replay.source}`;
   const done = isDry ? `would write ${what} to ${file}` : `wrote ${what} to ${file}`;
   await write(terminal.stderr, `${paintFor(terminal, terminal.stderr).dim(done)}\n`);
@@ -114,12 +121,20 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
 /** Copies the records, and reports the target topic as a change. */
 async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   const { terminal, options, properties, cluster, source, reading, perSecond, signal } = replay;
+  const expiring = await ExpiringRecords.of(cluster, target, options.create ? source : target);
   if (options["dry-run"]) {
     let count = 0;
     await read(
       { cluster, properties, reading, signal },
-      { take: (records) => Promise.resolve(void (count += records.length)) },
+      {
+        take(records) {
+          count += records.length;
+          for (const record of records) expiring.add(copyOfRecord(record, copyOptions(options)));
+          return Promise.resolve();
+        },
+      },
     );
+    await printWarnings(terminal, expiring.warnings());
     return printPlan(terminal, options, target, count);
   }
   if (options.create) await createTopicLike(cluster, { source, target });
@@ -131,10 +146,11 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   return carryOut(terminal, options, {
     changes: [changeOf(target, [])],
     apply: async (): Promise<readonly Outcome[]> => {
-      const error = await copy(replay, writer, { topic: target, partitions }).catch(
+      const error = await copy(replay, writer, { topic: target, partitions }, expiring).catch(
         (thrown: unknown) => thrown,
       );
       await writer.close();
+      await printWarnings(terminal, expiring.warnings());
       const differences = [difference("records", null, `+${writer.written}`)];
       const failure = error ?? writer.error;
       return [failure === undefined ? { differences } : { differences, error: failure }];
@@ -142,13 +158,24 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   });
 }
 
+function copyOptions(options: Options<typeof replay>): {
+  keepPartition: boolean;
+  newTimestamp: boolean;
+} {
+  return { keepPartition: options["keep-partitions"], newTimestamp: options["new-timestamps"] };
+}
+
 /** Writes every record of the source until the signal. */
-async function copy(replay: Replay, writer: TopicWriter, target: ReplayTarget): Promise<void> {
-  const { options, properties, cluster, reading, signal } = replay;
-  const how = {
-    keepPartition: options["keep-partitions"],
-    newTimestamp: options["new-timestamps"],
-  };
+async function copy(
+  replay: Replay,
+  writer: TopicWriter,
+  target: ReplayTarget,
+  expiring: ExpiringRecords,
+): Promise<void> {
+  const { terminal, options, properties, cluster, reading, signal } = replay;
+  const how = copyOptions(options);
+  // A copy that follows its source has no end at which it could warn.
+  let warnsEarly = options.follow;
   await read(
     { cluster, properties, reading, signal },
     {
@@ -157,7 +184,12 @@ async function copy(replay: Replay, writer: TopicWriter, target: ReplayTarget): 
           const made = copyOfRecord(record, how);
           if (!(await writer.write(how.keepPartition ? made : returnDeadLetter(made, target))))
             return;
+          expiring.add(made);
         }
+        const warnings = warnsEarly ? expiring.warnings() : [];
+        if (warnings.length === 0) return;
+        warnsEarly = false;
+        await printWarnings(terminal, warnings);
       },
     },
   );

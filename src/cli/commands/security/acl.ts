@@ -9,13 +9,11 @@ import {
 import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import {
-  aclName,
   aclOperation,
   aclResource,
   CLUSTER_NAME,
   operationsFor,
   principalOf,
-  resourceText,
 } from "../../../apply/acl-words.ts";
 import { aclRow, filterFor } from "../../resources/acls.ts";
 import { carryOut, type Change } from "../change-plan.ts";
@@ -28,6 +26,8 @@ import { countText } from "../../../core/quantity-text.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { AclRow } from "../../shapes/security.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { aclName, resourceText } from "../../../client/admin/names/acl-text.ts";
+import { assessAcls } from "../../../client/admin/risks/acl-risks.ts";
 
 /** `moldau acl list`. */
 export function runList(
@@ -135,6 +135,7 @@ export function runCreate(
     });
     return carryOut(terminal, options, {
       changes,
+      warnings: await assessAcls(cluster, { created: wanted }),
       apply: (open) =>
         createAcls(
           cluster,
@@ -171,6 +172,7 @@ export function runDelete(
     }));
     return carryOut(terminal, options, {
       changes,
+      warnings: await assessAcls(cluster, { deleted: changes.map(({ acl }) => acl) }),
       question: `Delete ${countText(changes.length, "ACL")}?`,
       empty: "There are no such ACLs.",
       apply: async (open) => {

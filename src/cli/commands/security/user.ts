@@ -19,6 +19,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { UserRow } from "../../shapes/security.ts";
 import { SCRAM_MECHANISMS } from "../../parsing/choices.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { assessLogins } from "../../../client/admin/risks/login-risks.ts";
 
 /** `moldau user list`. */
 export function runList(
@@ -104,7 +105,14 @@ export async function runSet(
         alteration: { user, mechanism, iterations, password },
       };
     });
-    return carryOut(terminal, options, { changes, apply: (open) => alter(cluster, open) });
+    return carryOut(terminal, options, {
+      changes,
+      warnings: await assessLogins(
+        cluster,
+        changes.map(({ alteration }) => alteration),
+      ),
+      apply: (open) => alter(cluster, open),
+    });
   });
 }
 
@@ -159,6 +167,10 @@ export function runDelete(
     }
     return carryOut(terminal, options, {
       changes,
+      warnings: await assessLogins(
+        cluster,
+        changes.map(({ alteration }) => alteration),
+      ),
       question: `Delete ${users.join(", ")}? They will not be able to log in.`,
       empty: "There are no such credentials.",
       apply: (open) => alter(cluster, open),

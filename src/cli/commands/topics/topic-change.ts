@@ -26,11 +26,11 @@ import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { lossBySettings, lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import { settingSubjects, type UndoSubject } from "../../../client/admin/undo.ts";
+import type { UndoSubject } from "../../../client/admin/undo.ts";
+import { assessSettings } from "../../../client/admin/risks/assess-settings.ts";
+import { morePartitionsRisk } from "../../../client/admin/risks/setting-risks.ts";
 
 const UNKNOWN = "unknown";
-const KEYS_MOVE =
-  "With more partitions, keys move to other partitions, so a key's new records can be read before its old ones. Partitions cannot be removed.";
 
 /** `moldau topic create`. The broker checks the request, also with `--dry-run`. */
 export async function runCreate(
@@ -232,6 +232,7 @@ async function alterationOf(
     if (isUnknown) return true;
     return value === null ? entry?.source === "topic" : entry?.value !== value || entry.isDefault;
   });
+  const { warnings, subjects } = await assessSettings(cluster, resource, changed);
   const grows = partitions !== undefined && partitions !== topic.partitions.length;
   const differences = [
     ...(grows ? [difference("partitions", topic.partitions.length, partitions)] : []),
@@ -248,8 +249,10 @@ async function alterationOf(
     differences,
     partitions: grows ? partitions : undefined,
     configs: changed,
-    subjects: await settingSubjects(cluster, resource, changed),
-    note: grows && partitions > topic.partitions.length ? KEYS_MOVE : undefined,
+    subjects,
+    warnings,
+    note:
+      grows && partitions > topic.partitions.length ? morePartitionsRisk(topic.name) : undefined,
     loss: grows
       ? lossOf(topic.name, program)
       : lossBySettings(

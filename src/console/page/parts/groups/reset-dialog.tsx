@@ -9,6 +9,7 @@ import { Figure } from "../common/figure.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showToast, showProblem } from "../common/toast.tsx";
 import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
+import { LossNotice } from "../topics/loss-notice.tsx";
 
 type Kind = "earliest" | "latest" | "time" | "shift" | "offsets";
 
@@ -179,6 +180,7 @@ export function ResetDialog({
         </div>
       ) : null}
       {plan === undefined ? null : <Plan plan={plan} />}
+      <LossNotice losses={plan?.warnings ?? []} />
       <div class="row">
         <button
           type="button"

@@ -10,6 +10,7 @@ import { AsCode } from "../code/code.tsx";
 import { replaySnippets } from "../code/change-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { showToast, showProblem } from "../common/toast.tsx";
+import { LossNotice } from "../topics/loss-notice.tsx";
 
 /** Copies a range of records to another topic. */
 export function ReplayDialog({
@@ -28,7 +29,7 @@ export function ReplayDialog({
   const [to, setTo] = useState("");
   const [perSecond, setPerSecond] = useState("");
   const [progress, setProgress] = useState<ReplayProgress | undefined>(undefined);
-  const [copied, setCopied] = useState<{ readonly count: number; readonly target: string }>();
+  const [copied, setCopied] = useState<ReplayProgress & { readonly target: string }>();
   const abort = useRef<AbortController | undefined>(undefined);
   const request: ReplayRequest = {
     target,
@@ -45,7 +46,7 @@ export function ReplayDialog({
     try {
       const last = await replay(topic, request, controller.signal, setProgress);
       if (last?.error !== undefined) showProblem(new Error(last.error));
-      else if (last?.done === true) setCopied({ count: last.copied, target });
+      else if (last?.done === true) setCopied({ ...last, target });
     } catch (thrown) {
       if (controller.signal.aborted)
         showToast("Stopped", "Records copied before remain in the target topic.");
@@ -61,8 +62,9 @@ export function ReplayDialog({
     return (
       <Dialog title={`Replay ${topic}`} onClose={onClose}>
         <p role="status">
-          {format.plural(copied.count, "record")} copied to {copied.target}.
+          {format.plural(copied.copied, "record")} copied to {copied.target}.
         </p>
+        <LossNotice losses={copied.warnings ?? []} />
         <div class="row">
           <a class="button primary" href={linkTo(["topics", copied.target])} onClick={onClose}>
             Open {copied.target}

@@ -6,6 +6,7 @@ import { AsCode } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import type { Snippets } from "../code/snippets.ts";
 import { showProblem, showToast } from "../common/toast.tsx";
+import { LossNotice } from "../topics/loss-notice.tsx";
 
 /** A request, and the same as commands and as a program. */
 export interface PlannedChange {
@@ -65,6 +66,7 @@ export function ChangeDialog({
       <form class="page" onSubmit={submit} onInput={() => setPlanned(undefined)}>
         {children}
         {planned === undefined ? null : <Plan plan={planned.plan} />}
+        <LossNotice losses={planned?.plan.warnings ?? []} />
         <div class="row">
           <button type="submit" class={planned === undefined ? "button primary" : "button"}>
             Preview

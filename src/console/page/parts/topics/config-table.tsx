@@ -2,7 +2,8 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ConfigPatch, ConfigRow } from "../../../shared/api.ts";
 import type { OlderRecords } from "../../../shared/topic-api.ts";
-import { apiPath, useGet } from "../../state/api.ts";
+import type { Warned } from "../../../shared/warned.ts";
+import { apiPath, call, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { exampleOf, settingValue } from "../../state/setting-value.ts";
 import { AsCode } from "../code/code.tsx";
@@ -165,10 +166,20 @@ export function EditDialog({
   const meaning = format.settingText(row.name, meant);
   const example = exampleOf(row.name);
   const choices = choicesOf(row);
+  const [assessed, setAssessed] = useState<
+    (Warned & { readonly value: string | null }) | undefined
+  >(undefined);
+  const isWarnedOf = (next: string | null): boolean =>
+    assessed?.value === next && assessed.warnings !== undefined;
   const send = async (next: string | null, dryRun: boolean): Promise<void> => {
     const patch: ConfigPatch = { changes: { [row.name]: next }, dryRun };
     try {
-      await callWithUndo("PATCH", apiPath(path), patch);
+      if (dryRun || !isWarnedOf(next)) {
+        const plan = await call<Warned>("PATCH", apiPath(path), { ...patch, dryRun: true });
+        setAssessed({ ...plan, value: next });
+        if (!dryRun && plan.warnings !== undefined) return;
+      }
+      if (!dryRun) await callWithUndo("PATCH", apiPath(path), patch);
       showToast(
         dryRun ? "The value is valid" : `${row.name} ${next === null ? "reset" : "changed"}`,
       );
@@ -231,16 +242,19 @@ export function EditDialog({
             Records beyond this limit are permanently deleted within a few minutes.
           </p>
         ) : null}
+        {isWarnedOf(meant) || isWarnedOf(null) ? (
+          <LossNotice losses={assessed?.warnings ?? []} />
+        ) : null}
         <div class="row">
           <button type="submit" class="button primary">
-            Save
+            {isWarnedOf(meant) ? "Save anyway" : "Save"}
           </button>
           <button type="button" class="button" onClick={() => void send(meant, true)}>
             Validate only
           </button>
           {row.isDefault ? null : (
             <button type="button" class="button danger" onClick={() => void send(null, false)}>
-              Reset to default
+              {isWarnedOf(null) ? "Reset to default anyway" : "Reset to default"}
             </button>
           )}
           <AsCode of={configSnippets(noun, name, row.name, meant)} />

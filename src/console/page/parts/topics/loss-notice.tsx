@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 
-/** Says what a change of internal topics destroys. */
+/** Says what a change destroys, or whom it locks out. */
 export function LossNotice({
   losses,
 }: {
@@ -10,9 +10,13 @@ export function LossNotice({
   if (known.length === 0) return null;
   return (
     <div class="notice error" role="note">
-      {known.map((loss) => (
-        <strong key={loss}>{loss}</strong>
-      ))}
+      <div>
+        {known.map((loss) => (
+          <p key={loss}>
+            <strong>{loss}</strong>
+          </p>
+        ))}
+      </div>
     </div>
   );
 }

@@ -1,5 +1,6 @@
 /** Finds the changes of a topic's settings after which brokers can delete or lose records that they keep today. */
 import type { ConfigEntry } from "../config-values.ts";
+import type { ConfigChange } from "../configs.ts";
 import { isSameValue } from "../ensure.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 
@@ -47,32 +48,76 @@ export function inheritedValue(entry: ConfigEntry | undefined): string | undefin
   return synonym.value ?? undefined;
 }
 
-/** Sentences about the dangerous ones of the `changed` settings. The present values count, also inherited ones. */
-export function settingRisks(
+export const RISKY_SETTINGS: readonly string[] = [
+  "cleanup.policy",
+  ...LIMITS.keys(),
+  ...SWITCHES.keys(),
+];
+
+export interface SettingRisk {
+  /** The name that the setting has for topics. */
+  readonly setting: string;
+  readonly topics: readonly string[];
+  readonly message: string;
+}
+
+/** The value after a change, which can add to a list or subtract from it. `null` removes the value. */
+export function newValue(
+  { value, operation = "set" }: ConfigChange,
+  before: string | null | undefined,
+): string | null {
+  if (value === null) return null;
+  if (operation === "set") return String(value);
+  const split = (text: string): string[] => text.split(",").filter((item) => item !== "");
+  const [items, given] = [split(before ?? ""), split(String(value))];
+  return operation === "append"
+    ? [...items, ...given.filter((item) => !items.includes(item))].join(",")
+    : items.filter((item) => !given.includes(item)).join(",");
+}
+
+/** The dangerous ones of the `changed` settings. The present values count, also inherited ones. */
+export function topicRisks(
   topic: string,
   present: ReadonlyMap<string, ConfigEntry>,
   changed: ReadonlyMap<string, string | null>,
-): string[] {
+): SettingRisk[] {
   const before: ValueOf = (name) => present.get(name)?.value ?? undefined;
-  const after: ValueOf = (name) =>
-    changed.has(name) ? (changed.get(name) ?? inheritedValue(present.get(name))) : before(name);
-  return [...changed.keys()].flatMap((name) => {
-    const [entry, value] = [present.get(name), after(name)];
-    if (entry !== undefined && value !== undefined && isSameValue(entry, value)) return [];
-    const risk = LIMITS.has(name)
-      ? limitRisk(name, before, after)
-      : choiceRisk(name, before, after);
-    return risk === undefined ? [] : [`${name} of the topic ${topic} ${risk}.`];
+  const after: ValueOf = (name) => {
+    const [entry, value] = [present.get(name), changed.get(name)];
+    return value === null && entry?.source === "topic"
+      ? inheritedValue(entry)
+      : (value ?? before(name));
+  };
+  return [...changed.keys()].flatMap((setting) => {
+    const risk = valueRisk(setting, before, after);
+    return risk === undefined
+      ? []
+      : { setting, topics: [topic], message: `${setting} of the topic ${topic} ${risk}.` };
   });
+}
+
+export function morePartitionsRisk(topic: string): string {
+  return `With more partitions in the topic ${topic}, keys move, so a key's new records can be read before its old ones. Partitions cannot be removed.`;
+}
+
+/** The end of a sentence that begins with the setting; `undefined` if its change is harmless. */
+export function valueRisk(name: string, before: ValueOf, after: ValueOf): string | undefined {
+  const [from, to] = [before(name), after(name)];
+  if (from !== undefined && to !== undefined && isSameValue({ type: "list", value: from }, to))
+    return undefined;
+  if (!LIMITS.has(name)) return choiceRisk(name, before, after);
+  // The broker refuses a limit that is no number.
+  return to !== undefined && Number.isNaN(Number(to)) ? undefined : limitRisk(name, before, after);
 }
 
 function limitRisk(name: string, before: ValueOf, after: ValueOf): string | undefined {
   const [from, to] = [limitOf(name, before), limitOf(name, after)];
   const isFlush = name.startsWith("flush.");
-  if (isFlush ? to <= from || from === Infinity : to >= from) return undefined;
+  if (isFlush ? to <= from || from === Infinity : to >= from || to === Infinity) return undefined;
+  const verb = Number.isNaN(from) ? "goes" : `is ${isFlush ? "raised" : "lowered"}`;
   const change = Number.isNaN(to)
     ? `goes from ${limitText(name, from)} to the broker's default, which may be ${isFlush ? "higher" : "lower"}`
-    : `is ${isFlush ? "raised" : "lowered"} from ${limitText(name, from)} to ${limitText(name, to)}`;
+    : `${verb} from ${limitText(name, from)} to ${limitText(name, to)}`;
   return `${change}, so ${LIMITS.get(name)}`;
 }
 
@@ -93,7 +138,7 @@ const TIME_UNITS = [
 ] as const;
 
 /** Names the unit, so that a value in seconds instead of milliseconds is noticed. */
-function limitText(name: string, limit: number): string {
+export function limitText(name: string, limit: number): string {
   if (!Number.isFinite(limit)) return Number.isNaN(limit) ? "an unknown value" : "unlimited";
   if (name.endsWith(".bytes")) return bytesText(limit);
   if (!name.endsWith(".ms")) return String(limit);
@@ -111,7 +156,7 @@ function choiceRisk(name: string, before: ValueOf, after: ValueOf): string | und
   const [dangerous, consequence] = SWITCHES.get(name) ?? [];
   if (dangerous === undefined || before(name)?.toLowerCase() === dangerous) return undefined;
   // Of these switches, only the one for elections has a default on the broker.
-  const next = value?.toLowerCase() ?? (name.startsWith("remote.") ? "false" : undefined);
+  const next = value?.trim().toLowerCase() ?? (name.startsWith("remote.") ? "false" : undefined);
   if (next === undefined)
     return `gets the broker's default; if that is ${dangerous}, ${consequence}`;
   return next === dangerous ? `becomes ${dangerous}, so ${consequence}` : undefined;

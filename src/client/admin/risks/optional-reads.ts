@@ -1,0 +1,34 @@
+/** An assessment must neither fail nor hold up a change, so its reads are brief and can have no result. */
+import { MoldauError } from "../../../core/errors.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import type { ConfigEntry } from "../config-values.ts";
+import { describeConfigs, type ConfigResource } from "../configs.ts";
+
+export const BRIEFLY = { timeoutMs: 5000 } as const;
+
+export type Settings = ReadonlyMap<string, ConfigEntry>;
+
+export async function orUnknown<T>(read: Promise<T>): Promise<T | undefined> {
+  try {
+    return await read;
+  } catch (thrown) {
+    if (thrown instanceof MoldauError) return undefined;
+    throw thrown;
+  }
+}
+
+/** The named settings of each resource. They are empty if they cannot be read. */
+export async function readSettings(
+  cluster: Cluster,
+  resources: readonly ConfigResource[],
+  names: readonly string[],
+): Promise<Settings[]> {
+  const outcomes = await orUnknown(describeConfigs(cluster, resources, { ...BRIEFLY, names }));
+  return resources.map(
+    (_, index) => new Map(outcomes?.[index]?.value?.map((entry) => [entry.name, entry])),
+  );
+}
+
+export function liveBrokers(cluster: Cluster): ConfigResource[] {
+  return Array.from(cluster.brokers.keys(), (id) => ({ type: "broker", name: String(id) }));
+}

@@ -1,0 +1,9 @@
+/** A part of the response to a change, and to its dry run. */
+export interface Warned {
+  /** Says what the change deletes or whom it locks out. It is missing if there is no such risk. */
+  readonly warnings?: readonly string[];
+}
+
+export function warned(warnings: readonly string[]): Warned {
+  return warnings.length === 0 ? {} : { warnings };
+}

@@ -1,0 +1,279 @@
+/** The same change has the same warnings in `apply`, the other commands and the console. */
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { test } from "node:test";
+import type { Warned } from "../../../src/console/shared/warned.ts";
+import { jsonRequest, type ConsoleClient } from "../../console/console-client.fixture.ts";
+import { WITH_AUTHORIZER } from "../../console/console.fixture.ts";
+import { assertExit, Project } from "./project.fixture.ts";
+
+const OPEN = {
+  "authorizer.class.name": WITH_AUTHORIZER["authorizer.class.name"],
+  "allow.everyone.if.no.acl.found": "true",
+};
+
+/** Runs a command that must succeed without a question. */
+async function warningsOf(project: Project, line: string, input?: string): Promise<string> {
+  const outcome = await project.moldau.run(line, input);
+  assertExit(outcome, 0);
+  return (outcome.stderr.match(/(?<=^warning: ).*/gm) ?? []).join("\n");
+}
+
+/** Compares the dry runs of all ways, and then makes the change with the last command. */
+async function assertSame(
+  project: Project,
+  page: ConsoleClient,
+  [method, path, body]: readonly [string, string, object],
+  lines: readonly string[],
+  expected: RegExp,
+): Promise<void> {
+  const { status, value } = await page.ask<Warned>(method, `/api/${path}`, {
+    ...body,
+    dryRun: true,
+  });
+  assert.equal(status, 200, JSON.stringify(value));
+  const warnings = value.warnings?.join("\n") ?? "";
+  assert.match(warnings, expected);
+  for (const line of [...lines.map((one) => `${one} --dry-run`), ...lines.slice(-1)])
+    assert.equal(await warningsOf(project, line), warnings, line);
+}
+
+test("a setting of a topic has the same warning in every way", async () => {
+  await using project = await Project.start({ settings: { "log.retention.hours": 720 } });
+  const page = await project.features.console();
+  for (const [name, value, expected] of [
+    ["retention.ms", null, /^$/],
+    ["retention.ms", "604800", /from 30 days to 10\.08 minutes/],
+    ["retention.ms", "-1", /^$/],
+    ["retention.ms", null, /from unlimited to the broker's default/],
+    ["local.retention.ms", "1000", /from 30 days to 1 second/],
+    ["cleanup.policy", "compact", /from "delete" to "compact"/],
+    ["unclean.leader.election.enable", "true", /lose committed records/],
+  ] as const) {
+    project.write({ "kafka.yaml": { topics: { orders: { config: { [name]: value } } } } });
+    const lines =
+      value === null
+        ? [
+            `kafka-configs --alter --topic orders --delete-config ${name}`,
+            `topic alter orders --unset ${name}`,
+            `config unset topic orders ${name}`,
+          ]
+        : [
+            `kafka-configs --alter --topic orders --add-config ${name}=${value}`,
+            `config set topic orders ${name}=${value}`,
+            `topic alter orders -c ${name}=${value}`,
+          ];
+    await assertSame(
+      project,
+      page,
+      ["PATCH", "topics/orders/config", { changes: { [name]: value } }],
+      [`apply ${project.file}`, ...lines],
+      expected,
+    );
+  }
+  assert.match(
+    await warningsOf(project, "config set topic orders cleanup.policy+=delete"),
+    /to "compact,delete"/,
+  );
+});
+
+test("a default of the brokers has a warning with the topics that inherit it", async () => {
+  await using project = await Project.start({ settings: { "log.retention.hours": 48 } });
+  await project.moldau.ok("topic create own -c retention.ms=-1");
+  await project.moldau.ok("topic create table -c cleanup.policy=compact");
+  for (const [line, expected] of [
+    ["config set broker default log.retention.ms=-1", /^$/],
+    [
+      "config unset broker default log.retention.ms",
+      /from unlimited to 2 days.*inherit it: orders\.$/,
+    ],
+    [
+      "kafka-configs --alter --broker-defaults --add-config log.retention.ms=60000",
+      /all brokers is lowered from 2 days to 1 minute/,
+    ],
+    [
+      "config set broker default log.cleanup.policy=compact --dry-run",
+      /inherit it: orders, own\.$/,
+    ],
+  ] as const)
+    assert.match(await warningsOf(project, line), expected);
+  await assertSame(
+    project,
+    await project.features.console(),
+    ["PATCH", "brokers/1/config", { changes: { "log.retention.ms": "1000" } }],
+    [
+      "config set broker 1 log.retention.ms=1000",
+      "kafka-configs --alter --broker 1 --add-config log.retention.ms=1000",
+    ],
+    /broker 1 is lowered from 1 minute to 1 second/,
+  );
+  assert.equal(await warningsOf(project, "config set broker default log.retention.ms=1"), "");
+});
+
+test("the first and the last ACL of an open resource have the same warning in every way", async () => {
+  await using project = await Project.start({ settings: OPEN });
+  const page = await project.features.console();
+  for (const [resource, flag, resourceType, resourceName, expected] of [
+    ["topic:ledger", "--topic ledger", "topic", "ledger", /first ACL: topic:ledger/],
+    [
+      "cluster",
+      "--cluster",
+      "cluster",
+      "kafka-cluster",
+      /User:\* can lose the permission to change ACLs\. The brokers have no super users/,
+    ],
+  ] as const) {
+    const acl = {
+      resourceType,
+      resourceName,
+      patternType: "literal",
+      principal: "User:ANONYMOUS",
+      host: "*",
+      operation: "all",
+      permission: "allow",
+    };
+    const flags = `${flag} --allow-principal User:ANONYMOUS`;
+    project.write({
+      "kafka.yaml": `acls: { ANONYMOUS: [{ allow: all, resources: ${resource} }] }`,
+    });
+    await assertSame(
+      project,
+      page,
+      ["POST", "acls", { create: [acl], delete: [] }],
+      [
+        `kafka-acls --add ${flags}`,
+        `acl create ANONYMOUS all ${resource}`,
+        `apply ${project.file}`,
+      ],
+      expected,
+    );
+    await assertSame(
+      project,
+      page,
+      ["POST", "acls", { create: [], delete: [acl] }],
+      [`acl delete ${resource}`, `kafka-acls --remove ${flags} --force`],
+      /last ACL/,
+    );
+  }
+});
+
+test("a file does not lock its own user out of an open cluster", async () => {
+  await using project = await Project.start({ settings: OPEN });
+  const intern = "intern: [{ deny: alter, resources: [cluster] }]";
+  assertExit(
+    await project.apply(`topics: { new: {} }\nacls: { ${intern} }`, "-y"),
+    1,
+    /would lock you out/,
+  );
+  assert.deepEqual([await project.acls(), await project.topics()], [[], ["orders 1"]]);
+  const yaml = `acls: { ANONYMOUS: [{ allow: all, resources: [cluster] }], ${intern} }`;
+  assertExit(await project.apply(yaml), 0);
+  assertExit(await project.apply(yaml, "--check"), 0);
+  assert.match(
+    await warningsOf(project, "acl create x write group:a --deny"),
+    /No request matches/,
+  );
+  await project.moldau.ok(`apply ${project.file} --export -y`);
+  await project.moldau.ok(`apply ${project.file} --check`);
+});
+
+test("a replaced or deleted password has the same warning in every way", async () => {
+  await using project = await Project.start({ logins: true });
+  const page = await project.features.console();
+  const scram = "SCRAM-SHA-512";
+  for (const expected of [/^$/, /earlier password of new/]) {
+    await assertSame(
+      project,
+      page,
+      ["POST", "users", { user: "new", set: [scram], delete: [] }],
+      ["user set new", `kafka-configs --alter --user new --add-config ${scram}=[password=secret]`],
+      expected,
+    );
+  }
+  await assertSame(
+    project,
+    page,
+    ["POST", "users", { user: "new", set: [], delete: [scram] }],
+    ["user delete new", `kafka-configs --alter --user new --delete-config ${scram}`],
+    /no longer log in as new/,
+  );
+  assert.match(await warningsOf(project, "user delete ada --dry-run"), /your own login/);
+});
+
+test("a copy to another cluster names the records that expire and the offsets that do not fit", async () => {
+  await using old = await Project.start({
+    settings: { "log.retention.hours": -1, "message.max.bytes": 5000 },
+  });
+  const timestamp = old.features.cluster.clock.nowMs() - 30 * 86_400_000;
+  await old.moldau.ok(
+    "replay - orders --from-file",
+    `${JSON.stringify({ value: "a", timestamp })}\n`.repeat(20),
+  );
+  await old.features.kafka.admin.deleteRecords([{ topic: "orders", partition: 0, before: 10 }]);
+  const { stderr } = await old.moldau.run(`apply ${old.file} --export`);
+  assert.deepEqual(stderr.match(/(?<=inherit )[\w.]+/g), ["max.message.bytes", "retention.ms"]);
+  const [records, offsets] = [old.path("records.ndjson"), old.path("offsets.csv")];
+  assert.match(
+    await warningsOf(old, `replay orders --to-file ${records}`),
+    /orders-0 \(10 becomes 0\)/,
+  );
+  assert.equal(
+    await warningsOf(old, `group reset billing -t orders --to 15 --to-file ${offsets} -y`),
+    "",
+  );
+  assert.match(await warningsOf(old, "group seek billing orders:0=5 -y"), /before the start/);
+
+  await using copy = await Project.start();
+  await copy.moldau.ok("topic create other");
+  const expiry = /keeps records for 7 days, so it can delete 10 of 10 records/;
+  for (const line of [`replay ${records} orders --from-file`, "replay orders other"]) {
+    assert.equal(await warningsOf(copy, `${line} --new-timestamps --dry-run`), "");
+    assert.match(await warningsOf(copy, `${line} --dry-run`), expiry);
+    assert.match(await warningsOf(copy, line), expiry);
+  }
+  const page = await copy.features.console();
+  const replayed = await page.fetch(
+    "/api/topics/orders/replay",
+    jsonRequest("POST", { target: "other", from: "earliest", to: "end" }),
+  );
+  assert.match(await replayed.text(), expiry);
+  await copy.moldau.ok("topic alter other -c retention.ms=-1 -c retention.bytes=5");
+  assert.match(await warningsOf(copy, "replay orders other"), /^The records have 10 B/);
+  await assertSame(
+    copy,
+    page,
+    [
+      "POST",
+      "groups/billing/offsets",
+      {
+        topics: [{ topic: "orders" }],
+        to: { offsets: [{ topic: "orders", partition: 0, offset: 15 }] },
+      },
+    ],
+    [
+      `kafka-consumer-groups --reset-offsets --group billing --from-file ${offsets}`,
+      `group reset billing --from-file ${offsets} -y`,
+    ],
+    /beyond the end.*orders-0 \(15 becomes 10\)/,
+  );
+});
+
+test("a moving partition has the number of its target replicas", async () => {
+  await using project = await Project.start({ brokers: 3 });
+  const { admin } = project.features.kafka;
+  await admin.createTopic({ name: "moving", assignments: [[1]] });
+  await project.features.cluster.broker.faults.stop({ broker: 3 });
+  await admin.alterPartitionReassignments([{ topic: "moving", partition: 0, replicas: [3] }]);
+  assertExit(
+    await project.apply("topics: { moving: { replicas: 1, config: { segment.ms: 60000 } } }"),
+    0,
+  );
+  assert.equal((await admin.describeTopic("moving")).replicationFactor, 2);
+  assertExit(
+    await project.apply("topics: { moving: { replicas: 2 } }"),
+    1,
+    /has 1 replica instead of 2/,
+  );
+  await project.moldau.ok(`apply ${project.file} --export -y`);
+  assert.match(fs.readFileSync(project.file, "utf8"), /moving:\s+partitions: 1\s+replicas: 1/);
+});
