@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { decodeText } from "../core/text-encoding.ts";
 import type { UserFiles } from "../platform/disk.ts";
-import { ApplyProblem, problemAt } from "./apply-problem.ts";
+import { tooMany, ApplyProblem, problemAt } from "./apply-problem.ts";
 import type { Declaration, DeclaredTopic } from "./declaration.ts";
 import { readPrincipals } from "./read-acls.ts";
 import { SubjectReader } from "./read-schemas.ts";
@@ -10,6 +10,10 @@ import { checkTopicNames } from "./topic-names.ts";
 import { entriesOf, fieldsOf, parseTree, type Entry } from "./yaml-tree.ts";
 
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
+/** Each topic, schema and ACL is an item of the plan. With aliases, a small file can have many. */
+const ITEMS_MAX = 120_000;
+const ITEMS = "topics, schemas and ACLs together";
+const SETTINGS_MAX = 200_000;
 
 /** Reads and checks a file with the schemas that it names. Throws an {@link ApplyProblem} with the line of a mistake. */
 export async function readDeclaration(path: string, files: UserFiles): Promise<Declaration> {
@@ -26,15 +30,25 @@ export async function readDeclaration(path: string, files: UserFiles): Promise<D
     "acls",
   ]);
   const named: [string, Entry][] = fields.topics ? [...entriesOf(fields.topics, "topics")] : [];
+  if (named.length > ITEMS_MAX) throw tooMany(tree.where, ITEMS_MAX, ITEMS);
   checkTopicNames(named.map(([name, { where }]) => ({ name, where })));
   const topics: DeclaredTopic[] = [];
   const reader = new SubjectReader(limited, dirname(path));
+  let settings = 0;
   for (const [name, entry] of named) {
     const { topic, schemas } = readTopic(name, entry);
     topics.push(topic);
     if (schemas !== undefined) await reader.add(name, schemas);
+    settings += topic.config.size;
+    if (settings > SETTINGS_MAX) throw tooMany(entry.where, SETTINGS_MAX, "settings of topics");
+    if (named.length + reader.count > ITEMS_MAX) throw tooMany(entry.where, ITEMS_MAX, ITEMS);
   }
   const principals = fields.acls === undefined ? [] : readPrincipals(fields.acls);
+  const items = principals.reduce(
+    (sum, { acls }) => sum + acls.length,
+    named.length + reader.count,
+  );
+  if (items > ITEMS_MAX) throw tooMany(tree.where, ITEMS_MAX, ITEMS);
   return { topics, subjects: reader.subjects, principals };
 }
 

@@ -25,6 +25,10 @@ export class SubjectReader {
     this.#folder = folder;
   }
 
+  get count(): number {
+    return this.#subjects.size;
+  }
+
   get subjects(): DeclaredSubject[] {
     return [...this.#subjects.values()];
   }

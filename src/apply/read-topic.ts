@@ -1,6 +1,6 @@
 import { parseDuration } from "../core/duration.ts";
 import { problemAt, quoted } from "./apply-problem.ts";
-import type { DeclaredTopic } from "./declaration.ts";
+import { NO_SETTINGS, type DeclaredTopic } from "./declaration.ts";
 import { entriesOf, fieldsOf, itemsOf, scalarText, type Entry, type Tree } from "./yaml-tree.ts";
 
 const PARTITIONS_MAX = 2 ** 31 - 1;
@@ -36,7 +36,18 @@ export function readTopic(
   };
   const partitions = count("partitions", PARTITIONS_MAX);
   const replicas = count("replicas", REPLICAS_MAX);
-  return { topic: { name, where, partitions, replicas, config, places }, schemas: fields.schemas };
+  const isOneLine = [...places.values()].every((place) => place === where);
+  return {
+    topic: {
+      name,
+      where,
+      partitions,
+      replicas,
+      config: config.size === 0 ? NO_SETTINGS : config,
+      places: isOneLine ? undefined : places,
+    },
+    schemas: fields.schemas,
+  };
 }
 
 function settingValue(name: string, { where, value }: Entry): string | null {

@@ -81,7 +81,7 @@ export async function printListing<T>(
   listing: Listing<T>,
 ): Promise<void> {
   const { items } = listing;
-  const whole: unknown = listing.single === true ? items[0] : items;
+  const parts: readonly unknown[] = listing.single === true ? [items[0]] : partsOf(items);
   const isTable = format === "table" || format === "wide";
   if (items.length === 0 && !isTable && (listing.patterns ?? []).length > 0) {
     await write(terminal.stderr, `${listing.empty}\n`);
@@ -93,13 +93,22 @@ export async function printListing<T>(
       else await write(terminal.stdout, renderTable(terminal, listing, format === "wide"));
       return;
     case "json":
-      await write(terminal.stdout, `${stringifyJson(whole, 2)}\n`);
+      for (const [index, part] of parts.entries()) {
+        const text = stringifyJson(part, 2);
+        // The parts share one pair of brackets.
+        const rest = index === 0 ? text : text.slice("[".length);
+        await write(
+          terminal.stdout,
+          index === parts.length - 1 ? `${rest}\n` : `${rest.slice(0, -"\n]".length)},`,
+        );
+      }
       return;
     case "ndjson":
       for (const item of items) await write(terminal.stdout, `${stringifyJson(item)}\n`);
       return;
     case "yaml":
-      await write(terminal.stdout, (await import("./yaml.ts")).stringifyYaml(whole));
+      for (const part of parts)
+        await write(terminal.stdout, (await import("./yaml.ts")).stringifyYaml(part));
       return;
     case "csv":
       await write(terminal.stdout, Buffer.from(renderCsv(listing)));
@@ -113,6 +122,16 @@ export async function printListing<T>(
     case "id":
       for (const item of items) await write(terminal.stdout, Buffer.from(`${listing.id(item)}\n`));
   }
+}
+
+const PART_ITEMS_MAX = 200;
+
+/** A long list is formatted in parts, because that takes many times the memory of its items. */
+function partsOf<T>(items: readonly T[]): T[][] {
+  const length = Math.max(1, Math.ceil(items.length / PART_ITEMS_MAX));
+  return Array.from({ length }, (_, at) =>
+    items.slice(at * PART_ITEMS_MAX, (at + 1) * PART_ITEMS_MAX),
+  );
 }
 
 /** JSON in one line, or indented; a `bigint` becomes text. */
