@@ -32,7 +32,7 @@ export interface TopicChange extends Planned {
   readonly config: ReadonlyMap<string, string | null>;
   /** The new number of partitions of an existing topic. */
   readonly growTo: number | undefined;
-  /** Says which declared settings wait, because a restore has suspended the cleanup of the topic. */
+  /** Says which declared settings wait, because a restore or a move needs their present values. */
   readonly deferral?: string | undefined;
 }
 

@@ -2,7 +2,7 @@ import { basename, extname } from "node:path";
 import { Document, visit } from "yaml";
 import { describeAcls, type AclBinding } from "../client/admin/acls.ts";
 import { describeConfigs } from "../client/admin/configs.ts";
-import { listTopics, type TopicDescription } from "../client/admin/describe-topics.ts";
+import { listTopics } from "../client/admin/describe-topics.ts";
 import { isInternalTopic } from "../client/admin/names/internal-topics.ts";
 import { valuesOf } from "../client/admin/outcome.ts";
 import { findSuspended, wantedEntries } from "../client/admin/restored-topics.ts";
@@ -17,10 +17,10 @@ import type { Target } from "./observe.ts";
 import { checkedHost, checkedPrincipal, checkedResource, EXACT } from "./read-acls.ts";
 import { readDeclaration } from "./read-declaration.ts";
 import { aclName, operationText, resourceText, aclKey } from "../client/admin/names/acl-text.ts";
-import { listedReplicaCounts, readReplicaCounts, type ReplicaCounts } from "./replica-counts.ts";
 import { canMatch } from "../client/admin/names/resource-operations.ts";
 import { pushAll } from "../core/lists.ts";
 import { InheritedSettings } from "./inherited-settings.ts";
+import { withTargets, type TargetedTopic } from "../client/admin/placement/target-replicas.ts";
 
 /** The files that declare a cluster as it is. */
 export interface Export {
@@ -37,9 +37,8 @@ const TEMPORARY_SETTING = /\.throttled\.replicas$|^moldau\./;
 export async function exportCluster(target: Target, path: string): Promise<Export> {
   const { cluster } = target;
   const omissions: string[] = [];
-  const countReplicas = await readReplicaCounts(cluster);
   const inherited = new InheritedSettings();
-  const listed = await listTopics(cluster);
+  const listed = await withTargets(cluster, await listTopics(cluster));
   const owners = await findTopicOwners(cluster, { all: listed.map(({ name }) => name) });
   const own = listed.filter((topic) => !isInternalTopic(topic, owners.get(topic.name)));
   const folder = `${basename(path, extname(path))}-schemas`;
@@ -67,7 +66,7 @@ export async function exportCluster(target: Target, path: string): Promise<Expor
       }
       topics.set(topic.name, {
         partitions: topic.partitions.length,
-        replicas: replicasOf(topic, countReplicas, omissions),
+        replicas: replicasOf(topic, omissions),
         config: config.size === 0 ? undefined : new Map([...config].sort(byName)),
         schemas: schemas.byTopic.get(topic.name),
       });
@@ -86,24 +85,15 @@ function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]
   return a < b ? -1 : 1;
 }
 
-function replicasOf(
-  topic: TopicDescription,
-  countReplicas: ReplicaCounts | undefined,
-  omissions: string[],
-): number | undefined {
-  const { name, partitions } = topic;
-  if (
-    countReplicas === undefined &&
-    partitions.some(({ replicas, isr }) => isr.length < replicas.length)
-  ) {
-    omissions.push(
-      `The replicas of the topic ${name} may be moving, and the moves cannot be listed.`,
-    );
-    return undefined;
-  }
-  const [first, ...others] = (countReplicas ?? listedReplicaCounts)(topic);
-  if (others.every((count) => count === first)) return first;
-  omissions.push(`The partitions of the topic ${name} have different numbers of replicas.`);
+function replicasOf(topic: TargetedTopic, omissions: string[]): number | undefined {
+  const { name, partitions, replicationFactor } = topic;
+  if (partitions.every(({ target }) => target?.length === replicationFactor))
+    return replicationFactor;
+  omissions.push(
+    partitions.some(({ target }) => target === null)
+      ? `The replicas of the topic ${name} may be moving, and the moves cannot be listed.`
+      : `The partitions of the topic ${name} have different numbers of replicas.`,
+  );
   return undefined;
 }
 

@@ -13,7 +13,7 @@ import { problemAt } from "./apply-problem.ts";
 import { batchesOf } from "./batches.ts";
 import type { Declaration, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
 import { listAcls } from "../client/admin/list-acls.ts";
-import { listedReplicaCounts, readReplicaCounts } from "./replica-counts.ts";
+import { withTargets } from "../client/admin/placement/target-replicas.ts";
 
 /** The cluster to change, with its schema registry if it has one. */
 export interface Target {
@@ -23,7 +23,7 @@ export interface Target {
 
 export interface ObservedTopic {
   readonly isInternal: boolean;
-  /** The number of replicas of each partition. */
+  /** The number of replicas of each partition, after its running move. */
   readonly replicas: readonly number[];
   /** The present values of the declared settings, also inherited ones. */
   readonly config: ReadonlyMap<string, ConfigEntry>;
@@ -60,9 +60,7 @@ const UNKNOWN_TOPIC = "UNKNOWN_TOPIC_OR_PARTITION";
 export async function observe(target: Target, declaration: Declaration): Promise<Observed> {
   const { cluster } = target;
   const subjects = await observeSubjects(target, declaration.subjects);
-  const hasReplicas = declaration.topics.some(({ replicas }) => replicas !== undefined);
-  const countReplicas = hasReplicas ? await readReplicaCounts(cluster) : undefined;
-  const topics = await observeTopics(cluster, declaration.topics, {}, countReplicas);
+  const topics = await observeTopics(cluster, declaration.topics);
   const owners = await topicOwners(cluster, [...topics.keys()]);
   const acls = declaration.principals.length === 0 ? [] : await listAcls(cluster);
   return { topics, owners, subjects, acls, copyDenials: await findCopyDenials(cluster, acls) };
@@ -89,12 +87,17 @@ export async function observeTopics(
   cluster: Cluster,
   declared: readonly DeclaredTopic[],
   { brokerId, ...call }: CallOptions & { readonly brokerId?: number } = {},
-  countReplicas = listedReplicaCounts,
-): Promise<Map<string, ObservedTopic>> {
+): Promise<ReadonlyMap<string, ObservedTopic>> {
   const topics = new Map<string, ObservedTopic>();
   for (const batch of batchesOf(declared)) {
     const names = batch.map(({ name }) => name);
     const described = await describeTopics(cluster, names, call, brokerId);
+    const targeted = await withTargets(
+      cluster,
+      described.flatMap(({ value }) => value ?? []),
+      call,
+    );
+    const foundByName = new Map(targeted.map((topic) => [topic.name, topic]));
     const resources = batch
       .filter(({ config }, index) => config.size > 0 && described[index]?.value !== undefined)
       .map(({ name }) => ({ type: "topic", name }) as const);
@@ -112,10 +115,11 @@ export async function observeTopics(
         const message = `${where}: cannot read the topic ${name}: ${error.message}`;
         throw new MoldauError(message, { code, cause: error, ...(remedy && { remedy }) });
       }
-      if (topic?.value === undefined) continue;
+      const found = foundByName.get(name);
+      if (found === undefined) continue;
       topics.set(name, {
-        isInternal: topic.value.isInternal,
-        replicas: countReplicas(topic.value),
+        isInternal: found.isInternal,
+        replicas: found.partitions.map(({ target, replicas }) => (target ?? replicas).length),
         config: neededSettings(config?.value ?? [], settings),
         settingNames,
         suspended: suspended.get(name),

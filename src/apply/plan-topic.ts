@@ -12,6 +12,11 @@ import {
   morePartitionsRisk,
   topicRisks,
 } from "../client/admin/risks/setting-risks.ts";
+import {
+  FOLLOWER_REPLICAS,
+  LEADER_REPLICAS,
+  parseThrottleList,
+} from "../client/admin/placement/throttles/throttle-list.ts";
 
 /** The change that makes a topic as declared. `program` is the stream program that owns the topic. */
 export function planTopic(
@@ -29,9 +34,7 @@ export function planTopic(
       return value === null || !isSameValue(entry, value);
     }),
   );
-  const deferred = found.suspended === undefined ? [] : [...config.keys()].filter(isCleanupSetting);
-  for (const setting of deferred) config.delete(setting);
-  const deferral = `The topic ${name} was restored, so it keeps its ${deferred.join(" and ")} until you run "${resumeCleanupCommand(name)}".`;
+  const deferral = deferSettings(name, found, config);
   const count = found.replicas.length;
   const growTo = partitions !== undefined && partitions > count ? partitions : undefined;
   const differences = [...config].map(([field, value]): Difference => {
@@ -63,8 +66,33 @@ export function planTopic(
     risks,
     refusal,
     isUnchanged,
-    ...(deferred.length > 0 && { deferral }),
+    ...(deferral !== "" && { deferral }),
   };
+}
+
+/** Takes the settings out of `config` that a restore or a move needs as they are, and says so. */
+function deferSettings(
+  name: string,
+  found: ObservedTopic,
+  config: Map<string, string | null>,
+): string {
+  const cleanup = found.suspended === undefined ? [] : [...config.keys()].filter(isCleanupSetting);
+  const throttles = [LEADER_REPLICAS, FOLLOWER_REPLICAS].filter((setting) => {
+    if (!config.has(setting)) return false;
+    const { owned, claims } = parseThrottleList(found.config.get(setting)?.value ?? null);
+    return owned.length + claims.length > 0;
+  });
+  for (const setting of [...cleanup, ...throttles]) config.delete(setting);
+  const sentences: string[] = [];
+  if (cleanup.length > 0)
+    sentences.push(
+      `The topic ${name} was restored, so it keeps its ${cleanup.join(" and ")} until you run "${resumeCleanupCommand(name)}".`,
+    );
+  if (throttles.length > 0)
+    sentences.push(
+      `The topic ${name} keeps its ${throttles.join(" and ")} while it has the throttle of a move.`,
+    );
+  return sentences.join(" ");
 }
 
 function creationOf(topic: DeclaredTopic): TopicChange {

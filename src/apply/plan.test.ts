@@ -8,6 +8,10 @@ import type { ObservedTopic } from "./observe.ts";
 import { planAclCreations, planAclRemovals, type Identity } from "./plan-acls.ts";
 import { planTopic } from "./plan-topic.ts";
 import { aclEditOf, needsConfirmation } from "./change.ts";
+import {
+  formatThrottleList,
+  LEADER_REPLICAS,
+} from "../client/admin/placement/throttles/throttle-list.ts";
 
 /** A present setting: the topic's own value, or `null`, and the broker's value if the broker lists it. */
 type Present = readonly [own: string | null, inherited?: string];
@@ -146,6 +150,14 @@ test("an equal value in other words is unchanged, and so is the removal of an in
   assert.ok(
     plan(present, { "cleanup.policy": "delete, compact", "retention.ms": null }).isUnchanged,
   );
+});
+
+test("the throttle of a move is left alone, but not that of the operator", () => {
+  for (const owned of [[], ["0:1"]]) {
+    const value = formatThrottleList({ foreign: ["1:1"], owned, claims: [] });
+    const { isUnchanged } = plan({ [LEADER_REPLICAS]: [value] }, { [LEADER_REPLICAS]: null });
+    assert.equal(isUnchanged, owned.length > 0);
+  }
 });
 
 test("internal topics of the brokers and of stream programs are refused", () => {

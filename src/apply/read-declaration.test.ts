@@ -287,4 +287,6 @@ test("input beyond the limits is refused", async () => {
   );
   await assert.rejects(read(`x-0: &a0 a\n${doubling.join("\n")}`), /aliases written out/);
   await assert.rejects(read(`topics: ${"[".repeat(30)}${"]".repeat(30)}`), /nested deeper/);
+  await assert.rejects(read(`topics: ${"[".repeat(100_000)}`), /nested deeper/);
+  await assert.rejects(read(`x-a: ${"a".repeat(70_000)}`), /a value has more than/);
 });

@@ -12,6 +12,7 @@ import { bytesText } from "../../core/quantity-text.ts";
 import { displayWidth, renderTable } from "./table.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 import { offlinePlatform } from "../terminal/terminal.fixture.ts";
+import { stringifyYaml } from "./yaml.ts";
 
 class Collected extends Writable {
   text = "";
@@ -55,11 +56,19 @@ const listing: Listing<{ name: string; size: number | null }> = {
   ],
 };
 
-async function printed(format: OutputFormat): Promise<string> {
+async function printed(format: OutputFormat, items = listing.items): Promise<string> {
   const { terminal, stdout } = terminalFor(false);
-  await printListing(terminal, format, listing);
+  await printListing(terminal, format, { ...listing, items });
   return stdout.text;
 }
+
+test("a list that is printed in parts has the same text as a whole", async () => {
+  for (const length of [0, 200, 401]) {
+    const items = Array.from({ length }, (_, size) => ({ name: "a", size }));
+    assert.equal(await printed("json", items), `${JSON.stringify(items, null, 2)}\n`);
+    assert.equal(await printed("yaml", items), stringifyYaml(items));
+  }
+});
 
 test("a listing can be printed in every format", async () => {
   assert.equal(await printed("table"), 'NAME         SIZE\ngrößer, "x"     5\n日本            -\n');

@@ -7,7 +7,7 @@ import { BRIEFLY, liveBrokers, orUnknown, readSettings, type Settings } from "./
 import { newValue, valueRisk, type SettingRisk } from "./setting-risks.ts";
 
 /** The brokers' names for the settings of topics. */
-export const BROKER_SETTINGS: ReadonlyMap<string, string> = new Map([
+const BROKER_SETTINGS: ReadonlyMap<string, string> = new Map([
   ["cleanup.policy", "log.cleanup.policy"],
   ["retention.ms", "log.retention.ms"],
   ["retention.bytes", "log.retention.bytes"],
