@@ -73,7 +73,7 @@ test("topic list sorts by size and partitions, and hides internal topics", async
 
 test("topic describe shows partitions with offsets, and settings with their source", async () => {
   const name = uniqueName("described");
-  await moldau.ok(["topic", "create", name, "-p", "2", "-c", "segment.ms=60000"]);
+  await moldau.ok(["topic", "create", name, "-p", "2", "-c", "retention.ms=60000"]);
   await moldau.ok(["produce", name, "-p", "1", "a", "b", "c"]);
   const [topic] = JSON.parse(await moldau.ok(["topic", "describe", name, "-o", "json"])) as [
     {
@@ -204,7 +204,7 @@ test("topic alter tells people that more partitions move keys, and asks no quest
   };
   assert.match(await stderrOf("-p", "2", "--dry-run", "-o", "table"), /keys move/);
   assert.match(await stderrOf("-p", "2", "-o", "table"), /keys move/);
-  assert.equal(await stderrOf("-p", "2", "-c", "retention.ms=60000", "-o", "table"), "");
+  assert.equal(await stderrOf("-p", "2", "-c", "segment.ms=60000", "-o", "table"), "");
   assert.equal(await stderrOf("-p", "3", "-o", "json"), "");
 });
 

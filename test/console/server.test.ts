@@ -228,7 +228,14 @@ test("a replay copies a range with timestamps and headers to a topic like the so
     from: { timeMs: 1_700_000_100_000 },
     to: "end",
   });
-  assert.deepEqual(progress.at(-1), { copied: 20, total: 20, done: true });
+  assert.deepEqual(progress.at(-1), {
+    copied: 20,
+    total: 20,
+    done: true,
+    warnings: [
+      "The topic orders-again keeps records for 7 days, so it can delete 20 of 20 records at once: those up to 2023-11-14T22:15:19.000Z. To keep them, raise its retention.ms before you copy, or give them new timestamps.",
+    ],
+  });
   const { value } = await ask<MessagePage>("GET", "/api/topics/orders-again/messages?from=oldest");
   assert.equal(value.messages.length, 20);
   assert.equal(value.messages[0]?.timestamp, 1_700_000_100_000);
