@@ -15,7 +15,7 @@ import { isRace, requestTopicChanges } from "./topic-requests.ts";
 import { waitForAcls, waitForSchema, waitForTopics } from "./visibility.ts";
 import { aclSteps } from "../client/admin/risks/acl-order.ts";
 import { readAclState } from "../client/admin/risks/acl-state.ts";
-import { listAcls } from "../client/admin/list-acls.ts";
+import { listAcls } from "../client/admin/requests/list-acls.ts";
 
 /** Makes the changes that belong to one step, and records their outcomes. */
 type Step = (target: Target, changes: readonly Change[], outcomes: Outcomes) => Promise<void>;

@@ -23,7 +23,7 @@ import { unknownRemoval } from "./plan-topic.ts";
 import { isRace, requestTopicChanges, type TopicResponse } from "./topic-requests.ts";
 import { aclSteps } from "../client/admin/risks/acl-order.ts";
 import { readAclState } from "../client/admin/risks/acl-state.ts";
-import { listAcls } from "../client/admin/list-acls.ts";
+import { listAcls } from "../client/admin/requests/list-acls.ts";
 import { isOnCluster, losesForCertain } from "../client/admin/risks/cluster-access.ts";
 
 /** The level of `metadata.version` (4.4-IV1) from which the host of an ACL can be a CIDR range. */

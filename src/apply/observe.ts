@@ -12,7 +12,7 @@ import type { SchemaText } from "../schemas/schema-format.ts";
 import { problemAt } from "./apply-problem.ts";
 import { batchesOf } from "./batches.ts";
 import type { Declaration, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
-import { listAcls } from "../client/admin/list-acls.ts";
+import { listAcls } from "../client/admin/requests/list-acls.ts";
 import { withTargets } from "../client/admin/placement/target-replicas.ts";
 
 /** The cluster to change, with its schema registry if it has one. */

@@ -25,8 +25,8 @@ const OPEN_ITEMS = 2;
 const OPEN_TOKENS_MAX = 100_000;
 /** Twice the longest string of the protocol. */
 const TEXT_LENGTH_MAX = 65_536;
-const VALUES_MAX = 700_000;
-const COLLECTIONS_MAX = 250_000;
+const VALUES_MAX = 600_000;
+const COLLECTIONS_MAX = { map: 100_000, list: 150_000 } as const;
 const STANDARD_TAG = /^tag:yaml\.org,2002:(?:str|map|seq)$/;
 const BLANK: ReadonlySet<string> = new Set(["space", "newline", "comment"]);
 
@@ -51,7 +51,7 @@ export class YamlReader {
   /** The values of a line share one string. */
   #place = { line: 0, where: "" };
   #values = 0;
-  #collections = 0;
+  readonly #collections = { map: 0, list: 0 };
 
   /** `name` is the name of the file, for messages. */
   constructor(text: string, name: string) {
@@ -138,10 +138,11 @@ export class YamlReader {
         /^(?:null|Null|NULL|~)?$/.test(text) && node.type === "PLAIN" && tag === undefined;
       return { kind: isNothing ? (text === "" ? "empty" : "null") : "text", where, anchor, text };
     }
-    if (++this.#collections > COLLECTIONS_MAX)
-      throw tooMany(where, COLLECTIONS_MAX, "lists and maps");
+    const kind = isSeq(node) ? "list" : "map";
+    if (++this.#collections[kind] > COLLECTIONS_MAX[kind])
+      throw tooMany(where, COLLECTIONS_MAX[kind], `${kind}s`);
     const children = (taken?.children ?? []).concat(this.#childrenOf(node, where, depth + 1));
-    return { kind: isSeq(node) ? "list" : "map", where, anchor, children };
+    return { kind, where, anchor, children };
   }
 
   #childrenOf(node: ParsedNode, where: string, depth: number): YamlNode[] {

@@ -43,7 +43,7 @@ const SHAPES: readonly (readonly [name: string, head: string, item: string, stde
     /at most \d+ merged/,
   ],
   ["values", "x-a: [", "a,", /at most \d+ keys and values/],
-  ["maps", "x-a: [", "{},", /at most \d+ lists and maps/],
+  ["maps", "x-a: [", "{},", /at most \d+ maps/],
   ["empty lines", "topics: {}", "\n", /must be read at once/],
 ];
 

@@ -8,7 +8,7 @@ import { aclsAfter, aclsWithout, readAclState, type AclEdit, type AclState } fro
 import { clusterLosers } from "./cluster-access.ts";
 import { sentenceAbout } from "./name-list.ts";
 import { BRIEFLY, orUnknown } from "./optional-reads.ts";
-import { listAcls } from "../list-acls.ts";
+import { listAcls } from "../requests/list-acls.ts";
 
 const IF_OPEN = "If the brokers have allow.everyone.if.no.acl.found=true";
 

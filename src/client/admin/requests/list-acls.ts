@@ -1,7 +1,7 @@
-import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { describeAcls, describeAclsAt, type AclBinding, type AclFilter } from "./acls.ts";
-import { aclKey } from "./names/acl-text.ts";
-import { KafkaError } from "../errors.ts";
+import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
+import { describeAcls, describeAclsAt, type AclBinding, type AclFilter } from "../acls.ts";
+import { aclKey } from "../names/acl-text.ts";
+import { KafkaError } from "../../errors.ts";
 
 /** The id of a service account, a user or an identity pool of Confluent Cloud. */
 const RESOURCE_ID = /^User:(?:sa|u|pool)-/;

@@ -1,27 +1,30 @@
 /** Servers that accept a change and report something else. Moldau does not, so these brokers are scripted. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FakeCluster } from "../client/admin/fake-cluster.fixture.ts";
-import { Cluster } from "../client/cluster/cluster.ts";
-import { SimWorld } from "../platform/simulated/platform.ts";
-import { ApiKey } from "../protocol/apis.ts";
+import { FakeCluster } from "../../src/client/admin/fake-cluster.fixture.ts";
+import { Cluster } from "../../src/client/cluster/cluster.ts";
+import { SimWorld } from "../../src/platform/simulated/platform.ts";
+import { ApiKey } from "../../src/protocol/apis.ts";
 import {
   AclOperation,
   AclPermissionType,
   PatternType,
   ResourceType,
-} from "../protocol/constants.ts";
-import { describeAclsRequest, describeAclsResponse } from "../protocol/messages/describe-acls.ts";
+} from "../../src/protocol/constants.ts";
+import {
+  describeAclsRequest,
+  describeAclsResponse,
+} from "../../src/protocol/messages/describe-acls.ts";
 import {
   describeConfigsRequest,
   describeConfigsResponse,
-} from "../protocol/messages/describe-configs.ts";
-import { memoryFiles } from "./memory-files.ts";
-import { observe, observeTopics } from "./observe.ts";
-import { planTopic } from "./plan-topic.ts";
-import { planChanges } from "./plan.ts";
-import { readDeclaration } from "./read-declaration.ts";
-import { waitForAcls, waitForTopics } from "./visibility.ts";
+} from "../../src/protocol/messages/describe-configs.ts";
+import { memoryFiles } from "../../src/apply/memory-files.ts";
+import { observe, observeTopics } from "../../src/apply/observe.ts";
+import { planTopic } from "../../src/apply/plan-topic.ts";
+import { planChanges } from "../../src/apply/plan.ts";
+import { readDeclaration } from "../../src/apply/read-declaration.ts";
+import { waitForAcls, waitForTopics } from "../../src/apply/visibility.ts";
 
 async function scene(yaml: string) {
   const fake = await FakeCluster.start(new SimWorld({ seed: 1 }), 1);
