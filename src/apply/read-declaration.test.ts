@@ -85,6 +85,7 @@ test("a mistake in the structure is refused with its line", async () => {
     ["topics: {}\n---\nacls: {}", /second YAML document/],
     ["topics:\n  a: {}\n  'a': {}", /repeated; the first is at k\.yaml:2/],
     ["topics:\n  - name: a", /must be a map/],
+    ["? - topics\n- a", /no colon/],
     ["topics:\n  a: null", /but is null/],
     ["topics:\n\ta: {}", /not valid YAML/],
     ["topics:\n  a: *other", /no anchor/],

@@ -150,6 +150,10 @@ export class YamlReader {
     if (isSeq(node)) return node.items.map((item) => this.#nodeOf(item, where, depth));
     return node.items.flatMap((pair) => {
       const key = this.#nodeOf(pair.key, where, depth);
+      // After a key with a question mark, the library drops such a value without an error.
+      const dropped = pair.value === null ? pair.srcToken?.value : undefined;
+      if (dropped !== undefined)
+        throw problemAt(this.#whereAt(dropped.offset), "this value has no colon before it");
       return [key, this.#nodeOf(pair.value, key.where, depth)];
     });
   }
