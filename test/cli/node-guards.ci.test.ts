@@ -87,4 +87,33 @@ test("all readers count a moving partition by its target, and its throttle gives
   await machines.ok("cluster cancel");
   assert.match(await machines.ok("broker configs 2 follower.replication.throttled.rate"), /987654/);
   assert.doesNotMatch(await machines.ok("kafka-topics --describe"), /throttled/);
+
+  await machines.ok("topic move orders --to 3 --throttle 1KiB --no-wait");
+  const successor = machines.run("topic move orders --to 3");
+  await machines.pause(2000);
+  await machines.ok("topic delete orders --yes");
+  await successor;
+  assert.doesNotMatch(await machines.ok("broker configs 3 --set"), /throttled/);
+});
+
+test("moves between log directories are throttled, shown, cancelled and repeated", async () => {
+  using machines = new Machines();
+  const alone = ["controller.quorum.voters=1@one:9093", "min.insync.replicas=1"];
+  await machines.start(1, ...alone, "log.dirs=/data,/second");
+  await machines.ok("config set broker 1 cordoned.log.dirs=/second");
+  await machines.ok("topic create orders --assign 1/1");
+  for (let batch = 0; batch < 6; batch++) {
+    await machines.ok(`produce orders -p ${batch % 2} -X compression.type=none`, {
+      input: `${"x".repeat(700_000)}\n`,
+    });
+  }
+  await machines.ok("config unset broker 1 cordoned.log.dirs");
+  const balance = machines.run("cluster balance --throttle 1KiB");
+  await machines.pause(3000);
+  assert.match((await machines.run("cluster moves")).stderr, /from \/data to \/second/);
+  await machines.ok("cluster cancel");
+  assert.match((await balance).stderr, /with a throttle[^]*MLD3031/);
+  assert.doesNotMatch((await machines.run("cluster moves")).stderr, /throttle/);
+  assert.equal((await machines.lines("cluster balance")).length, 1);
+  assert.deepEqual(await machines.lines("cluster balance"), []);
 });

@@ -106,6 +106,7 @@ export class JobRunner {
   async run({ observed, plan }: PlannedJob): Promise<JobResult> {
     const { clock } = this.#cluster.platform;
     this.#previous = observed;
+    this.#throttles.watch(observed);
     this.#wasSettled = isSettled(plan);
     this.#roundsLeft += plan.first.length + plan.last.length;
     this.#actedMs = clock.monotonicMs();
@@ -116,6 +117,7 @@ export class JobRunner {
       if (this.#previous !== undefined || failingSinceMs !== undefined) await this.#pause();
       try {
         latest = await this.#observer.observe();
+        this.#throttles.watch(latest);
         const previous = this.#previous;
         this.#previous = latest;
         if (previous === undefined) continue;
@@ -176,6 +178,13 @@ export class JobRunner {
     const [last] = plan.last;
     // For `broker remove --no-wait` and in the console, unregistering is a decision of its own.
     if (last !== undefined && this.#job.kind === "remove" && !this.#options.waits) return "started";
+    if (last?.kind === "unregister") {
+      // A repeated command would not find the broker any more, so the throttles go first.
+      await this.#release({
+        ...observed,
+        brokers: observed.brokers.filter(({ id }) => id !== last.id),
+      });
+    }
     if (last !== undefined) return this.#changeNode(observed, last);
     for (const note of plan.notes) this.#options.onNote?.(note);
     return (await this.#confirmDeparture(observed)) ? this.#finish(observed, "reached") : undefined;
@@ -253,17 +262,20 @@ export class JobRunner {
   }
 
   async #finish(observed: Observation, end: End): Promise<End> {
+    await this.#release(observed);
+    return end;
+  }
+
+  async #release(observed: Observation): Promise<void> {
     try {
       await this.#throttles.release(observed);
     } catch (thrown) {
       if (!(thrown instanceof AuthorizationError)) throw thrown;
       this.#options.onNote?.(`A throttle is left: ${thrown.message}`);
     }
-    return end;
   }
 
   async #releaseAfterError(): Promise<void> {
-    if (this.#options.bytesPerSecond === undefined) return;
     try {
       await this.#throttles.release(await this.#observer.observe());
     } catch (thrown) {

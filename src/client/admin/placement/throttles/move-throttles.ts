@@ -25,9 +25,22 @@ import {
 export class MoveThrottles {
   readonly #cluster: Cluster;
   readonly #remembered = new Map<string, RateClaim>();
+  #watched: Observation | undefined;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+  }
+
+  /** Takes over the claims of the topics that were deleted since the last call. */
+  watch(observed: Observation): void {
+    const earlier = this.#watched ?? observed;
+    this.#watched = observed;
+    for (const { topic, claims } of throttleStateOf(earlier).lists) {
+      const isKept =
+        observed.topicIds.get(topic) === earlier.topicIds.get(topic) &&
+        observed.topicSettings.get(topic)?.error === undefined;
+      if (!isKept) for (const claim of claims) this.#remembered.set(claimKey(claim), claim);
+    }
   }
 
   /** Limits these moves. Returns warnings about limits that differ from the requested one. */
