@@ -92,7 +92,7 @@ test("all readers count a moving partition by its target, and its throttle gives
   const successor = machines.run("topic move orders --to 3");
   await machines.pause(2000);
   await machines.ok("topic delete orders --yes");
-  await successor;
+  assert.match((await successor).stderr, /MLD3031 .* deleted/);
   assert.doesNotMatch(await machines.ok("broker configs 3 --set"), /throttled/);
 });
 

@@ -131,7 +131,7 @@ export class JobRunner {
         else this.#report(latest, thrown.message);
       }
     }
-    if (end instanceof MoldauError && !isTransientFailure(end)) await this.#releaseAfterError();
+    if (end instanceof MoldauError) await this.#releaseAfterError();
     return { end, steps: this.#ledger.results, observed: latest };
   }
 
@@ -164,7 +164,7 @@ export class JobRunner {
     }
     // A cancelled move is not started again, because somebody wanted it to stop.
     if (hasFailures) return this.#finish(observed, "failed");
-    const plan = decideJob(observed, this.#job);
+    const plan = decideJob(observed, withoutDeletedTopics(observed, this.#job));
     const first = plan.first.find(
       ({ kind, id }) => kind !== "cordon" || !this.#uncordonable.has(id),
     );
@@ -283,6 +283,14 @@ export class JobRunner {
       this.#options.onNote?.("A throttle may be left; see moldau cluster moves.");
     }
   }
+}
+
+/** A topic that is deleted during a job must not hold up the others. */
+function withoutDeletedTopics({ topicIds }: Observation, job: Job): Job {
+  if (!("topics" in job)) return job;
+  const topics = job.topics.filter((topic) => topicIds.has(topic));
+  if (topics.length > 0 || job.topics.length === 0) return { ...job, topics };
+  throw incomplete("all topics of this move have been deleted");
 }
 
 function isSettled({ requests, running, waits }: JobPlan): boolean {
