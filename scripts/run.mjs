@@ -31,6 +31,7 @@ const commands = {
   bench: { file: "bench/run.ts" },
   sim: { file: "src/simulator/run.ts" },
   week: { file: "test/backup/week/run.ts" },
+  moves: { file: "test/moves/run.ts" },
   soak: { file: "test/real-time/client/soak.ts" },
   chaos: { file: "test/chaos/run.ts", startsBundle: true },
   "stream-store": { file: "examples/stream-store/run.ts", fromSource: true, withPage: true },

@@ -121,6 +121,13 @@ const parts: ReadonlyMap<string, Part> = new Map(
         ["week", "--seed", `${seed}`, "--seeds", "15", "--nodes", "3"],
       ],
     },
+    moves: {
+      about: "new generated sequences of interrupted commands that move replicas and change nodes",
+      commands: (seed) => [
+        ["moves", "--seed", `${seed}`, "--seeds", "40"],
+        ["moves", "--seed", `${seed + 40}`, "--seeds", "15", "--jobs", "10"],
+      ],
+    },
     image: {
       about:
         "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",

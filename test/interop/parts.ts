@@ -45,6 +45,7 @@ import {
   consoleExamplesPart,
   docsPart,
   migrationPart,
+  movesPart,
 } from "./parts/test-files.ts";
 import { tieringPart } from "./parts/tiering.ts";
 import { versionsPart } from "./parts/versions.ts";
@@ -138,6 +139,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   olderKafkaPart,
   tieringPart,
   migrationPart,
+  movesPart,
   docsPart,
   consoleExamplesPart,
   adminMethodsPart,

@@ -1,5 +1,6 @@
 /** Parts that only fetch other clients, and then run test files that start their brokers themselves. */
 import { javaClassPath, need, nodeClients, olderKafkaClassPath, python } from "../cache.ts";
+import { quickKafkaJvm } from "../kafka.ts";
 import { runNodeTests } from "../node-tests.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
 
@@ -39,6 +40,13 @@ export const migrationPart = partOf({
   about: "a cluster moves from Apache Kafka to Moldau and back, as the manual says",
   files: ["test/real-time/docs/moving-from-kafka.interop.test.ts"],
   fetches: [javaClassPath, () => olderKafkaClassPath("3.9.1")],
+});
+
+export const movesPart = partOf({
+  name: "moves",
+  about: "Moldau's commands add, replace and remove the nodes of a cluster of Apache Kafka",
+  files: ["test/real-time/moves/kafka.interop.test.ts"],
+  fetches: [javaClassPath, quickKafkaJvm],
 });
 
 export const consoleExamplesPart = partOf({

@@ -1,0 +1,179 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Command, run } from "./command.ts";
+import { checkDisks, checkFactors, checkRecords } from "./data-checks.ts";
+import { checkThrottleIsReported } from "./operator.ts";
+import { bytesOn, checkEmpty, countRacks } from "./placement-checks.ts";
+import { playScene, type Scene } from "./scene.ts";
+import type { Layout, Site } from "./site.ts";
+import { checkNoThrottle, throttlesOf } from "./throttles.ts";
+
+const SLOW_REMOVAL = "broker remove 3 --yes --throttle 4KiB";
+const EVERYWHERE = {
+  records: [1, 1, 1],
+  replicas: [
+    [1, 2, 3],
+    [2, 3, 1],
+    [3, 1, 2],
+  ],
+};
+
+function story(name: string, play: (scene: Scene) => Promise<void>, layout: Layout = {}): void {
+  test(name, async () => {
+    const { failure, trace } = await playScene({ seed: 1, layout }, async (scene) => {
+      await play(scene);
+      checkFactors(scene);
+      checkDisks(scene);
+      await checkRecords(scene);
+    });
+    assert.equal(failure, undefined, [failure, ...trace.milestones()].join("\n"));
+  });
+}
+
+async function startMoving(site: Site, line: string): Promise<Command> {
+  const command = new Command(site, line);
+  await site.until(() => (site.isMoving ? undefined : "nothing moves"));
+  return command;
+}
+
+async function killBroker(site: Site, id: number): Promise<void> {
+  site.kill(id);
+  await site.untilFenced(id);
+}
+
+story(
+  "a removal whose move is cancelled does not call the broker empty",
+  async ({ site, model }) => {
+    await model.create("orders", { records: [8], replicas: [[3]] });
+    const removal = await startMoving(site, SLOW_REMOVAL);
+    await run(site, "cluster cancel --yes");
+    assert.notEqual(await removal.ended, 0);
+    assert.doesNotMatch(removal.text, /no replicas now|"done"/);
+    checkNoThrottle(site);
+  },
+);
+
+story(
+  "topics that are created during or after a removal do not stay on that broker",
+  async ({ site, model }) => {
+    const wide = { records: [1, 1, 1, 1, 1, 1], replicas: 1 };
+    await model.create("orders", { records: [8], replicas: [[3]] });
+    const removal = await startMoving(site, SLOW_REMOVAL);
+    await model.create("during", wide);
+    assert.match((await removal.succeeded()).text, /Broker 3 has no replicas now/);
+    await model.create("after", wide);
+    checkEmpty(site, 3);
+    site.erase(3);
+  },
+);
+
+story("repeating an interrupted removal keeps the replication factors", async ({ site, model }) => {
+  await model.create("single", { records: [6], replicas: [[3]] });
+  await model.create("double", { records: [6], replicas: [[3, 1]] });
+  (await startMoving(site, SLOW_REMOVAL)).kill();
+  await run(site, SLOW_REMOVAL);
+  checkEmpty(site, 3);
+  checkNoThrottle(site);
+});
+
+story(
+  "the advice for a dead broker drops its replicas, and then it can be removed",
+  async ({ site, model }) => {
+    await model.create("orders", EVERYWHERE);
+    await killBroker(site, 3);
+    const refused = new Command(site, "broker remove 3 --yes");
+    assert.notEqual(await refused.ended, 0);
+    assert.match(refused.text, /topic alter orders --replicas 2/);
+    await run(site, "topic alter orders --replicas 2");
+    model.topics.get("orders")!.factors = [2];
+    checkEmpty(site, 3);
+    await run(site, "broker remove 3 --yes");
+    assert.equal(site.image.brokers.has(3), false);
+  },
+);
+
+story(
+  "fewer replicas stay in different racks, and fewer than min.insync.replicas need a confirmation",
+  async ({ site, model }) => {
+    await model.create("orders", EVERYWHERE);
+    await run(site, "topic alter orders -c min.insync.replicas=2");
+    await run(site, "topic alter orders --replicas 2");
+    model.topics.get("orders")!.factors = [2];
+    for (const { replicas } of site.partitions()) assert.equal(countRacks(site, replicas), 2);
+    const refused = new Command(site, "topic alter orders --replicas 1");
+    assert.equal(await refused.ended, 2);
+    assert.match(refused.stderr, /min\.insync\.replicas[^]*confirmation needed/);
+  },
+  { racks: ["a", "a", "b"] },
+);
+
+story("a move that waits for a dead broker names it, also in a pipe", async ({ site, model }) => {
+  await model.create("orders", { records: [6], replicas: [[3]] });
+  const move = await startMoving(site, "topic move orders --to 1 --throttle 4KiB");
+  await killBroker(site, 3);
+  await site.until(() => (/broker 3/i.test(move.stderr) ? undefined : "the move gives no reason"));
+  await site.start(3);
+  await move.succeeded();
+});
+
+story(
+  "a throttle outlasts other moves, and is reported if it outlasts its own",
+  async ({ site, model, throttles }) => {
+    await model.create("large", { records: [12], replicas: [[1]] });
+    await model.create("empty", { records: [0], replicas: [[3]] });
+    throttles.isRequired = true;
+    await run(site, "topic move large --to 2 --throttle 4KiB --no-wait");
+    await run(site, "topic move empty --to 1 --throttle 4KiB");
+    assert.ok(site.isMoving);
+    assert.notDeepEqual(throttlesOf(site), []);
+    await site.untilWhole();
+    await checkThrottleIsReported(site);
+  },
+);
+
+story("a dead broker is removed with a throttle", async ({ site, model, throttles }) => {
+  await model.create("orders", { records: [4], replicas: [[3, 1]] });
+  await killBroker(site, 3);
+  throttles.isRequired = true;
+  await run(site, SLOW_REMOVAL);
+  checkEmpty(site, 3);
+  checkNoThrottle(site);
+});
+
+story(
+  "a removal that is killed as it unregisters a dead broker leaves no throttle",
+  async ({ site, model }) => {
+    await model.create("orders", { records: [1], replicas: [[3, 1]] });
+    await killBroker(site, 3);
+    const removal = new Command(site, SLOW_REMOVAL);
+    await site.until(() => (site.image.brokers.has(3) ? "broker 3 is registered" : undefined));
+    removal.kill();
+    checkNoThrottle(site);
+  },
+);
+
+story("further replicas are copied with a throttle", async ({ site, model, throttles }) => {
+  await model.create("orders", { records: [4], replicas: [[1]] });
+  throttles.isRequired = true;
+  await run(site, "topic alter orders --replicas 2 --throttle 4KiB");
+  model.topics.get("orders")!.factors = [2];
+  assert.equal(site.world.trace.counts.get("throttled copies"), 1);
+  checkNoThrottle(site);
+});
+
+story(
+  "a new broker gets its share of the bytes, and the plan shows them",
+  async ({ site, model }) => {
+    const replicas = [[1], [2], [1], [2], [1], [2]];
+    for (const [index, own] of replicas.entries())
+      await model.create(`app-${index}`, { records: [0], replicas: [own] });
+    await model.create("events", { records: replicas.map(() => 3), replicas });
+    const plan = await run(site, "broker add 3 --dry-run -o table");
+    await run(site, "broker add 3");
+    assert.deepEqual(
+      site.brokers.map((id) => Math.floor(bytesOn(site, id) / 1000)),
+      [24, 24, 24],
+    );
+    assert.match(plan.text, /\d ki?B/i);
+  },
+);

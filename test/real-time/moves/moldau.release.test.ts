@@ -1,0 +1,5 @@
+import { test } from "node:test";
+import { growAndShrink } from "./grow-and-shrink.fixture.ts";
+
+test("a cluster grows, replaces a dead node and shrinks with interrupted commands, and loses nothing", (context) =>
+  growAndShrink("moldau", context));
