@@ -7,7 +7,7 @@ import type { TransactionCoordinator } from "../coordinator/transaction/transact
 import { NOTE_PREFIX } from "../core/restored-topic.ts";
 import type { MetadataDelta } from "../metadata/delta.ts";
 import { ConfigResourceType, type MetadataImage } from "../metadata/image.ts";
-import type { Clock } from "../platform/clock.ts";
+import { setDeadline, type Clock, type Timer } from "../platform/clock.ts";
 import type { Network } from "../platform/network.ts";
 import type { ConnectionSecurity } from "../wire/authentication.ts";
 import type { Random } from "../platform/random.ts";
@@ -32,7 +32,8 @@ import {
   TRANSACTION_STATE_TOPIC,
 } from "./metadata/internal-topics.ts";
 import { MetadataView, type ClusterMetadata } from "./metadata/metadata-view.ts";
-import { ClientSoftware, Observer } from "./observer/observer.ts";
+import { ClientSoftware } from "./observer/client-software.ts";
+import { Observer, SWEEP_MS } from "./observer/observer.ts";
 import { InternalTopicLog } from "./partition/coordinator-log.ts";
 import type { Partition } from "./partition/partition.ts";
 import {
@@ -142,7 +143,7 @@ export class Broker implements BrokerParts {
   readonly leaderQuota: ReplicationQuota;
   readonly readyFetches: ReadyFetches;
   readonly quotas: ClientQuotas;
-  readonly clientSoftware = new ClientSoftware();
+  readonly clientSoftware = new ClientSoftware({ monotonicMs: () => this.clock.monotonicMs() });
   readonly clientTelemetry: ClientTelemetry;
   readonly fillListener: FillListener = {
     filled: (partition) => {
@@ -153,6 +154,7 @@ export class Broker implements BrokerParts {
   };
   readonly #replication: BrokerReplication;
   readonly #directories: DirectoryAssignments;
+  #observerSweep: Timer | undefined;
   #observer: Observer | undefined;
 
   constructor(options: BrokerOptions) {
@@ -258,8 +260,18 @@ export class Broker implements BrokerParts {
 
   /** Counts the traffic of clients from now on. */
   observe(): Observer {
-    this.#observer ??= new Observer(this.clock);
+    if (this.#observer === undefined) {
+      this.#observer = new Observer(this.clock);
+      this.#sweepObserverLater();
+    }
     return this.#observer;
+  }
+
+  #sweepObserverLater(): void {
+    this.#observerSweep = setDeadline(this.clock, SWEEP_MS, () => {
+      this.#observer?.sweep((topic) => this.image.topic(topic) === undefined);
+      this.#sweepObserverLater();
+    });
   }
 
   /**
@@ -282,10 +294,15 @@ export class Broker implements BrokerParts {
     this.transactions.onMetadata(image, delta);
     this.shareCoordinator.onMetadata(image, delta);
     this.shareGroups.onMetadata(image);
+    if (delta.deletedTopics.size > 0) {
+      const deleted = new Set(Array.from(delta.deletedTopics.values(), ({ name }) => name));
+      this.#observer?.forgetTopics((topic) => deleted.has(topic));
+    }
   }
 
   close(): void {
     this.stalls.close();
+    this.#observerSweep?.cancel();
     this.repairs.close();
     this.localRepairs.close();
     this.backup?.close();

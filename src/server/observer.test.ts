@@ -7,6 +7,8 @@ import { offsetCommitRequest, offsetCommitResponse } from "../protocol/messages/
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import { buildBatch } from "../records/build.ts";
 import { Observer } from "../broker/observer/observer.ts";
+import { OBSERVED_ROWS_MAX } from "../broker/observer/recent-rows.ts";
+import { SimClock } from "../platform/simulated/clock.ts";
 import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
 const node: SimulatedNode = SimulatedNode.forFile({}, () =>
@@ -53,7 +55,7 @@ node.test("clients are counted from the first look at them on", async () => {
   const observer = broker.observe();
   assert.equal(broker.observe(), observer);
   await produceTwo();
-  const [written] = observer.produced.values();
+  const [written] = observer.producers.values();
   assert.equal(written?.clientId, "test");
   assert.equal(written?.topic, "orders");
   assert.equal(written?.records, 2);
@@ -128,4 +130,39 @@ test("under load only some latencies are measured", () => {
   assert.ok(Math.abs(sumMs / count - 0.01) < 1e-9);
   measuredOf(20, 1);
   assert.equal(measuredOf(100, 1), 100, "slow ones each, again");
+});
+
+test("full tables evict their least recently used rows, and the sums of a topic stay", async () => {
+  const clock = new SimClock();
+  const observer = new Observer(clock);
+  const use = (clientId: string): void => {
+    const client = { clientId, clientAddress: "host" };
+    const topic = `topic-${clientId.slice(-3)}`;
+    observer.appended(client, topic, 1, 1, clock.nowMs());
+    observer.answered(client, 0, { topic, partition: 0, offset: 0 }, 1);
+    observer.joined(client, clientId);
+    observer.committed(client, clientId, [
+      { name: topic, partitions: [{ partitionIndex: 0, committedOffset: 1 }] },
+    ]);
+  };
+  const tablesWith = (id: string): number =>
+    [
+      observer.producers.find(`topic-${id}`, id, "host"),
+      observer.placeOf(`topic-${id}`, 0, id, "host"),
+      observer.joinedTo(id)[0],
+      observer.commits.get(`${id}\0topic-${id}\0${0}`),
+    ].filter((row) => row !== undefined).length;
+  for (let id = 0; id < OBSERVED_ROWS_MAX; id++) use(String(id));
+  await clock.advance(1);
+  for (const id of ["0", "new"]) use(id);
+  assert.deepEqual(["0", "1", "new"].map(tablesWith), [4, 0, 4]);
+  assert.equal(observer.produced.get("topic-1")?.records, 1);
+  assert.equal(observer.hasLostCommits, true);
+  observer.forgetGroups(new Set(["0"]));
+  observer.forgetTopics((topic) => topic === "topic-new");
+  assert.deepEqual(["0", "new"].map(tablesWith), [2, 1]);
+  await clock.advance(8 * 86_400_000);
+  observer.sweep(() => false);
+  assert.deepEqual(["0", "new", "999"].map(tablesWith), [0, 0, 0]);
+  assert.equal(observer.hasLostCommits, false);
 });

@@ -1,16 +1,30 @@
+import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   deleteGroupsRequest,
   deleteGroupsResponse,
 } from "../../protocol/messages/delete-groups.ts";
-import { groupRoute } from "./group-route.ts";
+import type { InputOf } from "../../protocol/schema.ts";
+import { PendingResponse } from "../request/answer.ts";
+import { groupContext } from "../request/request-context.ts";
+import { route } from "./route.ts";
 
 /**
  * DeleteGroups, versions 0 to 3.
  *
  * v2 flexible.
  */
-export const deleteGroups = groupRoute(
+export const deleteGroups = route(
   deleteGroupsRequest,
   deleteGroupsResponse,
-  (groups, context, request, respond) => groups.deleteGroups(context, request, respond),
+  (request, context, broker) => {
+    const pending = new PendingResponse<InputOf<typeof deleteGroupsResponse>>();
+    broker.groups.deleteGroups(groupContext(context), request, (response) => {
+      const deleted = response.results?.filter(
+        ({ errorCode = ErrorCode.NONE }) => errorCode === ErrorCode.NONE,
+      );
+      broker.observer?.forgetGroups(new Set(deleted?.map(({ groupId = "" }) => groupId)));
+      pending.complete(response);
+    });
+    return pending;
+  },
 );

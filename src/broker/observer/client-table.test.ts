@@ -3,9 +3,17 @@ import { test } from "node:test";
 import { ClientTable } from "./client-table.ts";
 
 test("items are found by key, client id and host, however many there are", () => {
-  const table = new ClientTable<string, { clientId: string; host: string; n: number }>();
+  const table = new ClientTable<
+    string,
+    { clientId: string; host: string; n: number; lastMs: number }
+  >();
   for (let n = 0; n < 100; n++) {
-    table.add(`topic-${n % 3}`, { clientId: `client-${n % 50}`, host: `host-${n % 4}`, n });
+    table.add(`topic-${n % 3}`, {
+      clientId: `client-${n % 50}`,
+      host: `host-${n % 4}`,
+      n,
+      lastMs: 0,
+    });
   }
   assert.equal(table.size, 100);
   for (let round = 0; round < 3; round++) {

@@ -1,3 +1,8 @@
+import type { TopicPartition } from "../../core/topic-partition.ts";
+import type { RecentRow } from "./recent-rows.ts";
+
+type ClientRow = RecentRow & { readonly clientId: string; readonly host: string };
+
 /**
  * An item found at this place of its list or later moves forward: the next request most likely
  * needs it again.
@@ -8,7 +13,7 @@ const NEAR = 4;
  * Items of clients, by a key, the client id and the host. Finding one makes no string of the three,
  * which would cost an allocation for every request.
  */
-export class ClientTable<K, T extends { readonly clientId: string; readonly host: string }> {
+export class ClientTable<K, T extends ClientRow> {
   readonly #lists = new Map<K, T[]>();
   #size = 0;
 
@@ -40,7 +45,52 @@ export class ClientTable<K, T extends { readonly clientId: string; readonly host
     this.#size++;
   }
 
+  removeWhere(isOver: (item: T) => boolean): void {
+    for (const [key, list] of this.#lists) {
+      for (const item of list) if (isOver(item)) item.isGone = true;
+      // The list is replaced, because a reader may have paused in it.
+      const kept = list.filter(({ isGone }) => isGone !== true);
+      this.#size -= list.length - kept.length;
+      if (kept.length === 0) this.#lists.delete(key);
+      else this.#lists.set(key, kept);
+    }
+  }
+
   *values(): Generator<T, void, undefined> {
     for (const list of this.#lists.values()) yield* list;
+  }
+}
+
+/** Items of clients, by topic and partition. */
+export class PartitionTable<T extends ClientRow & TopicPartition> {
+  readonly #topics = new Map<string, ClientTable<number, T>>();
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  find(topic: string, partition: number, clientId: string, host: string): T | undefined {
+    return this.#topics.get(topic)?.find(partition, clientId, host);
+  }
+
+  add(item: T): void {
+    const table = this.#topics.get(item.topic) ?? new ClientTable();
+    this.#topics.set(item.topic, table);
+    table.add(item.partition, item);
+    this.#size++;
+  }
+
+  removeWhere(isOver: (item: T) => boolean): void {
+    this.#size = 0;
+    for (const [topic, table] of this.#topics) {
+      table.removeWhere(isOver);
+      this.#size += table.size;
+      if (table.size === 0) this.#topics.delete(topic);
+    }
+  }
+
+  *values(): Generator<T, void, undefined> {
+    for (const table of this.#topics.values()) yield* table.values();
   }
 }

@@ -1,16 +1,18 @@
 import type { Clock } from "../../platform/clock.ts";
-import { ClientTable } from "./client-table.ts";
+import { ClientTable, PartitionTable } from "./client-table.ts";
 import type { TopicCounters } from "./topic-counters.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { PendingCommits } from "./pending-commits.ts";
+import { KeyedTable, makeRoom, type RecentRow } from "./recent-rows.ts";
 
-/**
- * Pairs of a client and a topic or partition that are counted each for itself. All others are
- * counted together.
- */
-export const OBSERVED_PAIRS_MAX = 20_000;
-/** Clients whose software name and version are kept. */
-const CLIENTS_NAMED_MAX = 10_000;
+/** The interval for {@link Observer.sweep}. */
+export const SWEEP_MS = 3_600_000;
+/** The console shows only active producers. */
+const PRODUCER_IDLE_MS_MAX = 3_600_000;
+/** Rows about consumers explain why a group has stalled, so they stay as long as its offsets do by default. */
+const CONSUMER_IDLE_MS_MAX = 7 * 24 * 3_600_000;
+/** The console reads the offsets of every group more often than this, so an older commit tells it nothing. */
+export const RECENT_COMMIT_MS = 600_000;
 /** Upper bounds of the latency histogram in milliseconds. The last bucket has none. */
 export const LATENCY_BUCKETS_MS: readonly number[] = [
   0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000,
@@ -21,19 +23,21 @@ export const LATENCY_BUCKETS_MS: readonly number[] = [
  */
 const APART_MS = 0.2;
 const SKIPS_MAX = 15;
-const OTHERS = "(others)";
 const API_KEYS_MAX = 128;
 
-/** Records that a client has produced to a topic or fetched from it since counting began. */
-export interface ClientTraffic {
-  readonly clientId: string;
-  readonly host: string;
+type Client = Pick<RequestContext, "clientId" | "clientAddress">;
+
+/** The traffic of all clients with a topic. It only grows while the topic exists. */
+export interface Traffic extends RecentRow {
   readonly topic: string;
-  /** Another broker fetches these records to replicate them. */
-  readonly isFollower: boolean;
   records: number;
   bytes: number;
-  lastMs: number;
+}
+
+/** Records that a client has produced to a topic. */
+export interface ClientTraffic extends Traffic {
+  readonly clientId: string;
+  readonly host: string;
 }
 
 /**
@@ -61,7 +65,7 @@ export interface Reader {
 }
 
 /** The positions of the consumers with one client id and host in a partition. */
-export interface FetchPlace {
+export interface FetchPlace extends RecentRow {
   readonly clientId: string;
   readonly host: string;
   readonly topic: string;
@@ -97,6 +101,10 @@ export interface JoinedClient {
   readonly host: string;
 }
 
+interface Joins extends RecentRow {
+  readonly clients: readonly JoinedClient[];
+}
+
 /**
  * Latencies of one API: requests in each bucket of {@link LATENCY_BUCKETS_MS} and above, and their
  * sum.
@@ -116,64 +124,44 @@ export interface ApiLatency {
   toSkip: number;
 }
 
-/** The software names and versions that clients send (KIP-511), by client id and host. Bounded. */
-export class ClientSoftware {
-  readonly #names = new Map<string, string>();
-
-  named(context: RequestContext, name: string, version: string): void {
-    const key = `${context.clientId}\0${context.clientAddress}`;
-    this.#names.delete(key);
-    this.#names.set(key, `${name} ${version}`);
-    if (this.#names.size <= CLIENTS_NAMED_MAX) return;
-    const [oldest] = this.#names.keys();
-    if (oldest !== undefined) this.#names.delete(oldest);
-  }
-
-  of(clientId: string, host: string): string | undefined {
-    return this.#names.get(`${clientId}\0${host}`);
-  }
-}
-
 /**
  * Counts the traffic of each client. It is created when the console or the metrics ask for it;
- * until then requests bear no cost for it.
+ * until then requests bear no cost for it. A row ends with its topic or group. The row of a client also ends
+ * when it has been idle for long, or is among the least recently used rows of a full table.
  */
 export class Observer {
-  readonly sinceMs: number;
-  readonly produced = new ClientTable<string, ClientTraffic>();
-  readonly fetched = new ClientTable<string, ClientTraffic>();
-  readonly commits = new Map<string, CommitPlace>();
+  /** No fetch after this time has been missed or evicted. */
+  sinceMs: number;
+  /** These three tables have a row for each topic. */
+  readonly produced = new KeyedTable<Traffic>();
+  readonly fetched = new KeyedTable<Traffic>();
+  readonly replicated = new KeyedTable<Traffic>();
+  readonly producers = new ClientTable<string, ClientTraffic>();
+  readonly commits = new KeyedTable<CommitPlace>();
   readonly pendingCommits = new PendingCommits();
-  /** The clients that joined a group last, the newest last: a member that fails at once never commits. */
-  readonly joins = new Map<string, readonly JoinedClient[]>();
-  /** Commits arrived for more partitions than are kept. */
-  hasLostCommits = false;
-  /** Only on a node with a monitoring port. Unlike the tables of clients, it never runs out of rows. */
+  /** Only on a node with a monitoring port. */
   topics: TopicCounters | undefined;
   /** By API key. */
   readonly latencies: (ApiLatency | undefined)[] = new Array<ApiLatency | undefined>(API_KEYS_MAX);
   readonly #clock: Clock;
-  /** By topic, then by partition. */
-  readonly #places = new Map<string, ClientTable<number, FetchPlace>>();
-  #placeCount = 0;
+  readonly #places = new PartitionTable<FetchPlace>();
+  readonly #joins = new KeyedTable<Joins>();
+  #evictedCommitMs = -Infinity;
 
   constructor(clock: Clock) {
     this.#clock = clock;
     this.sinceMs = clock.nowMs();
   }
 
-  appended(
-    context: RequestContext,
-    topic: string,
-    records: number,
-    bytes: number,
-    nowMs: number,
-  ): void {
+  /** Whether recent commits were evicted, because they were for more partitions than are kept. */
+  get hasLostCommits(): boolean {
+    return this.#clock.nowMs() - this.#evictedCommitMs < RECENT_COMMIT_MS;
+  }
+
+  appended(context: Client, topic: string, records: number, bytes: number, nowMs: number): void {
     this.topics?.appended(topic, records, bytes);
-    const traffic = this.#traffic(this.produced, context, topic, false);
-    traffic.records += records;
-    traffic.bytes += bytes;
-    traffic.lastMs = nowMs;
+    count(trafficOf(this.produced, topic), records, bytes, nowMs);
+    count(this.#producer(context, topic), records, bytes, nowMs);
   }
 
   /**
@@ -181,7 +169,7 @@ export class Observer {
    * records. The positions of followers are not kept.
    */
   answered(
-    context: RequestContext,
+    context: Client,
     sessionId: number,
     { topic, partition, offset }: { topic: string; partition: number; offset: number },
     bytes: number,
@@ -189,12 +177,11 @@ export class Observer {
   ): void {
     const nowMs = this.#clock.nowMs();
     this.topics?.fetched(topic, bytes, isFollower);
-    const traffic = this.#traffic(this.fetched, context, topic, isFollower);
-    traffic.bytes += bytes;
-    traffic.lastMs = nowMs;
+    const traffic = trafficOf(isFollower ? this.replicated : this.fetched, topic);
+    count(traffic, 0, bytes, nowMs);
     if (isFollower) return;
     const place = this.#place(context, topic, partition);
-    if (place === undefined) return;
+    place.lastMs = nowMs;
     const { readers } = place;
     const known = readers.find((reader) => reader.sessionId === sessionId);
     if (known === undefined) {
@@ -212,7 +199,7 @@ export class Observer {
   }
 
   committed(
-    { clientId, clientAddress: host }: Pick<RequestContext, "clientId" | "clientAddress">,
+    { clientId, clientAddress: host }: Client,
     group: string,
     topics: readonly {
       readonly name: string;
@@ -232,22 +219,54 @@ export class Observer {
           known.lastMs = lastMs;
           known.clientId = clientId;
           known.host = host;
-        } else if (this.commits.size < OBSERVED_PAIRS_MAX) {
-          this.commits.set(key, { group, topic, partition, offset, lastMs, clientId, host });
         } else {
-          this.hasLostCommits = true;
+          this.#evictedCommitMs = makeRoom(this.commits) ?? this.#evictedCommitMs;
+          this.commits.set(key, { group, topic, partition, offset, lastMs, clientId, host });
         }
       }
     }
   }
 
-  joined({ clientId, clientAddress: host }: RequestContext, group: string): void {
-    const known = this.joins.get(group) ?? [];
-    const newest = known.at(-1);
+  joined({ clientId, clientAddress: host }: Client, group: string): void {
+    const lastMs = this.#clock.nowMs();
+    const known = this.#joins.get(group);
+    if (known === undefined) makeRoom(this.#joins);
+    else known.lastMs = lastMs;
+    const newest = known?.clients.at(-1);
     if (newest?.clientId === clientId && newest.host === host) return;
-    if (known.length === 0 && this.joins.size >= OBSERVED_PAIRS_MAX) return;
-    const others = known.filter((one) => one.clientId !== clientId || one.host !== host);
-    this.joins.set(group, [...others.slice(1 - JOINED_MAX), { clientId, host }]);
+    const others = this.joinedTo(group).filter(
+      (one) => one.clientId !== clientId || one.host !== host,
+    );
+    this.#joins.set(group, {
+      lastMs,
+      clients: [...others.slice(1 - JOINED_MAX), { clientId, host }],
+    });
+  }
+
+  /** The clients that joined a group last, the newest last: a member that fails at once never commits. */
+  joinedTo(group: string): readonly JoinedClient[] {
+    return this.#joins.get(group)?.clients ?? [];
+  }
+
+  forgetTopics(isDeleted: (topic: string) => boolean): void {
+    const { produced, fetched, replicated, producers, commits } = this;
+    for (const table of [produced, fetched, replicated, producers, commits, this.#places])
+      table.removeWhere(({ topic }) => isDeleted(topic));
+  }
+
+  forgetGroups(groups: ReadonlySet<string>): void {
+    for (const group of groups) this.#joins.remove(group);
+    if (groups.size > 0) this.commits.removeWhere(({ group }) => groups.has(group));
+  }
+
+  /** Removes idle rows, and those that a late response has added for a deleted topic. */
+  sweep(isDeleted: (topic: string) => boolean): void {
+    const nowMs = this.#clock.nowMs();
+    this.forgetTopics(isDeleted);
+    this.producers.removeWhere(({ lastMs }) => nowMs - lastMs > PRODUCER_IDLE_MS_MAX);
+    for (const table of [this.commits, this.#joins, this.#places])
+      table.removeWhere(({ lastMs }) => nowMs - lastMs > CONSUMER_IDLE_MS_MAX);
+    this.pendingCommits.sweep();
   }
 
   /**
@@ -290,48 +309,41 @@ export class Observer {
     clientId: string,
     host: string,
   ): FetchPlace | undefined {
-    return this.#places.get(topic)?.find(partition, clientId, host);
+    return this.#places.find(topic, partition, clientId, host);
   }
 
-  #place(
-    { clientId, clientAddress: host }: RequestContext,
-    topic: string,
-    partition: number,
-  ): FetchPlace | undefined {
+  #place({ clientId, clientAddress: host }: Client, topic: string, partition: number): FetchPlace {
     const known = this.placeOf(topic, partition, clientId, host);
-    if (known !== undefined || this.#placeCount >= OBSERVED_PAIRS_MAX) return known;
+    if (known !== undefined) return known;
+    this.sinceMs = makeRoom(this.#places) ?? this.sinceMs;
     const news = { clientId, host, topic, partition };
-    const place: FetchPlace = { ...news, readers: [], begunAt: -1, begins: 0 };
-    let places = this.#places.get(topic);
-    if (places === undefined) {
-      places = new ClientTable();
-      this.#places.set(topic, places);
-    }
-    places.add(partition, place);
-    this.#placeCount++;
+    const place: FetchPlace = { ...news, readers: [], begunAt: -1, begins: 0, lastMs: 0 };
+    this.#places.add(place);
     return place;
   }
 
-  #traffic(
-    into: ClientTable<string, ClientTraffic>,
-    { clientId, clientAddress: host }: RequestContext,
-    topic: string,
-    isFollower: boolean,
-  ): ClientTraffic {
-    const known = into.find(topic, clientId, host);
+  #producer({ clientId, clientAddress: host }: Client, topic: string): ClientTraffic {
+    const known = this.producers.find(topic, clientId, host);
     if (known !== undefined) return known;
-    const isFull = into.size >= OBSERVED_PAIRS_MAX;
-    if (isFull) {
-      const others = into.find(OTHERS, OTHERS, "");
-      if (others !== undefined) return others;
-    }
-    const figures = { records: 0, bytes: 0, lastMs: 0 };
-    const traffic = isFull
-      ? { clientId: OTHERS, host: "", topic: "", isFollower: false, ...figures }
-      : { clientId, host, topic, isFollower, ...figures };
-    into.add(isFull ? OTHERS : topic, traffic);
+    makeRoom(this.producers);
+    const traffic = { clientId, host, topic, records: 0, bytes: 0, lastMs: 0 };
+    this.producers.add(topic, traffic);
     return traffic;
   }
+}
+
+function trafficOf(table: KeyedTable<Traffic>, topic: string): Traffic {
+  const known = table.get(topic);
+  if (known !== undefined) return known;
+  const traffic = { topic, records: 0, bytes: 0, lastMs: 0 };
+  table.set(topic, traffic);
+  return traffic;
+}
+
+function count(traffic: Traffic, records: number, bytes: number, nowMs: number): void {
+  traffic.records += records;
+  traffic.bytes += bytes;
+  traffic.lastMs = nowMs;
 }
 
 function newLatency(): ApiLatency {

@@ -10,6 +10,8 @@ interface Transaction {
 /** Delays the report of transactional offsets until they take effect, which is at the marker. */
 export class PendingCommits {
   readonly #reports = new Map<string, (() => void)[]>();
+  /** The reports that the last sweep has seen. */
+  readonly #swept = new WeakSet<object>();
   #count = 0;
 
   add(transaction: Transaction, report: () => void): void {
@@ -24,6 +26,14 @@ export class PendingCommits {
 
   end(transaction: Transaction, isCommitted: boolean): void {
     this.#end(keyOf(transaction), isCommitted);
+  }
+
+  /** Drops the transactions that have been open since the last sweep, because their markers went to another broker. */
+  sweep(): void {
+    for (const [key, reports] of this.#reports) {
+      if (this.#swept.has(reports)) this.#end(key, false);
+      else this.#swept.add(reports);
+    }
   }
 
   #end(key: string, isCommitted: boolean): void {

@@ -9,7 +9,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import type { GetTelemetrySubscriptionsResponseInput } from "../../protocol/messages/get-telemetry-subscriptions.ts";
 import type { PushTelemetryRequest } from "../../protocol/messages/push-telemetry.ts";
 import { codecId, compressionCodecs, decompress } from "../../records/compression.ts";
-import type { ClientSoftware } from "../observer/observer.ts";
+import type { ClientSoftware } from "../observer/client-software.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { MetricPoint, readMetrics } from "./otlp-reader.ts";
 import { subscriptionOf, type ClientProperties, type Subscription } from "./subscription.ts";

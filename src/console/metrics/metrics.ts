@@ -558,18 +558,13 @@ function* trafficLines(
   mayKnow: (topic: string) => boolean,
 ): Generator<string, void, undefined> {
   const { bytesIn, recordsIn, bytesOut } = brokerFamilies;
-  const produced = new Map<string, { bytes: number; records: number }>();
-  for (const { topic, bytes, records } of observed.produced.values()) {
-    if (!mayKnow(topic)) continue;
-    const sum = produced.get(topic) ?? { bytes: 0, records: 0 };
-    produced.set(topic, { bytes: sum.bytes + bytes, records: sum.records + records });
-  }
+  const produced = [...observed.produced.values()].filter(({ topic }) => mayKnow(topic));
   yield bytesIn.head;
-  for (const [topic, { bytes }] of produced) yield bytesIn.line([topic], bytes);
+  for (const { topic, bytes } of produced) yield bytesIn.line([topic], bytes);
   yield recordsIn.head;
-  for (const [topic, { records }] of produced) yield recordsIn.line([topic], records);
+  for (const { topic, records } of produced) yield recordsIn.line([topic], records);
   const fetched = new Map<string, number>();
-  for (const { topic, bytes } of observed.fetched.values()) {
+  for (const { topic, bytes } of [...observed.fetched.values(), ...observed.replicated.values()]) {
     if (mayKnow(topic)) fetched.set(topic, (fetched.get(topic) ?? 0) + bytes);
   }
   yield bytesOut.head;

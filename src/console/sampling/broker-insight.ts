@@ -129,21 +129,26 @@ export interface QuotaUsage {
 
 /** Counted since {@link BrokerInsight.observe} was first called. */
 export interface Observations {
-  readonly produced: { values(): Iterable<ClientTraffic> };
-  readonly fetched: { values(): Iterable<ClientTraffic> };
+  /** These three have a row for each topic, which only grows while the topic exists. */
+  readonly produced: { values(): Iterable<Traffic> };
+  readonly fetched: { values(): Iterable<Traffic> };
+  readonly replicated: { values(): Iterable<Traffic> };
+  /** The clients that have produced recently. */
+  readonly producers: { values(): Iterable<ClientTraffic> };
   readonly commits: { values(): Iterable<GroupCommit> };
-  /** The broker dropped some commits because {@link commits} has a limited size. */
+  /** The broker dropped recent commits because {@link commits} has a limited size. */
   readonly hasLostCommits: boolean;
   /** Upper bounds of the buckets of {@link ApiLatency}, in milliseconds. */
   readonly latencyBucketsMs: readonly number[];
 }
 
-export interface ClientTraffic {
+export interface ClientTraffic extends Traffic {
   readonly clientId: string;
   readonly host: string;
+}
+
+export interface Traffic {
   readonly topic: string;
-  /** Another broker fetches these records to replicate them. */
-  readonly isFollower: boolean;
   readonly records: number;
   readonly bytes: number;
   readonly lastMs: number;

@@ -33,13 +33,8 @@ export function recentChanges(
   const brokerCount = insight.brokerCount();
   const fromMs = sinceMs - (brokerCount === 1 ? OVERLAP_MS : REPLICATED_OVERLAP_MS);
   const topics = new Set<string>();
-  // The number of counters is limited. One entry with an empty topic counts everything beyond that limit.
-  let isIncomplete = false;
-  for (const { topic, lastMs } of observed.produced.values()) {
-    if (lastMs < fromMs) continue;
-    if (topic === "") isIncomplete = true;
-    else topics.add(topic);
-  }
+  for (const { topic, lastMs } of observed.produced.values())
+    if (lastMs >= fromMs) topics.add(topic);
   const groups = new Set<string>();
   for (const { group, lastMs } of observed.commits.values())
     if (lastMs >= fromMs) groups.add(group);
@@ -48,7 +43,7 @@ export function recentChanges(
   const seesGroups = covered === brokerCount && !observed.hasLostCommits;
   return {
     topicsVersion: insight.topicsVersion(),
-    topics: isIncomplete ? undefined : topics,
+    topics,
     groups: seesGroups ? groups : undefined,
     isOurs: (leader) => leader === null || insight.covers(leader),
     periodMs,

@@ -106,6 +106,7 @@ export class ConsoleState {
   #isAskingBrokers = false;
   /** The numbers of offline and under-replicated partitions when the brokers were last asked. */
   #symptoms = "0 0";
+  readonly #fetchedBytes = new WeakMap<object, number>();
   #counters: Counters | undefined;
   #process: OverviewSample["process"];
   #isLearning = false;
@@ -361,11 +362,9 @@ export class ConsoleState {
   /** Bytes written to each topic so far, if the brokers count them. */
   #producedBytes(): ReadonlyMap<string, number> | undefined {
     if (this.observed === undefined || !this.#hasFigures) return undefined;
-    const sums = new Map<string, number>();
-    for (const { topic, bytes } of this.observed.produced.values()) {
-      sums.set(topic, (sums.get(topic) ?? 0) + bytes);
-    }
-    return sums;
+    return new Map(
+      Array.from(this.observed.produced.values(), ({ topic, bytes }) => [topic, bytes]),
+    );
   }
 
   #overview(sample: ClusterSample): OverviewSample {
@@ -420,10 +419,13 @@ export class ConsoleState {
     for (const one of processes) {
       for (let key = 0; key < one.requests.length; key++) requests += one.requests[key] ?? 0;
     }
-    let outBytes = 0;
-    for (const { bytes, isFollower } of observed.fetched.values())
-      if (!isFollower) outBytes += bytes;
     const before = this.#counters;
+    // Each row adds its growth, because the sum of the rows falls when a topic is deleted.
+    let outBytes = before?.outBytes ?? 0;
+    for (const row of observed.fetched.values()) {
+      outBytes += row.bytes - (this.#fetchedBytes.get(row) ?? 0);
+      this.#fetchedBytes.set(row, row.bytes);
+    }
     this.#counters = { atMs, requests, outBytes };
     const seconds = Math.max(0.001, (atMs - (before?.atMs ?? 0)) / 1000);
     const rateOf = (now: number, then = now): number =>

@@ -131,7 +131,7 @@ export class Flow {
   ): FlowSample["edges"][number][] {
     const edges: FlowSample["edges"][number][] = [];
     const { atMs } = view.sample;
-    for (const traffic of observed?.produced.values() ?? []) {
+    for (const traffic of observed?.producers.values() ?? []) {
       const { clientId, host, topic, records, bytes, lastMs } = traffic;
       // The brokers count all topics, also those that this user may not describe.
       if (atMs - lastMs > QUIET_MS || view.topicRow(topic) === undefined) continue;

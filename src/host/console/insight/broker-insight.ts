@@ -18,10 +18,12 @@ export function insightOf(node: RunningNode, meter: ProcessMeter): BrokerInsight
     startedMs,
     observe() {
       const observer = broker.observe();
-      const { produced, fetched, commits } = observer;
+      const { produced, fetched, replicated, producers, commits } = observer;
       return {
         produced,
         fetched,
+        replicated,
+        producers,
         commits,
         latencyBucketsMs: LATENCY_BUCKETS_MS,
         get hasLostCommits() {
@@ -38,7 +40,7 @@ export function insightOf(node: RunningNode, meter: ProcessMeter): BrokerInsight
       Promise.resolve({
         waitedFor: broker.groups.waitedFor(group),
         software: members.map(({ clientId, host }) => broker.clientSoftware.of(clientId, host)),
-        joined: broker.observer?.joins.get(group) ?? [],
+        joined: broker.observer?.joinedTo(group) ?? [],
         commitOf: (topic, partition) =>
           broker.observer?.commits.get(`${group}\0${topic}\0${partition}`),
       }),

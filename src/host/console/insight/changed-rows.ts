@@ -8,9 +8,12 @@ export interface RowsOptions<T> {
   readonly textsOf: (item: T) => Texts;
   /** Rows that are missing are reported as gone. */
   readonly reportsGone?: boolean;
+  /** For a table of which only the recently used rows are compared: whether a missing row is gone. */
+  readonly isGone?: (item: T) => boolean;
 }
 
-interface SentRow {
+interface SentRow<T> {
+  item: T;
   readonly id: number;
   figures: Figures;
   texts: Texts;
@@ -20,7 +23,7 @@ interface SentRow {
 /** Finds the rows of a table that have changed since they were sent. Texts are sent once, as a rule. */
 export class ChangedRows<T> {
   readonly #options: RowsOptions<T>;
-  readonly #sent = new Map<unknown, SentRow>();
+  readonly #sent = new Map<unknown, SentRow<T>>();
   #lastId = 0;
   #round = 0;
 
@@ -30,7 +33,7 @@ export class ChangedRows<T> {
 
   /** The changed rows among all; `undefined` for each other one, so that the caller can pause. */
   *among(items: Iterable<T>): Generator<Row | undefined, void, undefined> {
-    const { table, keyOf, figuresOf, textsOf, reportsGone } = this.#options;
+    const { table, keyOf, figuresOf, textsOf, reportsGone, isGone } = this.#options;
     const round = ++this.#round;
     for (const item of items) {
       const key = keyOf(item);
@@ -39,11 +42,12 @@ export class ChangedRows<T> {
       if (known === undefined) {
         const id = ++this.#lastId;
         const texts = textsOf(item);
-        this.#sent.set(key, { id, figures, texts, round });
+        this.#sent.set(key, { item, id, figures, texts, round });
         yield [table, id, figures, texts];
         continue;
       }
       known.round = round;
+      known.item = item;
       if (isSame(known.figures, figures)) {
         yield undefined;
         continue;
@@ -56,9 +60,9 @@ export class ChangedRows<T> {
         yield [table, known.id, figures, texts];
       }
     }
-    if (reportsGone !== true) return;
+    if (reportsGone !== true && isGone === undefined) return;
     for (const [key, sent] of this.#sent) {
-      if (sent.round === round) continue;
+      if (sent.round === round || isGone?.(sent.item) === false) continue;
       this.#sent.delete(key);
       yield [table, sent.id];
     }

@@ -29,7 +29,7 @@ function insightWith(
   answers: Readonly<Record<number, (Promise<undefined> | ChangedFigures | undefined)[]>>,
 ): ClusterInsight {
   const ask = (id: number, about: string): Promise<unknown> =>
-    Promise.resolve(about === "figures" ? answers[id]?.shift() : null);
+    Promise.resolve(about === "figures" ? answers[id]?.shift() : ["deleted"]);
   return new ClusterInsight({
     clock,
     startedMs: 0,
@@ -38,12 +38,7 @@ function insightWith(
   });
 }
 
-const written = (bytes: number): Row => [
-  Table.produced,
-  1,
-  [1, bytes, 1000],
-  ["shop", "127.0.0.1", "orders", "java 4.3"],
-];
+const written = (bytes: number): Row => [Table.produced, 1, [1, bytes, 1000], ["orders"]];
 const requests = (count: number): Row => [Table.requests, 1, [count, 10 * count], ["0"]];
 
 test("sums over all nodes do not fall when a node ends and starts again", async () => {
@@ -66,7 +61,27 @@ test("sums over all nodes do not fall when a node ends and starts again", async 
   assert.deepEqual(now(), { bytes: [110], requests: [5, 3], running: first, covered: first });
   await clock.wait(insight.refresh("page"));
   assert.deepEqual(now(), { bytes: [117], requests: [5, 5], running: both, covered: both });
-  assert.equal(insight.softwareOf("shop", "127.0.0.1"), "java 4.3");
+});
+
+test("a merged row ends with the last row of a node, also if that node has restarted", async () => {
+  const rows: Row[] = [
+    [Table.producers, 1, [1, 1, 1], ["orders", "shop", "host", "java 4.3"]],
+    [Table.commits, 1, [1], ["billing"]],
+    [Table.fetched, 1, [1, 1], ["deleted"]],
+  ];
+  const gone = rows.map(([table, id]): Row => [table, id]);
+  const insight = insightWith({
+    1: [figures(1, rows), figures(1, gone), figures(1, [])],
+    2: [figures(2, [...rows, written(1)]), figures(2, []), figures(3, [])],
+  });
+  const { producers, commits, fetched, produced } = insight.observe();
+  for (const count of [1, 1, 0]) {
+    await clock.wait(insight.refresh("page"));
+    for (const table of [producers, commits, fetched])
+      assert.equal([...table.values()].length, count);
+    assert.equal(insight.softwareOf("shop", "host"), count === 0 ? undefined : "java 4.3");
+    assert.equal([...produced.values()].length, 1, "an existing topic keeps its counter");
+  }
 });
 
 test("a node that does not answer delays one sample, not those after it", async () => {

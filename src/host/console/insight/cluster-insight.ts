@@ -20,7 +20,7 @@ import type {
   FigureTopic,
   FoundPlace,
 } from "./figures-messages.ts";
-import { MergedTraffic } from "./merged-traffic.ts";
+import { MergedRows } from "./merged-rows.ts";
 import { NodeFigures, type AskNode, type MergedFigures } from "./node-figures.ts";
 import { Numbered } from "./numbered.ts";
 
@@ -51,12 +51,16 @@ export class ClusterInsight implements BrokerInsight {
   readonly #clock: Clock;
   readonly #nodes: readonly NodeFigures[];
   readonly #merged: MergedFigures = {
-    produced: new MergedTraffic(),
-    fetched: new MergedTraffic(),
-    commits: new Map(),
-    software: new Map(),
+    produced: new MergedRows(),
+    fetched: new MergedRows(),
+    replicated: new MergedRows(),
+    producers: new MergedRows(),
+    commits: new MergedRows(),
+    software: new MergedRows(),
   };
   #isObserving = false;
+  /** The version of the topics with which the orphans were last compared. */
+  #comparedTopics: unknown;
 
   constructor({ clock, startedMs, nodeIds, nodeId, ask }: ClusterInsightOptions) {
     this.nodeId = nodeId;
@@ -79,16 +83,9 @@ export class ClusterInsight implements BrokerInsight {
       this.#isObserving = true;
       for (const node of this.#nodes) void node.ask("observe", null);
     }
-    const { produced, fetched, commits } = this.#merged;
     const nodes = this.#nodes;
     return {
-      produced,
-      fetched,
-      commits: {
-        *values() {
-          for (const [group, lastMs] of commits) yield { group, lastMs };
-        },
-      },
+      ...this.#merged,
       get hasLostCommits() {
         return nodes.some(({ last }) => last?.hasLostCommits === true);
       },
@@ -106,6 +103,25 @@ export class ClusterInsight implements BrokerInsight {
       node.isAnswering = node.isCurrent || node.answerCount > (before[index] ?? 0);
       if (isComplete === undefined && !node.isAnswering) node.isStalled = true;
     }
+    await this.#forgetDeletedTopics();
+  }
+
+  /** A restarted node cannot report that the rows of its former process are gone. */
+  async #forgetDeletedTopics(): Promise<void> {
+    const version = this.topicsVersion();
+    if (version === undefined || version === this.#comparedTopics) return;
+    this.#comparedTopics = version;
+    const tables = [this.#merged.produced, this.#merged.fetched, this.#merged.replicated];
+    const topics = new Set(
+      tables.flatMap((table) => Array.from(table.orphans(), ({ topic }) => topic)),
+    );
+    if (topics.size === 0) return;
+    const asked = this.#nodes
+      .filter(({ isCurrent }) => isCurrent)
+      .map((node) => node.ask("missingTopics", [...topics]));
+    const answers = (await this.#all(asked)).map((missing) => new Set(missing));
+    for (const table of tables)
+      table.removeOrphans(({ topic }) => answers.every((missing) => missing.has(topic)));
   }
 
   brokerCount(): number {
@@ -128,7 +144,7 @@ export class ClusterInsight implements BrokerInsight {
   }
 
   softwareOf(clientId: string, host: string): string | undefined {
-    return this.#merged.software.get(`${clientId}\0${host}`);
+    return this.#merged.software.get(`${clientId}\0${host}`)?.name;
   }
 
   async group(group: string, members: readonly ClientAddress[]): Promise<GroupInsight> {

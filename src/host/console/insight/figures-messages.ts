@@ -14,6 +14,8 @@ export interface FigureQuestions {
   readonly standing: null;
   /** What has changed since the last answer. */
   readonly figures: { readonly reader: FigureReader };
+  /** Which of these topics do not exist. */
+  readonly missingTopics: readonly string[];
   readonly group: { readonly group: string; readonly members: readonly ClientPair[] };
   readonly fetches: {
     readonly clients: readonly ClientPair[];
@@ -28,6 +30,7 @@ export interface FigureAnswers {
   readonly observe: null;
   readonly standing: BrokerStanding;
   readonly figures: ChangedFigures;
+  readonly missingTopics: readonly string[];
   readonly group: {
     readonly waitedFor: readonly string[];
     readonly software: readonly (string | null)[];
@@ -87,9 +90,9 @@ export type PlaceOfReader = readonly [
 
 /** Tables of rows that only their changes are sent of, with their texts and figures. */
 export const Table = {
-  /** Client id, host, topic, software; records, bytes, time of the last. */
+  /** Topic; records, bytes, time of the last. */
   produced: 0,
-  /** Client id, host, topic, `follower` or nothing; records, bytes. */
+  /** Topic; records and bytes to consumers. */
   fetched: 1,
   /** Group; time of its last commit. */
   commits: 2,
@@ -99,6 +102,10 @@ export const Table = {
   quotas: 4,
   /** Name, kind, client id, client instance id, labels and their values; value. */
   clientMetrics: 5,
+  /** Topic; records and bytes to followers. */
+  replicated: 6,
+  /** Topic, client id, host, software; records, bytes, time of the last. */
+  producers: 7,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 

@@ -1,4 +1,9 @@
-import type { ClientTraffic, Reader } from "../../../broker/observer/observer.ts";
+import {
+  RECENT_COMMIT_MS,
+  type ClientTraffic,
+  type Reader,
+  type Traffic,
+} from "../../../broker/observer/observer.ts";
 import type {
   ClientMetric,
   FigureReader,
@@ -10,7 +15,7 @@ import type { ProcessMeter } from "../../../platform/process-meter.ts";
 import type { RunningNode } from "../../../server/node.ts";
 import { standingOf } from "../../node-standing.ts";
 import { insightOf } from "./broker-insight.ts";
-import { ChangedRows } from "./changed-rows.ts";
+import { ChangedRows, type RowsOptions } from "./changed-rows.ts";
 import {
   Table,
   type ChangedFigures,
@@ -30,28 +35,29 @@ const COMPARED_MAX = 5000;
 /** Traffic and commits are counted shortly after their timestamp. */
 const OVERLAP_MS = 1000;
 
+const WRITES: Omit<RowsOptions<Traffic>, "table"> = {
+  keyOf: (traffic) => traffic,
+  figuresOf: ({ records, bytes, lastMs }) => [records, bytes, lastMs],
+  textsOf: ({ topic }) => [topic],
+  isGone: ({ isGone }) => isGone === true,
+};
+/** Consumers that wait for records change nothing but the time. */
+const READS: typeof WRITES = { ...WRITES, figuresOf: ({ records, bytes }) => [records, bytes] };
+
 /** Answers one process of the console. Created with its first question. */
 export class NodeAnswers {
   readonly #node: RunningNode;
   readonly #insight: ReturnType<typeof insightOf>;
-  readonly #produced: ChangedRows<ClientTraffic>;
-  readonly #fetched = new ChangedRows<ClientTraffic>({
-    table: Table.fetched,
-    keyOf: (traffic) => traffic,
-    // Consumers that wait for records change nothing but the time.
-    figuresOf: ({ records, bytes }) => [records, bytes],
-    textsOf: ({ clientId, host, topic, isFollower }) => [
-      clientId,
-      host,
-      topic,
-      isFollower ? "follower" : null,
-    ],
-  });
+  readonly #producers: ChangedRows<ClientTraffic>;
+  readonly #produced = new ChangedRows({ ...WRITES, table: Table.produced });
+  readonly #fetched = new ChangedRows({ ...READS, table: Table.fetched });
+  readonly #replicated = new ChangedRows({ ...READS, table: Table.replicated });
   readonly #commits = new ChangedRows<GroupCommit>({
     table: Table.commits,
     keyOf: ({ group }) => group,
     figuresOf: ({ lastMs }) => [lastMs],
     textsOf: ({ group }) => [group],
+    isGone: ({ lastMs }) => this.#node.broker.clock.nowMs() - lastMs > RECENT_COMMIT_MS,
   });
   readonly #requests: ChangedRows<number>;
   readonly #quotas = new ChangedRows<QuotaUsage>({
@@ -84,14 +90,13 @@ export class NodeAnswers {
   constructor(node: RunningNode, meter: ProcessMeter) {
     this.#node = node;
     this.#insight = insightOf(node, meter);
-    this.#produced = new ChangedRows({
-      table: Table.produced,
-      keyOf: (traffic) => traffic,
-      figuresOf: ({ records, bytes, lastMs }) => [records, bytes, lastMs],
+    this.#producers = new ChangedRows<ClientTraffic>({
+      ...WRITES,
+      table: Table.producers,
       textsOf: ({ clientId, host, topic }) => [
+        topic,
         clientId,
         host,
-        topic,
         node.broker.clientSoftware.of(clientId, host) ?? null,
       ],
     });
@@ -118,6 +123,8 @@ export class NodeAnswers {
       },
       standing: () => standingOf(this.#node.state),
       figures: ({ reader }) => this.#figures(reader),
+      missingTopics: (topics) =>
+        topics.filter((topic) => this.#node.broker.image.topic(topic) === undefined),
       group: (of) => this.#group(of),
       fetches: (of) => this.#fetches(of),
     };
@@ -170,6 +177,8 @@ export class NodeAnswers {
     this.#comparedMs = [this.#comparedMs[1], nowMs];
     yield* this.#produced.among(recent(observer.produced.values(), fromMs));
     yield* this.#fetched.among(recent(observer.fetched.values(), fromMs));
+    yield* this.#replicated.among(recent(observer.replicated.values(), fromMs));
+    yield* this.#producers.among(recent(observer.producers.values(), fromMs));
     yield* this.#commits.among(groupsOf(recent(observer.commits.values(), fromMs)));
     const keys = Array.from(metrics.requests, (count, key) => (count > 0 ? key : -1));
     yield* this.#requests.among(keys.filter((key) => key >= 0));
@@ -194,7 +203,7 @@ export class NodeAnswers {
       clients: clients.items,
       topics: topics.items,
       commits,
-      joined: (observer?.joins.get(group) ?? []).map(({ clientId, host }) => [clientId, host]),
+      joined: (observer?.joinedTo(group) ?? []).map(({ clientId, host }) => [clientId, host]),
     };
   }
 

@@ -1,9 +1,12 @@
 import type {
   BrokerProcess,
   ClientMetric,
+  ClientTraffic,
   FigureReader,
+  GroupCommit,
   ProcessNow,
   QuotaUsage,
+  Traffic,
 } from "../../../console/sampling/broker-insight.ts";
 import {
   Table,
@@ -15,7 +18,7 @@ import {
   type Row,
   type Texts,
 } from "./figures-messages.ts";
-import type { MergedTraffic, TrafficSum } from "./merged-traffic.ts";
+import type { MergedRows, RowShare } from "./merged-rows.ts";
 
 /** Asks a node. `undefined` if its process does not run or ends before it answers. */
 export type AskNode = <T extends FigureTopic>(
@@ -23,21 +26,28 @@ export type AskNode = <T extends FigureTopic>(
   question: FigureQuestions[T],
 ) => Promise<FigureAnswers[T] | undefined>;
 
+type Sum<T> = { -readonly [K in keyof T]: T[K] };
+
 /** Where the figures of all nodes come together. */
 export interface MergedFigures {
-  readonly produced: MergedTraffic;
-  readonly fetched: MergedTraffic;
-  /** Group → time of its last commit. */
-  readonly commits: Map<string, number>;
+  readonly produced: MergedRows<Sum<Traffic>>;
+  readonly fetched: MergedRows<Sum<Traffic>>;
+  readonly replicated: MergedRows<Sum<Traffic>>;
+  readonly producers: MergedRows<Sum<ClientTraffic>>;
+  readonly commits: MergedRows<Sum<GroupCommit>>;
   /** Client id and host → name and version of the library. */
-  readonly software: Map<string, string>;
+  readonly software: MergedRows<{ name?: string }>;
 }
 
 interface KnownRow {
   texts: Texts;
   figures: Figures;
-  sum: TrafficSum | undefined;
+  sum?: RowShare<Sum<Traffic>>;
+  commit?: RowShare<Sum<GroupCommit>>;
+  software?: RowShare<{ name?: string }>;
 }
+
+const NO_TRAFFIC = { records: 0, bytes: 0, lastMs: 0 } as const;
 
 interface Latency {
   readonly counts: number[];
@@ -138,6 +148,9 @@ export class NodeFigures implements BrokerProcess {
     const { authorizer } = this.#last ?? {};
     this.#authorizedBefore.allowed += authorizer?.allowedCount ?? 0;
     this.#authorizedBefore.denied += authorizer?.deniedCount ?? 0;
+    // The counters of a topic continue after a restart.
+    for (const [table, rows] of this.#tables)
+      for (const row of rows.values()) release(row, { keepsOrphan: table !== Table.producers });
     this.#tables = new Map();
     this.#lastOf.clear();
   }
@@ -153,49 +166,42 @@ export class NodeFigures implements BrokerProcess {
       this.#tables.set(table, rows);
     }
     if (figures === undefined) {
+      release(rows.get(id), { keepsOrphan: false });
       rows.delete(id);
       return;
     }
     let row = rows.get(id);
     if (row === undefined) {
-      row = { texts: texts ?? [], figures: [], sum: undefined };
+      row = { texts: texts ?? [], figures: [] };
       rows.set(id, row);
     } else if (texts !== undefined) {
       row.texts = texts;
-      row.sum = undefined;
     }
     const before = row.figures;
     row.figures = figures;
     const grownBy = (index: number): number => (figures[index] ?? 0) - (before[index] ?? 0);
-    if (table === Table.produced || table === Table.fetched) this.#addTraffic(table, row, grownBy);
+    if (table === Table.produced) addToTopic(this.#merged.produced, row, grownBy);
+    else if (table === Table.fetched) addToTopic(this.#merged.fetched, row, grownBy);
+    else if (table === Table.replicated) addToTopic(this.#merged.replicated, row, grownBy);
+    else if (table === Table.producers) this.#addProducer(row, grownBy);
     else if (table === Table.commits) this.#addCommit(row);
     else if (table === Table.requests) this.#addRequests(row, grownBy);
   }
 
-  #addTraffic(
-    table: typeof Table.produced | typeof Table.fetched,
-    row: KnownRow,
-    grownBy: (index: number) => number,
-  ): void {
-    const { produced, fetched, software } = this.#merged;
-    if (row.sum === undefined) {
-      const [clientId, host, topic, more] = row.texts;
-      const pair = [clientId ?? "", host ?? "", topic ?? ""] as const;
-      if (table === Table.fetched) row.sum = fetched.sumOf(...pair, more === "follower");
-      else {
-        row.sum = produced.sumOf(...pair, false);
-        if (typeof more === "string") software.set(`${clientId}\0${host}`, more);
-      }
-    }
-    row.sum.records += grownBy(0);
-    row.sum.bytes += grownBy(1);
-    row.sum.lastMs = Math.max(row.sum.lastMs, row.figures[2] ?? 0);
+  #addProducer(row: KnownRow, grownBy: (index: number) => number): void {
+    const { producers, software } = this.#merged;
+    const [topic = "", clientId = "", host = "", name] = row.texts.map((text) => text ?? undefined);
+    const client = `${clientId}\0${host}`;
+    row.sum ??= producers.share(`${client}\0${topic}`, { clientId, host, topic, ...NO_TRAFFIC });
+    row.software ??= software.share(client, {});
+    if (name !== undefined) row.software.row.name = name;
+    addTraffic(row.sum.row, row, grownBy);
   }
 
-  #addCommit({ texts, figures }: KnownRow): void {
-    const { commits } = this.#merged;
-    const group = texts[0] ?? "";
-    commits.set(group, Math.max(commits.get(group) ?? 0, figures[0] ?? 0));
+  #addCommit(row: KnownRow): void {
+    const group = row.texts[0] ?? "";
+    row.commit ??= this.#merged.commits.share(group, { group, lastMs: 0 });
+    row.commit.row.lastMs = Math.max(row.commit.row.lastMs, row.figures[0] ?? 0);
   }
 
   #addRequests({ texts, figures }: KnownRow, grownBy: (index: number) => number): void {
@@ -210,6 +216,28 @@ export class NodeFigures implements BrokerProcess {
       latency.counts[index - 4] = (latency.counts[index - 4] ?? 0) + grownBy(index);
     }
   }
+}
+
+function addToTopic(
+  sums: MergedRows<Sum<Traffic>>,
+  row: KnownRow,
+  grownBy: (index: number) => number,
+): void {
+  const topic = row.texts[0] ?? "";
+  row.sum ??= sums.share(topic, { topic, ...NO_TRAFFIC });
+  addTraffic(row.sum.row, row, grownBy);
+}
+
+function addTraffic(sum: Sum<Traffic>, row: KnownRow, grownBy: (index: number) => number): void {
+  sum.records += grownBy(0);
+  sum.bytes += grownBy(1);
+  sum.lastMs = Math.max(sum.lastMs, row.figures[2] ?? 0);
+}
+
+function release(row: KnownRow | undefined, options: { readonly keepsOrphan: boolean }): void {
+  row?.sum?.release(options);
+  row?.commit?.release();
+  row?.software?.release();
 }
 
 function quotaUsageOf({ texts, figures }: KnownRow): QuotaUsage {
