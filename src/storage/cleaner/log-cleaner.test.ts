@@ -4,6 +4,8 @@ import type { LogConfig } from "../../config/log-config.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { transactional, ending } from "../producers/producer-batches.fixture.ts";
 import { CompactedLog, compactedLog } from "./compacted-log.fixture.ts";
+import { TOPIC_ID } from "../storage.fixture.ts";
+import { EARLY_ROLL_BYTES_MIN } from "./early-roll.ts";
 import type { CleanerSettings } from "./log-cleaner.ts";
 
 /** Adds a segment for each key, with two records of it. All these segments have the same size. */
@@ -341,3 +343,38 @@ test("a deleted key does not come back when the power fails after a compaction",
     assert.deepEqual(setting.records(), [[3, "other", "2"]], `seed ${seed}`);
   }
 });
+
+for (const [topic, isRolled] of [
+  ["__consumer_offsets", true],
+  ["__transaction_state", true],
+  ["orders", false],
+] as const) {
+  test(`${topic} is ${isRolled ? "" : "not "}compacted before its segment is full`, async () => {
+    const setting = await compactedLog({ segmentBytes: 100 << 20, minCleanableDirtyRatio: 0.5 });
+    setting.log = setting.manager.createLog(
+      { topic, partition: 0 },
+      { topicId: TOPIC_ID, config: setting.config },
+    );
+    const value = "x".repeat(EARLY_ROLL_BYTES_MIN / 4);
+    const keysAfter = async (keys: string): Promise<string> => {
+      for (const key of keys) setting.append([[key, value]]);
+      await round(setting);
+      await setting.world.clock.advance(1000);
+      await round(setting);
+      return setting
+        .records()
+        .map(([, key]) => key)
+        .join("");
+    };
+    assert.equal(await keysAfter("aaa"), "aaa");
+    assert.equal(await keysAfter("bcde"), isRolled ? "abcde" : "aaabcde");
+    if (!isRolled) return;
+    await keysAfter("aaaa");
+    assert.equal(
+      setting.log.segments.length,
+      2,
+      "a roll waits until the segment outgrows the rest",
+    );
+    assert.equal(await keysAfter("aa"), "bcdea");
+  });
+}

@@ -6,6 +6,7 @@ import type { Log } from "../log.ts";
 import { PeriodicTask } from "../periodic-task.ts";
 import { cleanableRange, isDue, rangeHold, type CleanableRange } from "./cleanable-range.ts";
 import { CleanerPace, CleaningStoppedError } from "./cleaner-pace.ts";
+import { isEarlyRollDue } from "./early-roll.ts";
 import { LogCompaction } from "./log-compaction.ts";
 import { guarded } from "../log-failures.ts";
 import type { Inventory } from "../inventory/inventory.ts";
@@ -192,6 +193,7 @@ export class LogCleaner implements BackgroundWork {
     for (const log of this.#logs()) {
       if (!log.config.compact || log.isOffline || log.damage.isDamaged) continue;
       if (this.#uncleanable.has(log) || this.#underWay.has(log) || failed.has(log)) continue;
+      if (isEarlyRollDue(log)) log.tiering.roll();
       const range = guarded(log, this.#environment.logger, undefined, () =>
         cleanableRange(log, this.#cleanedTo.get(log.name), nowMs),
       );
