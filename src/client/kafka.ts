@@ -20,8 +20,9 @@ import type { Transaction } from "./producer/transactions/transaction.ts";
 import { ShareConsumer, type TopicsToShare } from "./share/share-consumer.ts";
 import type { ShareOptions } from "./share/share-options.ts";
 
-/** Closed producers and consumers are forgotten after this many new ones. */
+/** Closed producers and consumers are forgotten after this many new ones, or with the first new one after a long pause. */
 const FORGET_EVERY = 32;
+const FORGET_AFTER_MS = 3_600_000;
 
 /** A producer, consumer or transaction that the client closes with itself. */
 interface Made {
@@ -43,6 +44,7 @@ export class Kafka implements AsyncDisposable {
   readonly admin: Admin;
   readonly #made = new Set<Made>();
   #madeSinceForgetting = 0;
+  #lastMadeMs = Infinity;
   /** For all producers without options. */
   #shared: SharedEngine | undefined;
   #closing: Promise<void> | undefined;
@@ -159,10 +161,12 @@ export class Kafka implements AsyncDisposable {
   #keep<T extends Made>(made: T): T {
     this.#made.add(made);
     this.#madeSinceForgetting++;
-    if (this.#madeSinceForgetting >= FORGET_EVERY) {
+    const nowMs = this.cluster.platform.clock.monotonicMs();
+    if (this.#madeSinceForgetting >= FORGET_EVERY || nowMs - this.#lastMadeMs > FORGET_AFTER_MS) {
       this.#madeSinceForgetting = 0;
       for (const one of this.#made) if (one.isClosed) this.#made.delete(one);
     }
+    this.#lastMadeMs = nowMs;
     return made;
   }
 

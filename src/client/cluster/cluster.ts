@@ -137,7 +137,7 @@ export class Cluster {
     });
     const connect = (): Promise<BrokerConnection> => this.#anyNode(this.deadline());
     const timeoutMs = (): number => this.#anyBrokerTimeoutMs();
-    this.#coordinators = new Coordinators({ connect, timeoutMs });
+    this.#coordinators = new Coordinators({ clock: platform.clock, connect, timeoutMs });
     this.#refresher = new MetadataRefresher({
       platform,
       logger: this.logger,

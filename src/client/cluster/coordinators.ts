@@ -1,3 +1,4 @@
+import type { Clock } from "../../platform/clock.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -19,6 +20,8 @@ const findCoordinatorCall = apiCall(
 );
 /** Since this version one request can ask for several coordinators. */
 const LIST_VERSION = 4;
+/** The cache is emptied at most this often, because a program may use ever new groups and transactional ids. */
+const CACHED_MS = 3_600_000;
 
 /** Kinds of coordinators. */
 export type CoordinatorType = "group" | "transaction" | "share";
@@ -35,6 +38,7 @@ export interface FoundCoordinator {
 type Answer = Omit<ElementOf<FindCoordinatorResponse["coordinators"]>, "key">;
 
 export interface CoordinatorsOptions {
+  readonly clock: Clock;
   /** Connects to any broker. */
   readonly connect: () => Promise<BrokerConnection>;
   /** The timeout of one response. */
@@ -52,9 +56,11 @@ export class Coordinators {
   readonly #questions: Readonly<
     Record<CoordinatorType, Coalesced<string, ReadonlyMap<string, Answer>>>
   >;
+  #emptiedMs: number;
 
   constructor(options: CoordinatorsOptions) {
     this.#options = options;
+    this.#emptiedMs = options.clock.monotonicMs();
     this.#questions = {
       group: new Coalesced((keys) => this.#ask("group", keys)),
       transaction: new Coalesced((keys) => this.#ask("transaction", keys)),
@@ -78,6 +84,7 @@ export class Coordinators {
       throw brokerError(answer.errorCode, context, answer.errorMessage, { remedy });
     }
     throwOnError(answer.errorCode, context, answer.errorMessage);
+    if (this.#options.clock.monotonicMs() - this.#emptiedMs > CACHED_MS) this.forgetAll();
     this.#known[type].set(key, answer.nodeId);
     return answer;
   }
@@ -94,6 +101,7 @@ export class Coordinators {
   }
 
   forgetAll(): void {
+    this.#emptiedMs = this.#options.clock.monotonicMs();
     for (const known of Object.values(this.#known)) known.clear();
   }
 

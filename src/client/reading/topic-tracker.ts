@@ -105,6 +105,8 @@ export class TopicTracker {
       const asking = this.#asked.get(topic) ?? { atMs: nowMs, times: 0 };
       this.#asked.set(topic, { atMs: nowMs, times: asking.times + 1 });
     }
+    for (const [topic, { atMs }] of this.#asked)
+      if (nowMs - atMs > CALM_MS) this.#asked.delete(topic);
     if (isFollowing) for (const topic of this.#followed ?? []) topics.add(topic);
     const asked = isFollowing && this.#followed === null ? null : [...topics];
     try {

@@ -10,6 +10,7 @@ import { Fetcher } from "../fetching/fetcher.ts";
 import { leaderEpochOf, topicIdOf } from "../../reading/leaders.ts";
 import { Positioner } from "../positions/positioner.ts";
 import type { ReadingContext, ReadingRules } from "../state/consumer-context.ts";
+import { HistorySweep } from "../state/history-sweep.ts";
 import { ReadHistory } from "../state/read-history.ts";
 import { RecordBuffer } from "../state/record-buffer.ts";
 import type { TopicSelection } from "../../reading/topic-selection.ts";
@@ -53,6 +54,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   isDrained = false;
   readonly buffer: RecordBuffer;
   readonly tracker: TopicTracker;
+  readonly #historySweep = new HistorySweep();
   readonly #fetcher: Fetcher;
   readonly #positioner: Positioner;
   #emptySinceMs: number | undefined;
@@ -148,6 +150,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       this.partitions.set(name, added);
     }
     this.metrics.assignedPartitions = this.partitions.size;
+    void this.#historySweep.runIfDue(this);
     this.#emptySinceMs = undefined;
     this.#positioner.wake();
   }

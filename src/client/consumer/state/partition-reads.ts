@@ -32,6 +32,8 @@ export class PartitionReads {
   readonly #ranges: ReadRange[] = [];
   /** The last offset that the group was known to have. */
   lastCommit: ReadOffset | undefined;
+  /** Whether the program has named an offset to commit, which it may do again at any time. */
+  hasNamedOffsets = false;
   /** Whether the program has committed an offset again, as a timer does. */
   #repeatsCommits = false;
 
@@ -80,6 +82,7 @@ export class PartitionReads {
    * logs, it counts for the oldest one in which the program may still have it to commit. At worst, records are then repeated.
    */
   identify(given: ReadOffset, position: number | undefined): ReadOffset {
+    this.hasNamedOffsets = true;
     const { offset, topicId } = given;
     const candidates = this.#rangesOf(given).filter(({ from }) => from < offset);
     const isCommitted = (one: ReadRange): boolean => one.committed === offset;

@@ -30,6 +30,23 @@ export class ReadHistory {
     return reads;
   }
 
+  /** The topics of the partitions that {@link forget} may remove. */
+  topicsOutside(owned: ReadonlyMap<string, unknown>): string[] {
+    return [...new Set(this.#forgettable(owned).map(topicOf))];
+  }
+
+  forget(owned: ReadonlyMap<string, unknown>, isDeleted: (topic: string) => boolean): void {
+    for (const name of this.#forgettable(owned))
+      if (isDeleted(topicOf(name))) this.#partitions.delete(name);
+  }
+
+  /** Only the reads can tell an old offset of the program from an offset in a re-created topic. */
+  #forgettable(owned: ReadonlyMap<string, unknown>): string[] {
+    return [...this.#partitions]
+      .filter(([name, reads]) => !owned.has(name) && !reads.hasNamedOffsets)
+      .map(([name]) => name);
+  }
+
   /** Whether the group has had a commit for one of the consumer's partitions. */
   get hasCommits(): boolean {
     return [...this.#partitions.values()].some(({ lastCommit }) => lastCommit !== undefined);
@@ -65,4 +82,8 @@ export class ReadHistory {
       first.topicId === topicId || first.topicId === ZERO_UUID || topicId === ZERO_UUID;
     return isSame ? first.partitions : 0;
   }
+}
+
+function topicOf(partitionName: string): string {
+  return partitionName.slice(0, partitionName.lastIndexOf("-"));
 }

@@ -41,6 +41,8 @@ export class TopicNames {
   resolve(ids: readonly Uuid[], found: (names: ReadonlyMap<Uuid, string>) => void): void {
     this.stop();
     const turn = this.#turn;
+    const wanted = new Set(ids);
+    for (const id of this.#names.keys()) if (!wanted.has(id)) this.#names.delete(id);
     for (const id of ids) {
       const name = this.#cluster.topicById(id)?.name;
       if (typeof name === "string") this.#names.set(id, name);

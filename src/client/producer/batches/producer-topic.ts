@@ -99,6 +99,15 @@ export class PartitionQueue implements PartitionLoad {
     return next === undefined || next.mayBeWritten ? undefined : this.#identity;
   }
 
+  isIdleSince(sinceMs: number): boolean {
+    return this.isEmpty && this.doubtful === undefined && this.#launchedMs < sinceMs;
+  }
+
+  /** Whether the partition has used sequences of the producer's identity, or that is not known. */
+  mayContinueUnder(current: ProducerIdentity | undefined): boolean {
+    return this.#identity !== undefined && (current === undefined || current === this.#identity);
+  }
+
   /** Adds a new batch. */
   add(batch: QueuedBatch): void {
     this.pending.push(batch);
@@ -285,6 +294,11 @@ export class ProducerTopic {
   ) {
     this.name = name;
     this.sticky = new StickyPartitioner(random, options);
+  }
+
+  isIdleSince(sinceMs: number): boolean {
+    if (this.parked.length > 0 || this.isLookingUp) return false;
+    return this.queues.every((queue) => queue.isIdleSince(sinceMs));
   }
 
   /** Takes new metadata, with new partitions and leaders. */

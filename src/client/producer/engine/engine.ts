@@ -38,6 +38,7 @@ import { recordBound } from "../records/record-size.ts";
 import { Sender } from "../sending/sender.ts";
 import { TopicLookup } from "../sending/topic-lookup.ts";
 import { TracedDelivery } from "../records/traced-delivery.ts";
+import { forgetIdleTopics, TOPIC_IDLE_MS_MAX } from "./idle-topics.ts";
 
 /** Reading the clock costs as much as a record, so one reading serves this many records of a tick. */
 const RECORDS_PER_TIME = 64;
@@ -103,6 +104,7 @@ export class ProducerEngine {
   readonly #registry: RegistryRetries;
   #lastTopic: TopicLike = "";
   #lastState: ProducerTopic | undefined;
+  #sweptMs: number;
   #timeMs = 0;
   #timeLeft = 0;
   /** Posted records that failed, for producers without `onError`. */
@@ -113,6 +115,7 @@ export class ProducerEngine {
   constructor(cluster: Cluster, options: ResolvedOptions, makeIdentities?: MakeIdentities) {
     this.#cluster = cluster;
     this.#clock = cluster.platform.clock;
+    this.#sweptMs = this.#clock.monotonicMs();
     this.options = options;
     this.#registry = new RegistryRetries(cluster, options.blockTimeoutMs);
     const onChange = (): void => this.#sender.schedule(false);
@@ -273,7 +276,7 @@ export class ProducerEngine {
     if (this.#closing !== undefined) throw closedProducer(topic);
     const { fatal } = this.#identities;
     if (fatal !== undefined) throw fatal;
-    const state = this.#accumulator.topicOf(topic);
+    const state = this.#topicOf(topic);
     this.#lookup.takeKnown(state);
     if (state.metadata !== undefined) this.#identities.beforeSets?.(state.metadata);
     for (const set of sets) {
@@ -405,11 +408,28 @@ export class ProducerEngine {
   }
 
   #stateOf(topic: TopicLike): ProducerTopic {
-    const state = this.#accumulator.topicOf(typeof topic === "string" ? topic : topic.name);
+    const state = this.#topicOf(typeof topic === "string" ? topic : topic.name);
     if (state.metadata === undefined) this.#lookup.takeKnown(state);
     this.#lastTopic = topic;
     this.#lastState = state;
     return state;
+  }
+
+  #topicOf(name: string): ProducerTopic {
+    const { topics } = this.#accumulator;
+    const known = topics.get(name);
+    if (known !== undefined) return known;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#sweptMs > TOPIC_IDLE_MS_MAX) {
+      this.#sweptMs = nowMs;
+      // The caller may be a partitioner, whose own record is not yet in its topic.
+      this.#clock.defer(() => {
+        if (this.isClosed) return;
+        forgetIdleTopics(topics, this.#identities, nowMs);
+        this.#lastState = undefined;
+      });
+    }
+    return this.#accumulator.topicOf(name);
   }
 
   #nowMs(): number {

@@ -31,8 +31,8 @@ export class TopicLookup {
     readonly createTopics: boolean;
   };
   readonly #listener: LookupListener;
-  readonly #failures = new Map<ProducerTopic, number>();
-  readonly #errors = new Map<ProducerTopic, unknown>();
+  readonly #failures = new WeakMap<ProducerTopic, number>();
+  readonly #errors = new WeakMap<ProducerTopic, unknown>();
   readonly #timers = new Set<Timer>();
   readonly #stop = new AbortController();
 
