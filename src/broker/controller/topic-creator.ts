@@ -205,6 +205,8 @@ function remoteLogMetadataTopic({ metadataTopic }: TieringConfig, brokers: numbe
     "flush.messages": 1,
     // Otherwise a broker whose clock is far from that of the leader could tier nothing.
     "message.timestamp.type": "LogAppendTime",
+    // Without retention, a weekly roll would only add four files to each partition.
+    ...(metadataTopic.retentionMs < 0 && { "segment.ms": Number.MAX_SAFE_INTEGER }),
   };
   return {
     name: REMOTE_LOG_METADATA_TOPIC,

@@ -12,6 +12,8 @@ export const INITIAL_EPOCH = 0;
 export const FINAL_EPOCH = -1;
 /** A session that was unused for this long may be evicted for any new one (KIP-227). */
 export const EVICTION_MS = 120_000;
+/** A session that was unused for this long ends even if there is space, because it holds on to its connection and its logs. */
+export const ABANDONED_MS = 3_600_000;
 /** Partitions of all sessions together. Sessions are evicted to stay within it. */
 export const SESSION_PARTITIONS_MAX = 250_000;
 const SESSION_ID_BOUND = 2 ** 31 - 1;
@@ -119,6 +121,10 @@ export class FetchSessions {
     nowMs: number,
     { isFollower } = { isFollower: false },
   ): FetchSession | undefined {
+    for (const { id, lastUsedMs } of this.#sessions.values()) {
+      if (nowMs - lastUsedMs <= ABANDONED_MS) break;
+      this.remove(id);
+    }
     const { size } = partitions;
     if (!this.#makeSpace(size, isFollower, nowMs)) return undefined;
     let id: number;

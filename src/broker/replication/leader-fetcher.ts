@@ -171,6 +171,7 @@ export class LeaderFetcher {
     if (nowMs - this.#interruptedMs < config.get("replica.fetch.wait.max.ms")) return;
     this.#interruptedMs = nowMs;
     this.#interruptTimer = clock.setTimer(INTERRUPT_MS, () => {
+      this.#interruptTimer = undefined;
       if (this.#asked !== asked) return;
       this.#isInterrupted = true;
       this.#connection?.close();

@@ -128,6 +128,7 @@ export class BrokerTiering implements TieredSegments {
     });
     this.#deletedTopics = new TopicDeletion(this.context, {
       catalogues: () => this.#cataloguesToClear(),
+      known: this.#topic,
       hasBackup: settings.backup.isEnabled,
       hasTopic: (topicId) => this.#hasTopic(topicId),
     });

@@ -67,8 +67,9 @@ export class TieredReplica {
    */
   #isResuming: boolean;
 
-  constructor(partition: Partition, options: TieredReplicaOptions) {
-    const { context, isWriter, before } = options;
+  /** The tasks keep `options`, which must not include `before`, or each role would keep all former ones in memory. */
+  constructor(partition: Partition, { before, ...options }: TieredReplicaOptions) {
+    const { context, isWriter } = options;
     const { name } = partition.log;
     this.partition = partition;
     this.isWriter = isWriter;

@@ -43,7 +43,7 @@ interface Search {
  */
 export class AbortedTransactions {
   readonly #parts: Parts;
-  readonly #later = new LruCache<readonly AbortedTransaction[]>(LATER_ABORTS_MAX);
+  readonly later = new LruCache<readonly AbortedTransaction[]>(LATER_ABORTS_MAX);
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -71,14 +71,14 @@ export class AbortedTransactions {
       const isComplete = await this.#collect(range, search);
       const later = isComplete
         ? []
-        : (this.#later.get(version) ??
+        : (this.later.get(version) ??
           (await this.#collectLater(partition, {
             fromOffset: range.endOffset + 1,
             upToOffset: stableEnd,
             found: [],
           })));
       if (markerVersion(partition, range) !== version) return;
-      if (!isComplete) this.#later.set(version, later, 1 + later.length);
+      if (!isComplete) this.later.set(version, later, 1 + later.length);
       chunk.aborted = { version, transactions: search.found.concat(later) };
     });
   }

@@ -52,7 +52,7 @@ export class ChunkCache {
   readonly chunkBytes: number;
   readonly #options: ChunkCacheOptions;
   readonly #buffers = new ChunkBuffers();
-  readonly #layouts = new LruCache<SegmentLayout>(SPANS_MAX);
+  readonly layouts = new LruCache<SegmentLayout>(SPANS_MAX);
 
   constructor(options: ChunkCacheOptions) {
     const { clock, chunkBytes, cacheBytes } = options;
@@ -66,7 +66,7 @@ export class ChunkCache {
 
   layoutOf(segment: RemoteSegment, mayDownload: boolean): SegmentLayout | PendingRead {
     const { jobs } = this.#options;
-    const known = this.#layouts.get(segment.id);
+    const known = this.layouts.get(segment.id);
     return (
       known ??
       (mayDownload ? jobs.start(segment.id, () => this.#loadLayout(segment)) : jobs.pause())
@@ -118,7 +118,7 @@ export class ChunkCache {
         layout.addEntries(page);
     }
     const spans = Math.max(layout.spans.length, Math.ceil(segment.sizeBytes / SPAN_BYTES_MAX));
-    this.#layouts.set(segment.id, layout, LAYOUT_WEIGHT + spans);
+    this.layouts.set(segment.id, layout, LAYOUT_WEIGHT + spans);
   }
 
   #downloadLength(spans: readonly Span[]): number {
@@ -192,7 +192,7 @@ export class ChunkCache {
   #noteCorruption(layout: SegmentLayout): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - (layout.damagedAtMs ??= nowMs) < RELOAD_MS) return;
-    this.#layouts.delete(layout.segment.id);
+    this.layouts.delete(layout.segment.id);
     this.#options.downloads.forget(layout.segment);
   }
 

@@ -27,7 +27,7 @@ export class Downloads {
   readonly #store: ObjectStore;
   readonly #signal: AbortSignal;
   readonly #pool: TaskPool;
-  readonly #indexes = new LruCache<Promise<Buffer>>(INDEX_CACHE_BYTES);
+  readonly indexes = new LruCache<Promise<Buffer>>(INDEX_CACHE_BYTES);
   /**
    * A counter per segment that is part of its cache keys. Incrementing it invalidates the segment's entries.
    */
@@ -40,7 +40,7 @@ export class Downloads {
   }
 
   get indexCacheBytes(): number {
-    return this.#indexes.weight;
+    return this.indexes.weight;
   }
 
   async get(
@@ -115,14 +115,14 @@ export class Downloads {
     range?: ByteRange,
   ): Promise<Buffer> {
     const key = `${segment.id} ${this.#generations.get(segment) ?? 0} ${owner} ${range?.position} ${range?.length}`;
-    let bytes = this.#indexes.get(key);
+    let bytes = this.indexes.get(key);
     if (bytes === undefined) {
       bytes = this.get(segment, kind, range);
       bytes.catch(() => {
-        this.#indexes.delete(key);
+        this.indexes.delete(key);
         if (owner !== undefined) this.forget(segment);
       });
-      this.#indexes.set(key, bytes, Math.max(ENTRY_BYTES_MIN, range?.length ?? 0));
+      this.indexes.set(key, bytes, Math.max(ENTRY_BYTES_MIN, range?.length ?? 0));
     }
     return bytes;
   }

@@ -18,7 +18,7 @@ export class ReadAhead {
   readonly #chunks: ChunkCache;
   readonly #findRange: RangeFinder;
   /** The bytes that were read in sequence, by the partition and the offset at which they end. */
-  readonly #sequences = new LruCache<number>(READERS_MAX);
+  readonly sequences = new LruCache<number>(READERS_MAX);
 
   constructor(chunks: ChunkCache, findRange: RangeFinder) {
     this.#chunks = chunks;
@@ -31,10 +31,10 @@ export class ReadAhead {
     { nextOffset, sizeBytes }: { readonly nextOffset: number; readonly sizeBytes: number },
   ): void {
     const name = partitionIdKey(partition);
-    const beforeBytes = this.#sequences.get(`${name} ${fromOffset}`) ?? 0;
+    const beforeBytes = this.sequences.get(`${name} ${fromOffset}`) ?? 0;
     const windowBytes = Math.min(beforeBytes + sizeBytes, this.#windowBytesMax);
-    this.#sequences.delete(`${name} ${fromOffset}`);
-    this.#sequences.set(`${name} ${nextOffset}`, windowBytes);
+    this.sequences.delete(`${name} ${fromOffset}`);
+    this.sequences.set(`${name} ${nextOffset}`, windowBytes);
     if (beforeBytes > 0) this.#download(partition, nextOffset, windowBytes);
   }
 

@@ -15,6 +15,7 @@ import { findBatch, takeBatches } from "./chunk-batches.ts";
 import { ChunkCache } from "./chunk-cache.ts";
 import { Downloads } from "./downloads.ts";
 import { PendingRead } from "./pending-read.ts";
+import { CacheSweep } from "./lru-cache.ts";
 import { ReadAhead } from "./read-ahead.ts";
 import { ReadJobs } from "./read-jobs.ts";
 import { ReadWait, type WaitOptions } from "./read-wait.ts";
@@ -77,6 +78,7 @@ export class TieredReader {
   readonly #aborted: AbortedTransactions;
   readonly #readAhead: ReadAhead;
   readonly #timeIndexes: TimeIndexes;
+  readonly #cacheSweep: CacheSweep;
   readonly #quota: ByteQuota;
   readonly #counts = { fetches: 0, fetchedBytes: 0, throttledMs: 0 };
   #throttledUntilMs = 0;
@@ -95,6 +97,13 @@ export class TieredReader {
     this.#aborted = new AbortedTransactions(parts);
     this.#readAhead = new ReadAhead(this.#chunks, findRange);
     this.#timeIndexes = new TimeIndexes(this.#downloads, this.#jobs);
+    this.#cacheSweep = new CacheSweep(clock, [
+      this.#downloads.indexes,
+      this.#chunks.layouts,
+      this.#aborted.later,
+      this.#readAhead.sequences,
+      this.#timeIndexes.results,
+    ]);
     this.#quota = new ByteQuota(options, "fetch");
   }
 
@@ -166,6 +175,7 @@ export class TieredReader {
   /** Running downloads continue until the store is closed. */
   close(): void {
     this.#closing.abort();
+    this.#cacheSweep.close();
     this.#jobs.close();
     this.#chunks.memory.close();
   }

@@ -14,7 +14,7 @@ const RESULTS_MAX = 10_000;
 export class TimeIndexes {
   readonly #downloads: Downloads;
   readonly #jobs: ReadJobs;
-  readonly #results = new LruCache<number>(RESULTS_MAX);
+  readonly results = new LruCache<number>(RESULTS_MAX);
 
   constructor(downloads: Downloads, jobs: ReadJobs) {
     this.#downloads = downloads;
@@ -25,9 +25,9 @@ export class TimeIndexes {
   lookUp(segment: RemoteSegment, timestamp: number): number | PendingRead {
     const key = `${segment.id} time ${timestamp}`;
     return (
-      this.#results.get(key) ??
+      this.results.get(key) ??
       this.#jobs.start(key, async () =>
-        this.#results.set(key, await this.#search(segment, timestamp)),
+        this.results.set(key, await this.#search(segment, timestamp)),
       )
     );
   }

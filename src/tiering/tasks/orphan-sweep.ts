@@ -26,6 +26,12 @@ export class OrphanSweep {
     this.#earliestAtMs = context.clock.monotonicMs() + INTERVALS_PER_PAGE * context.intervalMs;
   }
 
+  /** Whether no late upload can follow the deletions in the catalogue. */
+  isDoneWith({ lastDeletionMs }: SegmentCatalogue): boolean {
+    if (lastDeletionMs === undefined) return true;
+    return lastDeletionMs === this.#sweptDeletionMs && this.#repeatAtMs === Infinity;
+  }
+
   async runIfDue(
     catalogue: SegmentCatalogue,
     topic: "exists" | "deleted",

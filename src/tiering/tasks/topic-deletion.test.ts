@@ -6,7 +6,7 @@ import { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { eventOf, ORDERS } from "../catalogue/segments.fixture.ts";
 import { OffloadedLog } from "../offloaded-log.fixture.ts";
 import { arrange, tenRecords } from "./retained-log.fixture.ts";
-import { TopicDeletion } from "./topic-deletion.ts";
+import { DELETED_TOPIC_KEPT_MS, TopicDeletion } from "./topic-deletion.ts";
 
 /** Two partitions of a missing topic, with one segment each. */
 async function setUp(hasBackup = false) {
@@ -138,4 +138,20 @@ test("the bucket is listed only for a topic that waits for the operator, until a
     await assert.rejects(leftAfter(120_000), { kind: "aborted" });
     assert.deepEqual([left(), scene.objectStore.counts.list], [expected, 0]);
   }
+});
+
+test("a deleted topic is forgotten only long after its segments and its last sweep", async () => {
+  const { options, catalogues, deletion, leftAfter } = await setUp();
+  const known = new Set(catalogues);
+  const forgetCatalogue = (catalogue: SegmentCatalogue): boolean => known.delete(catalogue);
+  Object.assign(options, { known: { catalogues: () => known, forgetCatalogue } });
+  await leftAfter(0);
+  assert.equal(await leftAfter(DELETED_TOPIC_KEPT_MS), 2);
+  deletion.sawDeletion(ORDERS.topicId);
+  for (const waitMs of [0, DELETED_TOPIC_KEPT_MS, DELETED_TOPIC_KEPT_MS - 1000]) {
+    await leftAfter(waitMs);
+    assert.equal(known.size, 2);
+  }
+  await leftAfter(1000);
+  assert.equal(known.size, 0);
 });

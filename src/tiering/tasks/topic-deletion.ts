@@ -11,10 +11,17 @@ import type { TaskContext } from "./task-context.ts";
 /** The task intervals for which the segments of a missing topic stay, if this broker has not seen its deletion. */
 export const UNSEEN_DELETION_INTERVALS = 120;
 const SEEN_DELETIONS_MAX = 10_000;
+/** Another broker may have to take over the work, so all remember a deleted topic this long after its last segment. */
+export const DELETED_TOPIC_KEPT_MS = 7 * 24 * 3_600_000;
 
 export interface TopicDeletionOptions {
   /** The catalogues whose segments this broker deletes if their topic is deleted. */
   readonly catalogues: () => Iterable<SegmentCatalogue>;
+  /** All catalogues in the memory of this broker. */
+  readonly known?: {
+    catalogues(): Iterable<SegmentCatalogue>;
+    forgetCatalogue(catalogue: SegmentCatalogue): void;
+  };
   readonly hasTopic: (topicId: Uuid) => boolean;
   readonly hasBackup: boolean;
 }
@@ -30,6 +37,8 @@ export class TopicDeletion {
   readonly #sweeps = new WeakMap<SegmentCatalogue, OrphanSweep>();
   readonly #seenDeletions = new Set<Uuid>();
   readonly #graceEndsMs = new Map<Uuid, number>();
+  /** Since when nothing is left to delete of a missing topic. */
+  #clearedMs = new Map<Uuid, number>();
 
   constructor(context: TaskContext, options: TopicDeletionOptions) {
     this.#context = context;
@@ -57,8 +66,33 @@ export class TopicDeletion {
         failure ??= error;
       }
     }
+    await this.#forgetCleared(new Set(missing), signal);
     if (failure !== undefined) throw failure;
     return this.#context.intervalMs;
+  }
+
+  async #forgetCleared(own: ReadonlySet<SegmentCatalogue>, signal: AbortSignal): Promise<void> {
+    const { known, hasTopic } = this.#options;
+    const nowMs = this.#context.clock.monotonicMs();
+    const isOver = (sinceMs: number): boolean => nowMs - sinceMs >= DELETED_TOPIC_KEPT_MS;
+    if ([...this.#clearedMs.values()].some(isOver)) await this.#context.confirmMetadata(signal);
+    const missing = [...(known?.catalogues() ?? own)].filter(({ topicId }) => !hasTopic(topicId));
+    const byTopic = Map.groupBy(missing, ({ topicId }) => topicId);
+    const isCleared = (catalogue: SegmentCatalogue): boolean =>
+      catalogue.isEmpty &&
+      (!own.has(catalogue) || this.#sweeps.get(catalogue)?.isDoneWith(catalogue) === true);
+    const clearedMs = new Map<Uuid, number>();
+    for (const topicId of new Set([...byTopic.keys(), ...this.#seenDeletions])) {
+      const catalogues = byTopic.get(topicId) ?? [];
+      if (!catalogues.every(isCleared)) continue;
+      const sinceMs = this.#clearedMs.get(topicId) ?? nowMs;
+      if (isOver(sinceMs)) {
+        for (const catalogue of catalogues) known?.forgetCatalogue(catalogue);
+        this.#seenDeletions.delete(topicId);
+        this.#graceEndsMs.delete(topicId);
+      } else clearedMs.set(topicId, sinceMs);
+    }
+    this.#clearedMs = clearedMs;
   }
 
   /**

@@ -76,6 +76,10 @@ export class MetadataPartition {
     return catalogue;
   }
 
+  forgetCatalogue(partition: TopicIdPartition): void {
+    this.#catalogues.delete(partitionIdKey(partition));
+  }
+
   /**
    * Sets the offset at which loading is complete. Pass a high watermark that does not lag behind a former
    * leader's.

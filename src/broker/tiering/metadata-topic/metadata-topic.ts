@@ -72,6 +72,14 @@ export class MetadataTopic implements SegmentJournal {
     await followed.writer.write(events, signal);
   }
 
+  *catalogues(): Generator<SegmentCatalogue> {
+    for (const { partition } of this.#followed.values()) yield* partition.catalogues;
+  }
+
+  forgetCatalogue(catalogue: SegmentCatalogue): void {
+    this.#followedFor(catalogue)?.partition.forgetCatalogue(catalogue);
+  }
+
   /** The loaded catalogues in the partitions that this broker leads. */
   *ledCatalogues(): Generator<SegmentCatalogue> {
     for (const partition of this.#ledBy(this.#options.nodeId)) {

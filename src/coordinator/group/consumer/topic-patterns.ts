@@ -19,6 +19,8 @@ const PART_SIZE_MAX = 300;
 const MATCH_STEPS_PER_SLICE = 100_000;
 /** Known patterns; the oldest one makes space. */
 const PATTERNS_MAX = 1000;
+/** A new pattern also replaces those that no member has used for this long. */
+const UNUSED_MS_MAX = 3_600_000;
 /** New topics are looked at no more often than this, as in Kafka. */
 const REFRESH_INTERVAL_MS = 10_000;
 
@@ -34,6 +36,7 @@ interface Pattern {
   /** Names of the cluster at the last search, by {@link TopicPatterns.#namesVersion}. */
   version: number;
   searchedAtMs: number;
+  usedAtMs: number;
   isSearching: boolean;
   /** Called at the end of the first search. */
   readonly waiting: (() => void)[];
@@ -87,10 +90,11 @@ export class TopicPatterns {
   /** The pattern, which is searched for if that has not been done yet, or was too long ago. */
   #find(source: string): Pattern {
     const known = this.#patterns.get(source);
+    const nowMs = this.#clock.monotonicMs();
     if (known !== undefined) {
+      known.usedAtMs = nowMs;
       const isOld =
-        known.version !== this.#namesVersion &&
-        this.#clock.monotonicMs() - known.searchedAtMs >= REFRESH_INTERVAL_MS;
+        known.version !== this.#namesVersion && nowMs - known.searchedAtMs >= REFRESH_INTERVAL_MS;
       if (isOld && !known.isSearching && known.refusal === undefined) this.#search(known);
       return known;
     }
@@ -101,12 +105,13 @@ export class TopicPatterns {
       refusal: undefined,
       version: -1,
       searchedAtMs: 0,
+      usedAtMs: nowMs,
       isSearching: false,
       waiting: [],
     };
     this.#patterns.set(source, pattern);
-    for (const [oldest, { isSearching }] of this.#patterns) {
-      if (this.#patterns.size <= PATTERNS_MAX) break;
+    for (const [oldest, { isSearching, usedAtMs }] of this.#patterns) {
+      if (this.#patterns.size <= PATTERNS_MAX && nowMs - usedAtMs <= UNUSED_MS_MAX) continue;
       if (!isSearching && oldest !== source) this.#patterns.delete(oldest);
     }
     this.#compile(pattern);
