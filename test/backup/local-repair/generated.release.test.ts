@@ -37,39 +37,44 @@ async function damage(node: DamagedNode, random: SimRandom): Promise<void> {
   for (const segment of log.segments.slice()) await log.checks.scrub(segment);
 }
 
+const COMPACT_AT_ONCE = ["rsm.config.backup.compacted.retention.ms=0"];
+
 for (let seed = 1; seed <= 40; seed++) {
   test(`a single node with a bucket loses no saved record, seed ${seed}`, () =>
-    DamagedNode.run({ seed, configs: KINDS[seed % KINDS.length]! }, async (node) => {
-      const { tiered, backup, operator } = node;
-      const random = new SimRandom(seed);
-      const { compact } = tiered.replica().log.config;
-      const written: string[] = [];
-      for (let round = 0; round < 3; round++) {
-        for (let count = 1 + random.below(12); count > 0; count--) {
-          if (random.below(4) === 0) tiered.roll();
-          if (compact && random.below(6) === 0) await node.compact();
-          const value = compact && random.below(3) === 0 ? null : `value-${written.length}`;
-          written.push(String(value));
-          await backup.write(value, { key: `key-${random.below(5)}` });
+    DamagedNode.run(
+      { seed, set: COMPACT_AT_ONCE, configs: KINDS[seed % KINDS.length]! },
+      async (node) => {
+        const { tiered, backup, operator } = node;
+        const random = new SimRandom(seed);
+        const { compact } = tiered.replica().log.config;
+        const written: string[] = [];
+        for (let round = 0; round < 3; round++) {
+          for (let count = 1 + random.below(12); count > 0; count--) {
+            if (random.below(4) === 0) tiered.roll();
+            if (compact && random.below(6) === 0) await node.compact();
+            const value = compact && random.below(3) === 0 ? null : `value-${written.length}`;
+            written.push(String(value));
+            await backup.write(value, { key: `key-${random.below(5)}` });
+          }
+          await backup.next(2);
+          const expected = compact ? await operator.values() : written;
+          const { logEndOffset } = tiered.replica().log;
+          tiered.bucket.conditions.faultRate = random.below(2) / 20;
+          await damage(node, random);
+          if (random.below(2) === 0) {
+            await tiered.cluster.pause(random.below(600));
+            tiered.cluster.kill(tiered.node());
+            await restart(node);
+          }
+          await node.until("repaired");
+          tiered.bucket.heal();
+          assert.deepEqual(
+            // An end that is lost together with a crash is followed by a margin.
+            [await operator.values(), tiered.replica().log.logEndOffset % MARGIN],
+            [expected, logEndOffset % MARGIN],
+          );
+          assert.ok(tiered.replica().log.logEndOffset >= logEndOffset);
         }
-        await backup.next(2);
-        const expected = compact ? await operator.values() : written;
-        const { logEndOffset } = tiered.replica().log;
-        tiered.bucket.conditions.faultRate = random.below(2) / 20;
-        await damage(node, random);
-        if (random.below(2) === 0) {
-          await tiered.cluster.pause(random.below(600));
-          tiered.cluster.kill(tiered.node());
-          await restart(node);
-        }
-        await node.until("repaired");
-        tiered.bucket.heal();
-        assert.deepEqual(
-          // An end that is lost together with a crash is followed by a margin.
-          [await operator.values(), tiered.replica().log.logEndOffset % MARGIN],
-          [expected, logEndOffset % MARGIN],
-        );
-        assert.ok(tiered.replica().log.logEndOffset >= logEndOffset);
-      }
-    }));
+      },
+    ));
 }
