@@ -193,7 +193,7 @@ async function balance(scene: Scene): Promise<void> {
     usable: site.brokers,
     checkClaim: () => undefined,
     checkQuiet: async () => {
-      checkArrived(site.partitions());
+      check("true-report", !site.isMoving, "a replica still moves");
       checkEven(site, site.brokers);
       await checkNoChange(site, "cluster balance --yes");
     },

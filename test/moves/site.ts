@@ -83,8 +83,14 @@ export class Site {
     return this.brokers.map((id) => `node-${id}:9092`);
   }
 
+  /** A move between the log directories of a broker shows only on its disk. */
   get isMoving(): boolean {
-    return this.partitions().some(({ isMoving }) => isMoving);
+    const hasFutureLog = (id: number): boolean =>
+      this.isUp(id) &&
+      this.host(id)
+        .disk.files()
+        .some((path) => path.includes("-future/"));
+    return this.partitions().some(({ isMoving }) => isMoving) || this.brokers.some(hasFutureLog);
   }
 
   get isAllUp(): boolean {
@@ -181,7 +187,11 @@ export class Site {
   }
 
   untilWhole(): Promise<void> {
-    return this.until(() => whyImageIsNotWhole(this.image, "the cluster"));
+    return this.until(
+      () =>
+        whyImageIsNotWhole(this.image, "the cluster") ??
+        (this.isMoving ? "a replica moves between log directories" : undefined),
+    );
   }
 
   untilFenced(id: number): Promise<void> {
