@@ -65,6 +65,10 @@ if (process.argv[2] === "client") {
   await bundleBroker();
   const { measureScrubbing } = await import("./scrub.ts");
   await measureScrubbing(process.argv.slice(3));
+} else if (process.argv[2] === "coordinator") {
+  await bundleBroker();
+  const { measureCoordinator } = await import("./coordinator.ts");
+  await measureCoordinator(process.argv.slice(3));
 } else if (process.argv[2] === "starts") {
   const { measureStarts } = await import("./starts.ts");
   await measureStarts(process.argv.slice(3));

@@ -33,6 +33,7 @@ const commands = {
   week: { file: "test/backup/week/run.ts" },
   moves: { file: "test/moves/run.ts" },
   soak: { file: "test/real-time/client/soak.ts" },
+  "soak-cluster": { file: "test/real-time/soak/run.ts", startsBundle: true },
   chaos: { file: "test/chaos/run.ts", startsBundle: true },
   "stream-store": { file: "examples/stream-store/run.ts", fromSource: true, withPage: true },
   nexmark: { file: "examples/nexmark/run.ts", fromSource: true },

@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { BOUNDED_KINDS, NAME_CACHES } from "./bounded-kinds.ts";
+import { Census, growingKinds } from "./census.ts";
+import { countFiles } from "./file-census.ts";
+import { countHeap } from "./heap-census.ts";
+import { Site } from "./site.ts";
+import { monthIn, Year } from "./year.ts";
+
+const MONTHS = 12;
+const QUARTER_MONTHS = 3;
+const JOBS = 18;
+/** Each of the three nodes may remember the last name that it has used for something. */
+const OLD_MONTHS_MAX = 3;
+
+/** The test must find these leaks, so that it cannot pass because a new version of Node has blinded it. */
+class PlantedLeaks {
+  readonly #numbers = new Set<number>();
+  readonly #names: string[] = [];
+
+  grow(month: number): void {
+    this.#numbers.add(month);
+    if (month <= OLD_MONTHS_MAX + 1) this.#names.push(["month", month, "job"].join(""));
+  }
+}
+
+test("after a year of changing clients, all tables and files are back at their levels", async () => {
+  const site = new Site();
+  const { clock } = site.world;
+  const year = await clock.wait(Year.begin(site));
+  const planted = new PlantedLeaks();
+  const quarters: Census[] = [];
+  let oldNames = new Census();
+  for (let month = 1; month <= MONTHS; month++) {
+    await clock.wait(year.passMonth(month, JOBS));
+    planted.grow(month);
+    if (month % QUARTER_MONTHS !== 0) continue;
+    const { counts, labels } = await countHeap((text) => {
+      const named = monthIn(text);
+      return named !== undefined && named <= month - QUARTER_MONTHS ? named : undefined;
+    });
+    countFiles(site, counts);
+    quarters.push(counts);
+    oldNames = labels;
+  }
+  assert.deepEqual(site.errors, []);
+  assert.deepEqual(await clock.wait(year.restartQuietConsumer()), ["first", "second"]);
+  assert.ok((await clock.wait(year.producersWith("newcomer"))).includes("newcomer"));
+  const growing = [...growingKinds(quarters)]
+    .filter(
+      ([kind, counts]) =>
+        !BOUNDED_KINDS.some(
+          ({ kinds, countMax }) => kinds.test(kind) && counts.at(-1)! <= countMax,
+        ),
+    )
+    .map(([kind, counts]) => `${kind}: ${counts.join(", ")}`);
+  const keepingNames = oldNames
+    .kinds()
+    .filter((path) => oldNames.of(path) > OLD_MONTHS_MAX && !NAME_CACHES.test(path))
+    .map((path) => path.replace(/.* > (?=PlantedLeaks)/, ""));
+  assert.deepEqual(
+    { growing, keepingNames },
+    {
+      growing: ["rows of PlantedLeaks.#numbers: 3, 6, 9, 12"],
+      keepingNames: ["PlantedLeaks.#names"],
+    },
+  );
+});

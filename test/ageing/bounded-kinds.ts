@@ -1,0 +1,28 @@
+interface BoundedKinds {
+  readonly kinds: RegExp;
+  /** For all three nodes at the end of the year. */
+  readonly countMax: number;
+}
+
+/** The counts that may still rise after a year. */
+export const BOUNDED_KINDS: readonly BoundedKinds[] = [
+  // These have fixed limits, which the load of the test does not reach.
+  // A pool keeps at most 16 MiB.
+  { kinds: /^16 KiB of buffers in ReadBuffers\.#free$/, countMax: 1024 },
+  // The console thins out the marks of a partition when it has 64.
+  { kinds: / PartitionTimes\.#marks$/, countMax: 128 },
+  // There is one counter for each pair of an API and an error code.
+  { kinds: /^rows of ResponseErrors\.counts$/, countMax: 500 },
+  // The cache is emptied when it has 512 topics.
+  { kinds: /^rows of recentKeys$/, countMax: 1100 },
+
+  // These grow without a limit, as they do in Apache Kafka.
+  // A log whose start never moves keeps a leader epoch for each election, and the inventory has a copy of it.
+  { kinds: / (LeaderEpochCache|Inventory)\.#entries$/, countMax: 600 },
+  { kinds: /^256 bytes in \/data\/moldau-inventory$/, countMax: 80 },
+  // The topic has four records for each segment that was ever tiered.
+  { kinds: /^256 bytes in \/data\/__remote_log_metadata-N\/N\.log$/, countMax: 2000 },
+];
+
+/** Caches of a fixed size, in which a name stays until others replace it. */
+export const NAME_CACHES = /(^|> )(recentKeys|stringCache)$/;
