@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
+import { scratchFolder } from "../cli/moldau.fixture.ts";
 import { Command, run } from "./command.ts";
 import { checkDisks, checkFactors, checkRecords } from "./data-checks.ts";
 import { checkThrottleIsReported } from "./operator.ts";
@@ -128,6 +131,28 @@ story(
     assert.notDeepEqual(throttlesOf(site), []);
     await site.untilWhole();
     await checkThrottleIsReported(site);
+  },
+);
+
+story(
+  "verifying a finished reassignment keeps the throttle of another move",
+  async ({ site, model }) => {
+    await model.create("large", { records: [12], replicas: [[1]] });
+    await model.create("done", { records: [0], replicas: [[3]] });
+    await run(site, "topic move large --to 2 --throttle 4KiB --no-wait");
+    await site.until(() => (site.isMoving ? undefined : "nothing moves"));
+    const before = throttlesOf(site);
+    const scratch = scratchFolder();
+    const file = join(scratch.path, "done.json");
+    writeFileSync(
+      file,
+      JSON.stringify({ partitions: [{ topic: "done", partition: 0, replicas: [3] }] }),
+    );
+    await run(site, `kafka-reassign-partitions --verify --reassignment-json-file ${file}`).finally(
+      () => scratch.remove(),
+    );
+    assert.deepEqual(throttlesOf(site), before);
+    await site.untilWhole();
   },
 );
 

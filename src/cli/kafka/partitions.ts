@@ -350,7 +350,8 @@ async function verify(
   { terminal, cluster, options }: Call,
   wanted: readonly Wanted[],
 ): Promise<ExitCode> {
-  const ongoing = await listPartitionReassignments(cluster, wanted);
+  // The brokers' rates also limit the moves of other partitions.
+  const ongoing = await listPartitionReassignments(cluster, null);
   const there = await currentOf(cluster, [...new Set(wanted.map(({ topic }) => topic))]);
   const lines = wanted.map(({ topic, partition, replicas }) => {
     const name = topicPartitionName(topic, partition);
