@@ -1,5 +1,6 @@
 import type { AclBinding } from "../client/admin/acls.ts";
 import type { AclEdit } from "../client/admin/risks/acl-state.ts";
+import type { MinInsyncRaise } from "../client/admin/risks/blocked-writes.ts";
 import type { MoldauError } from "../core/errors.ts";
 import type { CompatibilityLevel } from "../schemas/registry-client.ts";
 import type { Acl, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
@@ -32,6 +33,7 @@ export interface TopicChange extends Planned {
   readonly config: ReadonlyMap<string, string | null>;
   /** The new number of partitions of an existing topic. */
   readonly growTo: number | undefined;
+  readonly minInsyncRaise?: MinInsyncRaise;
   /** Says which declared settings wait, because a restore or a move needs their present values. */
   readonly deferral?: string | undefined;
 }
@@ -91,6 +93,17 @@ export function aclEditOf(changes: readonly Change[]): AclEdit {
       change.kind === "acl" && change.action === action && isOpen(change) ? change.acl : [],
     );
   return { created: aclsTo("create"), deleted: aclsTo("delete") };
+}
+
+/** The topics whose `min.insync.replicas` the changes raise. */
+export function minInsyncRaisesOf(changes: readonly Change[]): Map<string, MinInsyncRaise> {
+  return new Map(
+    changes.flatMap((change) =>
+      change.kind === "topic" && change.minInsyncRaise !== undefined && isOpen(change)
+        ? [[change.name, change.minInsyncRaise]]
+        : [],
+    ),
+  );
 }
 
 /** Pruning and ACLs for all users need confirmation. The other risks of ACLs only cause warnings. */

@@ -1,4 +1,5 @@
 import { isSameValue } from "../client/admin/ensure.ts";
+import { raiseOf } from "../client/admin/risks/blocked-writes.ts";
 import type { MoldauError } from "../core/errors.ts";
 import { nearest } from "../core/nearest-word.ts";
 import { countText } from "../core/quantity-text.ts";
@@ -11,6 +12,7 @@ import {
   inheritedValue,
   morePartitionsRisk,
   topicRisks,
+  valuesOfTopic,
 } from "../client/admin/risks/setting-risks.ts";
 import {
   FOLLOWER_REPLICAS,
@@ -49,6 +51,7 @@ export function planTopic(
     differences.unshift({ field: "partitions", before: String(count), after: String(growTo) });
     risks.push(morePartitionsRisk(name));
   }
+  const minInsyncRaise = raiseOf(valuesOfTopic(found.config, config));
   const refusal =
     internalRefusal(topic, found, program) ??
     shapeRefusal(topic, found) ??
@@ -66,6 +69,7 @@ export function planTopic(
     risks,
     refusal,
     isUnchanged,
+    ...(minInsyncRaise !== undefined && { minInsyncRaise }),
     ...(deferral !== "" && { deferral }),
   };
 }

@@ -277,3 +277,17 @@ test("a moving partition has the number of its target replicas", async () => {
   await project.moldau.ok(`apply ${project.file} --export -y`);
   assert.match(fs.readFileSync(project.file, "utf8"), /moving:\s+partitions: 1\s+replicas: 1/);
 });
+
+test("a higher min.insync.replicas has the same warning in every way", async () => {
+  await using project = await Project.start({ brokers: 2 });
+  await project.moldau.ok("topic create pair -r 2 -c min.insync.replicas=1");
+  const changes = { "min.insync.replicas": "2" };
+  project.write({ "kafka.yaml": { topics: { pair: { config: changes } } } });
+  await assertSame(
+    project,
+    await project.features.console(),
+    ["PATCH", "topics/pair/config", { changes }],
+    ["topic alter pair -c min.insync.replicas=2", `apply ${project.file}`],
+    /to pair need all replicas/,
+  );
+});

@@ -2,6 +2,7 @@ import { presentDigests, readAppliedAcls, rememberAcls } from "../../../apply/ap
 import { applyChanges } from "../../../apply/apply-changes.ts";
 import {
   aclEditOf,
+  minInsyncRaisesOf,
   needsConfirmation,
   type Change as Planned,
   type ChangeOutcome,
@@ -24,6 +25,7 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import type { Change } from "../change-plan.ts";
 import { carryOutWithUndo, ownSubject } from "../undo.ts";
 import { assessAcls } from "../../../client/admin/risks/acl-risks.ts";
+import { blockedWriteWarnings } from "../../../client/admin/risks/blocked-writes.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { collectGarbageEarly } from "../../start/v8-options.ts";
 
@@ -71,7 +73,10 @@ export async function run(
     const edit = aclEditOf(plan);
     const outcomes = new Map<Planned, ChangeOutcome | undefined>();
     const exitCode = await carryOutWithUndo(terminal, { ...options, "dry-run": isDry }, cluster, {
-      warnings: await assessAcls(cluster, edit, observed.acls),
+      warnings: [
+        ...(await blockedWriteWarnings(cluster, minInsyncRaisesOf(plan))),
+        ...(await assessAcls(cluster, edit, observed.acls)),
+      ],
       ...(needsConfirmation(edit) && { question: "Change it anyway?" }),
       changes: changes.map(itemOf),
       subjectsOf: (item) =>

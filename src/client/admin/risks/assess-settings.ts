@@ -1,9 +1,16 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConfigChange, ConfigResource } from "../configs.ts";
 import { subjectsOf, type UndoSubject } from "../undo.ts";
+import { blockedWriteRisks, raiseOf } from "./blocked-writes.ts";
 import { brokerDefaultRisks } from "./broker-defaults.ts";
 import { readSettings } from "./optional-reads.ts";
-import { newValue, RISKY_SETTINGS, topicRisks, type SettingRisk } from "./setting-risks.ts";
+import {
+  newValue,
+  RISKY_SETTINGS,
+  topicRisks,
+  valuesOfTopic,
+  type SettingRisk,
+} from "./setting-risks.ts";
 
 /** The settings whose change can delete records for good. */
 const CLEANUP_SETTINGS: ReadonlySet<string> = new Set([
@@ -50,5 +57,9 @@ async function risksOf(
   const changed = new Map(
     changes.map((change) => [change.name, newValue(change, present?.get(change.name)?.value)]),
   );
-  return topicRisks(resource.name, present ?? new Map(), changed);
+  const raise = raiseOf(valuesOfTopic(present ?? new Map(), changed));
+  return [
+    ...topicRisks(resource.name, present ?? new Map(), changed),
+    ...(raise === undefined ? [] : await blockedWriteRisks(cluster, [resource.name], raise)),
+  ];
 }

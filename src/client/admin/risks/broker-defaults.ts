@@ -2,9 +2,10 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConfigChange, ConfigResource } from "../configs.ts";
 import { listTopics } from "../describe-topics.ts";
+import { blockedWriteRisks, MIN_INSYNC, raiseOf } from "./blocked-writes.ts";
 import { nameList } from "./name-list.ts";
 import { BRIEFLY, liveBrokers, orUnknown, readSettings, type Settings } from "./optional-reads.ts";
-import { newValue, valueRisk, type SettingRisk } from "./setting-risks.ts";
+import { newValue, valueRisk, type SettingRisk, type ValueOf } from "./setting-risks.ts";
 
 /** The brokers' names for the settings of topics. */
 const BROKER_SETTINGS: ReadonlyMap<string, string> = new Map([
@@ -46,10 +47,11 @@ export async function brokerDefaultRisks(
     ? [new Map()]
     : await readSettings(cluster, isForAll ? liveBrokers(cluster) : [resource], names);
   const owner = isForAll ? "all brokers" : `broker ${resource.name}`;
+  const values = brokers.map((present) => valuesOnBroker(present, byName, isForAll));
   const risks: SettingRisk[] = [];
   for (const [setting, name] of changed) {
     const texts = new Set(
-      brokers.flatMap((present) => riskOnBroker(setting, present, byName, isForAll) ?? []),
+      values.flatMap(({ before, after }) => valueRisk(setting, before, after) ?? []),
     );
     if (texts.size === 0) continue;
     const topics = await inheritingTopics(cluster, setting, byName.has("log.cleanup.policy"));
@@ -60,7 +62,10 @@ export async function brokerDefaultRisks(
         message: `${name} of ${owner} ${text}. ${topicsText(topics)}`,
       });
   }
-  return risks;
+  const raise = values.map(raiseOf).find((one) => one !== undefined);
+  if (raise === undefined) return risks;
+  const topics = await inheritingTopics(cluster, MIN_INSYNC, false);
+  return [...risks, ...(await blockedWriteRisks(cluster, topics ?? [], raise))];
 }
 
 function topicsText(topics: readonly string[] | undefined): string {
@@ -71,12 +76,11 @@ function topicsText(topics: readonly string[] | undefined): string {
     : `These topics inherit it: ${nameList(topics)}.`;
 }
 
-function riskOnBroker(
-  setting: string,
+function valuesOnBroker(
   present: Settings,
   changes: ReadonlyMap<string, ConfigChange>,
   isForAll: boolean,
-): string | undefined {
+): Record<"before" | "after", ValueOf> {
   const before = (ofTopic: string): string | undefined => {
     const name = BROKER_SETTINGS.get(ofTopic) ?? "";
     return present.get(name)?.value ?? fallbackOf(present, name);
@@ -93,7 +97,7 @@ function riskOnBroker(
       fallbackOf(present, name)
     );
   };
-  return valueRisk(setting, before, after);
+  return { before, after };
 }
 
 function fallbackOf(present: Settings, setting: string): string | undefined {

@@ -5,7 +5,7 @@ import { isSameValue } from "../ensure.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 
 /** The value of a setting; `undefined` if the broker does not tell. */
-type ValueOf = (name: string) => string | undefined;
+export type ValueOf = (name: string) => string | undefined;
 
 const DELETES = "records can be deleted at once";
 const UNFLUSHED = "a power failure can lose more acknowledged records";
@@ -75,12 +75,11 @@ export function newValue(
     : items.filter((item) => !given.includes(item)).join(",");
 }
 
-/** The dangerous ones of the `changed` settings. The present values count, also inherited ones. */
-export function topicRisks(
-  topic: string,
+/** The settings of a topic before and after a change, also inherited ones. */
+export function valuesOfTopic(
   present: ReadonlyMap<string, ConfigEntry>,
   changed: ReadonlyMap<string, string | null>,
-): SettingRisk[] {
+): Record<"before" | "after", ValueOf> {
   const before: ValueOf = (name) => present.get(name)?.value ?? undefined;
   const after: ValueOf = (name) => {
     const [entry, value] = [present.get(name), changed.get(name)];
@@ -88,6 +87,16 @@ export function topicRisks(
       ? inheritedValue(entry)
       : (value ?? before(name));
   };
+  return { before, after };
+}
+
+/** The dangerous ones of the `changed` settings. */
+export function topicRisks(
+  topic: string,
+  present: ReadonlyMap<string, ConfigEntry>,
+  changed: ReadonlyMap<string, string | null>,
+): SettingRisk[] {
+  const { before, after } = valuesOfTopic(present, changed);
   return [...changed.keys()].flatMap((setting) => {
     const risk = valueRisk(setting, before, after);
     return risk === undefined
