@@ -6,7 +6,7 @@ import { ensureTopic } from "../../src/client/admin/ensure.ts";
 import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { topic } from "../../src/client/topics/topic.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
-import { Machines, STATIC } from "./machines.fixture.ts";
+import { DYNAMIC, Machines, STATIC } from "./machines.fixture.ts";
 
 test("a voter stays if another one has just died, and the dead one can be removed", async () => {
   using machines = new Machines();
@@ -116,4 +116,59 @@ test("moves between log directories are throttled, shown, cancelled and repeated
   assert.doesNotMatch((await machines.run("cluster moves")).stderr, /throttle/);
   assert.equal((await machines.lines("cluster balance")).length, 1);
   assert.deepEqual(await machines.lines("cluster balance"), []);
+});
+
+test("a change that stops writes says so, and the remedy lets them continue", async () => {
+  using machines = new Machines();
+  await machines.startAll([1, 2, 3], STATIC);
+  const planOf = async (line: string): Promise<string> =>
+    (await machines.run(`${line} --dry-run`)).stderr;
+  await machines.ok("topic create single --assign 1");
+  for (let batch = 0; batch < 4; batch++)
+    await machines.ok("produce single", { input: "x".repeat(600_000) });
+  const paused = /acks=all to single are refused during the copy.*min.insync.replicas=1/;
+  const move = "topic move single --to 2";
+  for (const line of [move, "topic alter single --replicas 3", "broker remove 1"])
+    assert.match(await planOf(line), paused, line);
+  await machines.ok(`${move} --throttle 1KiB --no-wait`);
+  assert.match(await planOf(move), paused);
+  assert.match((await machines.run("produce single x --timeout 1s")).stderr, /NOT_ENOUGH_REPLICAS/);
+  await machines.ok("topic alter single -c min.insync.replicas=1");
+  await machines.ok("produce single x");
+  assert.doesNotMatch(await planOf(move), paused);
+
+  await machines.ok("topic create triple --assign 1,2,3");
+  const raises = [
+    "topic alter triple -c min.insync.replicas=3",
+    "config set broker default min.insync.replicas=4",
+  ];
+  for (const line of raises) assert.match(await planOf(line), /to triple need all replicas/, line);
+  await machines.nodes.get(3)!.close();
+  for (const line of raises)
+    assert.match(await planOf(line), /to triple are refused at once/, line);
+});
+
+test("neither an unknown node nor a node that has lost records is reported as done", async () => {
+  using machines = new Machines();
+  await machines.startDynamic();
+  for (const line of ["node remove 33", "node replace 33 2", "node remove 33 --dry-run"]) {
+    const { stderr } = await machines.run(line);
+    assert.match(stderr, /has no node 33; its nodes are 1, 2, 3/);
+    assert.doesNotMatch(stderr, /not part of the cluster/);
+  }
+  await machines.ok("topic create single --assign 3");
+  await machines.ok("produce single x");
+  machines.loseDisks(3);
+  await machines.pause(12_000);
+  assert.match((await machines.run("node remove 3 --yes")).stderr, /start it with a new one/);
+  await machines.start(3, DYNAMIC);
+  const replaced = await machines.run("node replace 3 --yes");
+  assert.match(replaced.stderr, /MLD3030 node 3 is back, but .* single-0/);
+  assert.equal((await machines.lines("cluster"))[2]?.["voter"], "in-sync");
+  assert.match(
+    (await machines.run("node remove 3 --yes --no-wait")).stderr,
+    /single-0 is damaged on broker 3/,
+  );
+  await machines.ok("topic accept-loss single --partition 0 --yes");
+  assert.match((await machines.run("node remove 3 --yes")).stderr, /Stop it/);
 });

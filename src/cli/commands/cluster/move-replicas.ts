@@ -13,7 +13,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { confirmPlan, reportOutcomes } from "../change-plan.ts";
-import { changeOf, conclusionOf, planSummary } from "./move-texts.ts";
+import { changeOf, conclusionOf, planSummary, unknownNodeNotes } from "./move-texts.ts";
 
 export type MoveOptions = ChangeOptions & Partial<Values<typeof waitOptions>>;
 
@@ -37,6 +37,7 @@ export async function runJob(
   const planned = await runner.plan();
   const { plan } = planned;
   for (const line of planSummary(plan)) print(line);
+  for (const note of unknownNodeNotes(job, planned.observed)) print(`note: ${note}`);
   const steps = stepsOf(plan).filter((step) => isListed(job, step));
   const losesVoter =
     job.kind === "nodes" &&
@@ -54,7 +55,7 @@ export async function runJob(
   const result = await runner.run(planned);
   drawProgress(terminal, "");
   const code = await reportSteps(terminal, options, job, result, empty);
-  for (const line of conclusionOf(job, result)) print(line);
+  for (const line of conclusionOf(job, planned.observed, result)) print(line);
   if (typeof result.end !== "string") throw result.end;
   return code;
 }

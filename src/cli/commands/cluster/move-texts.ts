@@ -1,5 +1,5 @@
 /** The words for the plan and the result of a job that moves replicas or changes nodes. */
-import { replicasOn } from "../../../client/admin/placement/loop/decide-job.ts";
+import { isBroker, replicasOn } from "../../../client/admin/placement/loop/decide-job.ts";
 import type { JobResult } from "../../../client/admin/placement/loop/job-runner.ts";
 import {
   stepsOf,
@@ -82,14 +82,39 @@ function loadText({ bytes, replicas, leaders }: BrokerLoad): string {
   return `${bytes === null ? "unknown size" : bytesText(bytes)}, ${countText(replicas, "replica")}, ${countText(leaders, "leader")}`;
 }
 
+/** A mistyped id or the wrong cluster looks like a removal that is complete, so neither may permit erasing a disk. */
+export function unknownNodeNotes(job: Job, observed: Observation): string[] {
+  const voters = observed.quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
+  const ids = [...new Set([...observed.brokers.map(({ id }) => id), ...voters])].sort(
+    (a, b) => a - b,
+  );
+  return leavingNodes(job)
+    .filter((id) => !isKnown(observed, id))
+    .map(
+      (id) =>
+        `This cluster has no node ${id}; its nodes are ${ids.join(", ")}. If you have removed node ${id} from it before, that removal is complete. Otherwise check the id and the address, and erase nothing.`,
+    );
+}
+
+function isKnown(observed: Observation, id: number): boolean {
+  const { voters = [], observers = [] } = observed.quorum ?? {};
+  return (
+    isBroker(observed, id) || [...voters, ...observers].some(({ replicaId }) => replicaId === id)
+  );
+}
+
 /** Says what the last observation allows the operator to do. */
-export function conclusionOf(job: Job, { end, observed }: JobResult): string[] {
+export function conclusionOf(
+  job: Job,
+  before: Observation,
+  { end, observed }: JobResult,
+): string[] {
   if (end === "started") {
     return [
       "The change is not complete yet; see moldau cluster moves. To finish it and remove its throttle, run this command again without --no-wait.",
     ];
   }
-  const leaving = leavingNodes(job);
+  const leaving = leavingNodes(job).filter((id) => isKnown(before, id) || isKnown(observed, id));
   if (end !== "reached") return leaving.map((id) => unfinishedText(observed, id));
   const joined =
     job.kind === "nodes" && job.joining !== undefined ? [joinedText(observed, job.joining.id)] : [];

@@ -21,9 +21,11 @@ import {
   nameOf,
   runningLogDirMoves,
   targetOf,
+  unrepairableOn,
   type BrokerState,
   type Observation,
 } from "./observation.ts";
+import { pausedWriteNotes } from "./paused-writes.ts";
 import {
   isFetching,
   joinsByItself,
@@ -60,7 +62,11 @@ function decideNodes(observed: Observation, job: NodesJob): JobPlan {
   if (leaving === undefined) {
     if (by !== undefined) parts.push(decideBrokers(observed, { kind: "add", brokers: [by.id] }));
   } else if (leaving === joining?.id) {
-    parts.push(decideRefill(observed, leaving));
+    const plan = combined([...parts, decideRefill(observed, leaving)]);
+    // Lost records must not keep the node from getting its vote and its other replicas back.
+    return plan.first.length + plan.waits.length > 0
+      ? plan
+      : { ...plan, waits: repairWaits(observed, leaving) };
   } else if (isBroker(observed, leaving)) {
     if (joining !== undefined && by === undefined) {
       throw notReady(
@@ -143,6 +149,19 @@ function decideRefill(observed: Observation, id: number): Partial<JobPlan> {
   };
 }
 
+/** Throws if a broker cannot repair a replica by itself. */
+function repairWaits(observed: Observation, id: number): string[] {
+  const lost = unrepairableOn(observed, id);
+  if (lost.length > 0) {
+    throw refused(
+      `node ${id} is back, but no other replica can supply its records of ${named(lost)}`,
+      "Keep its old disk, and follow the advice of moldau cluster health.",
+    );
+  }
+  const damaged = brokerOf(observed, id)?.damaged.map(nameOf) ?? [];
+  return damaged.length === 0 ? [] : [`broker ${id} is repairing ${named(damaged)}`];
+}
+
 function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
   const { joining, leaving } = brokersOfGoal(goal);
   const reopened = observed.brokers.filter(
@@ -170,7 +189,7 @@ function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
       leader: state?.replicas[0] ?? -1,
     };
   });
-  const moves: Partial<JobPlan> = {
+  const moves: Omit<JobPlan, "last"> = {
     first: reopened.map(({ id }) => ({ kind: "uncordon", id })),
     requests: [
       ...plan.moves.map((move): PartitionStep => ({ kind: "move", ...move })),
@@ -189,7 +208,8 @@ function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
       .map(({ message }) => message),
     loads: plan.loads,
   };
-  return combined([moves, ...leaving.map((id) => decideDeparture(observed, id))]);
+  const notes = pausedWriteNotes(observed, [...moves.requests, ...moves.running]);
+  return combined([moves, { notes }, ...leaving.map((id) => decideDeparture(observed, id))]);
 }
 
 function brokersOfGoal(goal: MoveGoal): Record<"joining" | "leaving", readonly number[]> {

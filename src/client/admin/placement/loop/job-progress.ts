@@ -6,7 +6,7 @@ import type { ObservedPartition } from "../plan/plan-types.ts";
 import { FOLLOWER_RATE, LOG_DIRS_RATE } from "../throttles/throttle-list.ts";
 import { replicasOn } from "./decide-job.ts";
 import type { Job, PartitionStep } from "./job.ts";
-import { brokerOf, nameOf, type Observation } from "./observation.ts";
+import { brokerOf, nameOf, unrepairableOn, type Observation } from "./observation.ts";
 import type { StepResult } from "./step-ledger.ts";
 
 /** The progress of one partition. */
@@ -60,6 +60,8 @@ export function waitReason(observed: Observation, running: readonly PartitionSte
     const partition = observed.partitionsByName.get(name);
     if (partition === undefined || step.kind === "elect") continue;
     if (partition.leader === null) return `${name} has no leader; see moldau cluster health`;
+    if (unrepairableOn(observed, partition.leader).includes(name))
+      return `${name} is damaged on broker ${partition.leader}; see moldau cluster health`;
     const { adding, removing, isr } = partition;
     const shrinks = adding.length < removing.length;
     const lagging =

@@ -1,5 +1,6 @@
 /** The state of a cluster, as far as moves depend on it. */
 import { topicPartitionName, type TopicPartition } from "../../../../core/topic-partition.ts";
+import type { DamagedReplica } from "../../../../protocol/damage-report.ts";
 import type { KafkaError } from "../../../errors.ts";
 import type { ConfigEntry } from "../../config-values.ts";
 import type { Settled } from "../../outcome.ts";
@@ -20,6 +21,8 @@ export interface BrokerState extends ObservedBroker {
   readonly isAnswering: boolean;
   /** The partitions of which it has a log. They include those of topics that the user may not describe. */
   readonly stored: readonly TopicPartition[];
+  /** The damaged replicas that it reports. The only replica of a partition stays in sync even if it is damaged. */
+  readonly damaged: readonly DamagedReplica[];
   /** Null if the broker has not described them. */
   readonly settings: ReadonlyMap<string, ConfigEntry> | null;
   /** The error if the user may not read the settings. */
@@ -41,6 +44,12 @@ export function nameOf({ topic, partition }: TopicPartition): string {
 
 export function brokerOf({ brokers }: Observation, id: number): BrokerState | undefined {
   return brokers.find((broker) => broker.id === id);
+}
+
+/** The names of the partitions whose damage on a broker needs the operator. */
+export function unrepairableOn(observed: Observation, id: number): string[] {
+  const damaged = brokerOf(observed, id)?.damaged ?? [];
+  return damaged.filter(({ state }) => state === "unrepairable").map(nameOf);
 }
 
 export function isMoving({ adding, removing }: ObservedPartition): boolean {
@@ -81,7 +90,10 @@ export function runningLogDirMoves({
 }
 
 /** The copying that takes a partition to these replicas. */
-export function transferOf(state: ObservedPartition, target: readonly number[] = targetOf(state)): Transfer {
+export function transferOf(
+  state: ObservedPartition,
+  target: readonly number[] = targetOf(state),
+): Transfer {
   const { topic, partition, replicas, adding } = state;
   const sources = replicas.filter((id) => !adding.includes(id));
   const destinations = target.filter((id) => !sources.includes(id));

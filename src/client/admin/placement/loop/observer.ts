@@ -134,6 +134,7 @@ export class Observer {
       isFenced,
       isCordoned: false,
       isAnswering: false,
+      damaged: [],
       ...unknown,
     };
     if (isFenced) return { broker: silent, logDirs: [] };
@@ -141,7 +142,7 @@ export class Observer {
       .then((connection) =>
         describeLogDirsAt(
           connection,
-          { partitions: undefined, includeBucket: false },
+          { partitions: undefined, includeBucket: false, includeDamage: true },
           this.#bounds,
         ),
       )
@@ -174,6 +175,7 @@ export class Observer {
           ? null
           : logDirs.map((dir) => ({ ...dir, isOffline: dir.error !== undefined })),
       stored: logDirs.flatMap(({ replicas }) => replicas),
+      damaged: storage instanceof KafkaError ? [] : (storage.damage?.replicas ?? []),
       settings,
       settingsError: entries instanceof KafkaError ? entries : undefined,
     };

@@ -94,6 +94,7 @@ export interface MoveWait extends TopicPartition {
 export interface MoveRisk {
   readonly kind:
     | "below-min-insync"
+    | "no-spare-replica"
     | "single-replica"
     | "fewer-racks"
     | "low-space"

@@ -75,7 +75,8 @@ export function noLeader({ name, observed: { replicas, adding } }: DraftPartitio
     `${name} has no leader, so its records cannot be copied from ${sources.join(" or ")}`,
     {
       code: "LEADER_NOT_AVAILABLE",
-      remedy: "Start the broker that has them again.",
+      remedy:
+        "Start the broker that has them again. If its disk is lost, start it with a new one, and follow the advice of moldau cluster health.",
     },
   );
 }

@@ -26,6 +26,11 @@ export function risksOfMoves(changed: readonly DraftPartition[]): MoveRisk[] {
           "below-min-insync",
           `${result}, which is fewer than its min.insync.replicas=${minInsyncReplicas}`,
         );
+      } else if (bins.length === minInsyncReplicas && bins.length > 1) {
+        add(
+          "no-spare-replica",
+          `${result} and min.insync.replicas=${minInsyncReplicas}, so it refuses writes with acks=all while one replica is down`,
+        );
       }
       if (bins.length === 1)
         add("single-replica", `${result}, so the loss of one disk loses its records`);
