@@ -279,7 +279,7 @@ test("a moving partition has the number of its target replicas", async () => {
 });
 
 test("a higher min.insync.replicas has the same warning in every way", async () => {
-  await using project = await Project.start({ brokers: 2 });
+  await using project = await Project.start({ brokers: 3 });
   await project.moldau.ok("topic create pair -r 2 -c min.insync.replicas=1");
   const changes = { "min.insync.replicas": "2" };
   project.write({ "kafka.yaml": { topics: { pair: { config: changes } } } });
