@@ -172,3 +172,11 @@ test("neither an unknown node nor a node that has lost records is reported as do
   await machines.ok("topic accept-loss single --partition 0 --yes");
   assert.match((await machines.run("node remove 3 --yes")).stderr, /Stop it/);
 });
+
+test("replacing an unknown node gives its successor no vote", async () => {
+  using machines = new Machines();
+  await machines.startDynamic();
+  await machines.ok("quorum remove 3 --yes");
+  await machines.pause(3000);
+  assert.match((await machines.run("node replace 33 3 --yes")).stderr, /no node 33 to replace/);
+});

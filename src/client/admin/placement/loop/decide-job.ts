@@ -79,6 +79,12 @@ function decideNodes(observed: Observation, job: NodesJob): JobPlan {
         ? { kind: "remove", brokers: [leaving] }
         : { kind: "replace", broker: leaving, by: by.id };
     parts.push(decideBrokers(observed, goal));
+  } else if (voterOf(observed.quorum, leaving) === undefined && combined(parts).first.length > 0) {
+    // A successor joins before the old node leaves, so this is no repetition of an interrupted command.
+    throw refused(
+      `the cluster has no node ${leaving} to replace`,
+      `Check the id. If that node has been removed already, run: moldau node add ${joining?.id}`,
+    );
   }
   return combined(parts);
 }
