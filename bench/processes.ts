@@ -61,3 +61,7 @@ export async function costOf<T>(
   const seconds = (performance.now() - before) / 1000;
   return { result, seconds, cpu: cpuSeconds(pid) - cpuBefore };
 }
+
+export function openDescriptors(pid: number): number {
+  return readdirSync(`/proc/${pid}/fd`).length;
+}

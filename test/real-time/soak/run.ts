@@ -1,10 +1,10 @@
-/** `npm run soak-cluster [-- --minutes N]`, which `test/ageing/README.md` describes. */
+/** `npm run soak-cluster [-- --minutes N]`, which `test/ageing/README.md` describes. Like the benchmarks, it needs Linux. */
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { residentMegabytes } from "../../../bench/processes.ts";
+import { openDescriptors, residentMegabytes } from "../../../bench/processes.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { sleep } from "../../../src/platform/waiting.ts";
@@ -54,10 +54,7 @@ async function sample(cluster: SoakCluster, windows: Windows): Promise<void> {
   for (let minute = 1; !windows.isOver; await sleep(nodeClock, SAMPLE_MS)) {
     const uploads = await cluster.sumOf("moldau_tiering_copied_segments_total");
     const figures = Array.from(pids, ([name, pid]) => {
-      const [megabytes, descriptors] = [
-        residentMegabytes(pid),
-        readdirSync(`/proc/${pid}/fd`).length,
-      ];
+      const [megabytes, descriptors] = [residentMegabytes(pid), openDescriptors(pid)];
       windows.add(`resident memory of ${name}, MB`, megabytes);
       windows.add(`descriptors of ${name}`, descriptors);
       return `${name} ${megabytes.toFixed(0)} MB, ${descriptors} descriptors`;
