@@ -106,9 +106,7 @@ export class GeneratedFiles {
     const rules = this.#some(RESOURCES).map(([written, resource]) => {
       const [permission, operation] = [
         random.pick(["allow", "deny"]),
-        random.pick(
-          resource.startsWith("topic") ? ["read", "write", "describe"] : ["all", "describe"],
-        ),
+        random.pick(operationsOn(resource)),
       ];
       const [host, storedHost] = random.pick(HOSTS);
       lines.add([name, permission, operation, resource, storedHost].join(" "));
@@ -117,4 +115,10 @@ export class GeneratedFiles {
     this.#acls.set(name, lines);
     return `  "${name}": ${JSON.stringify(rules)}`;
   }
+}
+
+/** Nobody may alter the cluster, because `apply` refuses to prune the ACLs of such a user. */
+function operationsOn(resource: string): string[] {
+  if (resource.startsWith("topic")) return ["read", "write", "describe"];
+  return [resource.startsWith("cluster") ? "create" : "all", "describe"];
 }
