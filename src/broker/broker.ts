@@ -170,7 +170,10 @@ export class Broker implements BrokerParts {
     this.brokerWatches = options.brokerWatches;
     this.logManager = options.logManager;
     this.blockedClients = options.blockedClients;
-    this.stalls = new StallWatch(options);
+    this.stalls = new StallWatch({
+      ...options,
+      hasTopic: (name) => this.metadata.image.topic(name) !== undefined,
+    });
     const listenerName = nodeListeners(config).interBroker;
     this.#replication = new BrokerReplication({
       ...options,

@@ -26,6 +26,7 @@ interface StallWatchOptions {
   readonly logger: Logger;
   readonly logManager: LogManager;
   readonly blockedClients: BlockedClients;
+  readonly hasTopic: (name: string) => boolean;
 }
 
 interface Wait {
@@ -75,7 +76,11 @@ export class StallWatch {
 
   /** The state at the last sample, with the names that this user may see. */
   report(access: Access | undefined): StallReport {
-    const { clock, blockedClients } = this.#options;
+    const { clock, blockedClients, hasTopic } = this.#options;
+    // Deleting a topic is a remedy, whose effect the operator checks at once.
+    const stalls = this.#stalls.filter(
+      ({ resource }) => resource === undefined || hasTopic(resource.name),
+    );
     return {
       isKnown: this.#task !== undefined,
       successes: this.#work.flatMap(({ name, parts }) => {
@@ -87,7 +92,7 @@ export class StallWatch {
           ? []
           : { work: name, ageMs: Math.round(clock.monotonicMs() - lastMs) };
       }),
-      groups: groupStalls([...this.#stalls, ...blockedClients.stalls()], access),
+      groups: groupStalls([...stalls, ...blockedClients.stalls()], access),
       disks: this.#forecast.filling(),
     };
   }
