@@ -170,10 +170,7 @@ export class Broker implements BrokerParts {
     this.brokerWatches = options.brokerWatches;
     this.logManager = options.logManager;
     this.blockedClients = options.blockedClients;
-    this.stalls = new StallWatch({
-      ...options,
-      hasTopic: (name) => this.metadata.image.topic(name) !== undefined,
-    });
+    this.stalls = new StallWatch({ ...options, metadata: this.metadata });
     const listenerName = nodeListeners(config).interBroker;
     this.#replication = new BrokerReplication({
       ...options,

@@ -1,5 +1,6 @@
 import type { BackgroundWork, HeldWork, HoldCause } from "../../logging/background-work.ts";
 import type { Logger } from "../../logging/logger.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { StallReport } from "../../protocol/stall-report.ts";
 import type { Access } from "../../security/authorizer/access.ts";
@@ -26,7 +27,7 @@ interface StallWatchOptions {
   readonly logger: Logger;
   readonly logManager: LogManager;
   readonly blockedClients: BlockedClients;
-  readonly hasTopic: (name: string) => boolean;
+  readonly metadata: { readonly image: MetadataImage };
 }
 
 interface Wait {
@@ -76,10 +77,10 @@ export class StallWatch {
 
   /** The state at the last sample, with the names that this user may see. */
   report(access: Access | undefined): StallReport {
-    const { clock, blockedClients, hasTopic } = this.#options;
+    const { clock, blockedClients, metadata } = this.#options;
     // Deleting a topic is a remedy, whose effect the operator checks at once.
     const stalls = this.#stalls.filter(
-      ({ resource }) => resource === undefined || hasTopic(resource.name),
+      ({ resource }) => resource === undefined || metadata.image.topic(resource.name) !== undefined,
     );
     return {
       isKnown: this.#task !== undefined,
