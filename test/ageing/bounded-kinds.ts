@@ -15,6 +15,11 @@ export const BOUNDED_KINDS: readonly BoundedKinds[] = [
   { kinds: /^rows of ResponseErrors\.counts$/, countMax: 500 },
   // The cache is emptied when it has 512 topics.
   { kinds: /^rows of recentKeys$/, countMax: 1100 },
+  // A volume has one sample for each 30 seconds of the last day.
+  { kinds: /^rows of DiskTrend\.#usedBytes$/, countMax: 3 * 2880 },
+  // A node has one histogram for each API that it has served, and two samples of it. There are fewer than 100 APIs.
+  { kinds: /^rows of NodeFigures\.latencies$/, countMax: 3 * 100 * 16 },
+  { kinds: /^rows of RecentGrowth\.#samples$/, countMax: 3 * 100 * 33 },
 
   // These grow without a limit, as they do in Apache Kafka.
   // A log whose start never moves keeps a leader epoch for each election, and the inventory has a copy of it.
