@@ -54,7 +54,7 @@ for (const [name, head, item, expected] of SHAPES) {
     async (context) => {
       const scratch = scratchFolder();
       context.after(() => scratch.remove());
-      await using broker = await testBroker({ settings: WITH_AUTHORIZER });
+      await using broker = await testBroker({ network: "tcp", settings: WITH_AUTHORIZER });
       const itemAt = (at: number): string => item.replaceAll("N", String(100_000 + at));
       const length = Math.floor((FILE_BYTES - head.length) / itemAt(0).length);
       const file = join(scratch.path, "kafka.yaml");
