@@ -44,7 +44,7 @@ export class PassiveGuard {
         {
           code: "BACKUP_SWITCHED_OFF",
           remedy:
-            "Remove rsm.config.backup.enable=false. To give up the backup, set it on all brokers, and delete moldau/points/ and moldau/data/ in the bucket.",
+            "Remove rsm.config.backup.enable=false. To give up the backup, set it on all brokers, and delete moldau/points/, moldau/times/ and moldau/data/ in the bucket.",
         },
       );
     }
