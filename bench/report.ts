@@ -10,6 +10,7 @@ import { root } from "../test/interop/cache.ts";
 /** The first row has the titles; the first cell of each row names the figure. */
 export type Table = readonly (readonly string[])[];
 
+const PAGE = "docs/reference/performance.md";
 const END = "<!-- end of figures -->";
 
 /** NaN without values. */
@@ -65,23 +66,21 @@ export function printTable(table: Table): void {
 }
 
 export interface SaveOptions {
-  /** The path below `docs`. */
-  readonly page?: string;
   /** A sentence that stands before the machine and the date. */
   readonly method?: string;
   /** The page chooses the rows: a measured row that it does not have is left out. */
   readonly addsNoRows?: boolean;
 }
 
-/** Writes a table into its section of a page in `docs`. */
+/** Writes a table into its section of the manual. */
 export function saveTable(section: string, table: Table, options: SaveOptions = {}): void {
-  const { page = "reference/performance.md", method, addsNoRows = false } = options;
-  const path = join(root, "docs", page);
+  const { method, addsNoRows = false } = options;
+  const path = join(root, PAGE);
   const date = new Date().toISOString().slice(0, 10);
   const conditions = `${machine()}, Node ${process.versions.node}, ${date}.`;
   const caption = method === undefined ? conditions : `${method} ${conditions}`;
   writeFileSync(path, withTable(readFileSync(path, "utf8"), section, table, caption, addsNoRows));
-  console.log(`# saved in docs/${page}`);
+  console.log(`# saved in ${PAGE}`);
 }
 
 /**

@@ -22,7 +22,7 @@ interface Options {
   readonly product: Product;
   readonly rounds: number;
   readonly quick: boolean;
-  /** Whether the table goes into `docs/reference/client-performance.md`. */
+  /** Whether the table goes into `docs/reference/performance.md`. */
   readonly save: boolean;
   /** The directory for profiles of Moldau's client; `undefined` without `--profile`. */
   readonly profiles: string | undefined;

@@ -28,7 +28,7 @@ export class ComparisonTable {
       .join(", ");
   }
 
-  /** Prints the table; `save` writes it into `docs/reference/client-performance.md` too, without the goals. */
+  /** Prints the table; `save` writes it into `docs/reference/performance.md` too, without the goals. */
   print(rows: readonly Row[], save: boolean): void {
     const names = this.#clients.map((client) => client.name);
     const titles = ["figure", "unit", ...names, "vs. best JS", "vs. librdkafka"];
@@ -41,7 +41,7 @@ export class ComparisonTable {
       const lines = some
         .flatMap((row) => row.measures)
         .map((measure) => this.#line(measure).slice(0, titles.length));
-      saveTable(name, [titles, ...lines], { page: "reference/client-performance.md" });
+      saveTable(name, [titles, ...lines]);
     }
   }
 

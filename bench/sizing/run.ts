@@ -1,4 +1,4 @@
-/** Measures the costs from which `docs/operate/sizing.md` computes how far a cluster goes. The tables are in `docs/internals/scaling.md`. */
+/** Measures the costs from which `docs/operate/sizing.md` computes how far a cluster goes. The tables are in `docs/reference/performance.md`. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -83,6 +83,6 @@ export async function measureSizing(args: string[]): Promise<void> {
     ]);
     const table = [["measured", ...Object.keys(measured)], ...rows];
     printTable(table);
-    if (values.save) saveTable(name, table, { page: "internals/scaling.md", addsNoRows: true });
+    if (values.save) saveTable(`sizing-${name}`, table, { addsNoRows: true });
   }
 }

@@ -1,4 +1,4 @@
-# Alerts for the monitoring ports of Moldau; docs/operate/monitoring.md explains them.
+# Alerts for the monitoring ports of Moldau; docs/operate/monitoring.md says how to install them.
 # The nodes of one cluster share the label job, and in Kubernetes also the label namespace.
 groups:
   - name: moldau

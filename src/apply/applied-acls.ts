@@ -17,7 +17,7 @@ const DIGEST_LENGTH = 16;
 /** The value of a setting has at most 32,767 characters. */
 const DIGESTS_PER_SETTING_MAX = 1000;
 
-/** The stored name of an ACL. docs/operate/apply.md describes this format, which must not change. */
+/** The stored name of an ACL. README.md describes this format, which must not change. */
 export function aclDigest(acl: AclBinding): string {
   const { principal, host, resourceType, patternType, resourceName, operation, permission } = acl;
   const fields = [principal, host, resourceType, patternType, resourceName, operation, permission];

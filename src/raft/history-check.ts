@@ -377,7 +377,7 @@ function separateQuorumWarning(voterIds: readonly number[]): string {
   const nodes = voterIds.map((id) => `node ${id}`).join(" and ");
   return (
     `ignoring a separate quorum of ${nodes}, which lacks the metadata of this cluster. ` +
-    `Stop ${nodes}, and see "If a controller has formed a quorum by itself" in docs/operate/recovery.md`
+    `Stop ${nodes}, and see "If a controller has formed a quorum by itself" in docs/operate/restore.md`
   );
 }
 

@@ -1,4 +1,4 @@
-/** The recipes of docs/operate/clusters.md and docs/operate/recovery.md for controllers. */
+/** The recipes of docs/operate/clusters.md and docs/operate/restore.md for controllers. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../../src/config/node-config.ts";

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/operate/broker.md, docs/security/authorization.md and docs/operate/recovery.md that need only one node. */
+/** Runs the commands of docs/operate/broker.md, docs/security/authorization.md and docs/operate/restore.md that need only one node. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../scripts/docs/marked-blocks.ts";

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/operate/clusters.md and docs/operate/recovery.md. Those that need a shell are in test/real-time/docs. */
+/** Runs the commands of docs/operate/clusters.md and docs/operate/restore.md. Those that need a shell are in test/real-time/docs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../scripts/docs/marked-blocks.ts";

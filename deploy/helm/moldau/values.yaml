@@ -1,6 +1,7 @@
 # docs/operate/kubernetes.md has the recipes. A value marked "fixed" cannot change after the installation.
 
 # The chart reads imageRegistry, imagePullSecrets, storageClass and defaultStorageClass.
+# imagePullSecrets adds to image.pullSecrets; an entry is a name or {name: NAME}.
 global: {}
 
 image:

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/operate/clusters.md, docs/operate/recovery.md and docs/operate/durability.md that work on real files. */
+/** Runs the commands of docs/operate/clusters.md, docs/operate/restore.md and docs/operate/durability.md that work on real files. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../../../src/platform/node/clock.ts";

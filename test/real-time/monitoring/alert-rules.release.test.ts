@@ -15,7 +15,7 @@ test("promtool accepts the rules, and their tests pass", () => {
   execFileSync("promtool", ["test", "rules", "alerts.test.yaml"], { cwd: RULES_FOLDER });
 });
 
-test("each alert has a test and a row in the manual, and uses only metrics that exist", () => {
+test("each alert has a test and an entry in the manual, and uses only metrics that exist", () => {
   const alert = /Moldau[A-Z]\w+/g;
   for (const file of ["alerts.test.yaml", "../../docs/operate/monitoring.md"]) {
     assert.deepEqual(namesIn(file, alert), namesIn("alerts.yaml", alert), file);
