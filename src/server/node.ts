@@ -14,6 +14,7 @@ import { tieringConfigOf } from "../config/tiering/tiering-config.ts";
 import { logConfigOf, type LogConfig, type TopicOverrides } from "../config/log-config.ts";
 import { MoldauError } from "../core/errors.ts";
 import { ConfigResourceType, type EndpointImage } from "../metadata/image.ts";
+import type { ProtectionOverride } from "../metadata/protection-decision.ts";
 import type { Platform } from "../platform/platform.ts";
 import { sleep } from "../platform/waiting.ts";
 import type { ConfigLookup, DirectoryLookup } from "../storage/directories/log-folders.ts";
@@ -45,7 +46,7 @@ import type { NodePhase, NodeState } from "./node-state.ts";
 import { brokerWatchOf, otherControllersOf } from "./other-controllers.ts";
 import { RepeatedLines } from "./repeated-lines.ts";
 import { RequestMetrics } from "./request-metrics.ts";
-import { ProtectionGuard, type ProtectionOverride } from "./security/protection-guard.ts";
+import { ProtectionGuard } from "./security/protection-guard.ts";
 import { startCoordinators } from "./start-coordinators.ts";
 import { BlockedClients } from "../broker/stalls/blocked-clients.ts";
 import { watchedWork } from "../broker/stalls/watched-work.ts";
@@ -305,7 +306,7 @@ class Node implements RunningNode {
       await this.#joinCluster(roles);
     }
     try {
-      this.#protection.checkClusterAndRecord(quorum.head);
+      this.#protection.checkCluster(quorum.head);
     } catch (error) {
       await this.#protection.restoreRegistration(roles);
       throw error;

@@ -1,6 +1,9 @@
 /** A node does not start with less protection than its data had. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { loadNodeConfig } from "../../src/config/node-config.ts";
+import { decideProtection } from "../../src/metadata/protection-decision.ts";
+import type { Protection } from "../../src/metadata/protection.ts";
 import { writeFileAtomically } from "../../src/platform/disk.ts";
 import { ConfigResourceType } from "../../src/protocol/constants.ts";
 import {
@@ -8,6 +11,7 @@ import {
   describeConfigsResponse,
 } from "../../src/protocol/messages/describe-configs.ts";
 import { RawClient } from "../../src/server/raw-client.fixture.ts";
+import { configuredProtection } from "../../src/server/security/protection-guard.ts";
 import { testBroker } from "../../src/testing/test-broker.ts";
 import { Machines, STATIC } from "./machines.fixture.ts";
 import { scratchFolder, type CommandOutcome } from "./moldau.fixture.ts";
@@ -52,6 +56,84 @@ for (const [name, settings, hasAcl, hasRecord] of [
     assert.equal(await machines.ok("consume orders -e -o raw"), "a\n");
   });
 }
+
+/** The protection of a node whose listeners all have TLS and logins, except the one that is named. */
+function protectionWith(listener: string, protocol: string, ...more: string[]): Protection {
+  const protocols = ["NODES", "CLIENTS", "HIDDEN", "CONTROLLER"].map(
+    (name) => `${name}:${name === listener ? protocol : "SASL_SSL"}`,
+  );
+  const set = [
+    listenersWith("one"),
+    "advertised.listeners=NODES://one:9091,CLIENTS://one:9092",
+    `listener.security.protocol.map=${protocols.join()}`,
+    "ssl.keystore.location=/node.p12",
+    "sasl.enabled.mechanisms=SCRAM-SHA-512",
+    ...AUTHORIZER,
+    ...more,
+  ];
+  return configuredProtection(loadNodeConfig({ dataDirectory: "/data", flags: { set } }).config);
+}
+
+function listenersWith(clientHost: string): string {
+  return `listeners=NODES://one:9091,CLIENTS://${clientHost}:9092,CONTROLLER://one:9093,HIDDEN://one:9094`;
+}
+
+function assertRefusal(
+  before: Protection,
+  now: Protection,
+  isWeaker: boolean,
+  change: string,
+): void {
+  for (const evidence of [{ recorded: before }, { secureFolder: before }])
+    assert.equal(decideProtection(now, evidence).verdict === "refuse", isWeaker, change);
+}
+
+test("each change of a listener's protocol or client certificates is refused if it loses a measure", () => {
+  const values: readonly [protocol: string, clientAuth: string, ...measures: string[]][] = [
+    ["PLAINTEXT", "none"],
+    ["PLAINTEXT", "required"],
+    ["SASL_PLAINTEXT", "none", "authentication"],
+    ["SSL", "none", "TLS"],
+    ["SSL", "requested", "TLS"],
+    ["SSL", "required", "TLS", "authentication"],
+    ["SASL_SSL", "none", "TLS", "authentication"],
+  ];
+  for (const listener of ["NODES", "CLIENTS", "HIDDEN", "CONTROLLER"]) {
+    const own = `listener.name.${listener.toLowerCase()}.ssl.client.auth`;
+    const nodes = values.flatMap(([protocol, clientAuth, ...measures]) =>
+      [[`ssl.client.auth=${clientAuth}`], ["ssl.client.auth=required", `${own}=${clientAuth}`]].map(
+        (settings) => ({
+          name: `${listener}:${protocol} with ${settings.join()}`,
+          protection: protectionWith(listener, protocol, ...settings),
+          measures,
+        }),
+      ),
+    );
+    for (const before of nodes) {
+      for (const now of nodes) {
+        const isWeaker = before.measures.some((measure) => !now.measures.includes(measure));
+        assertRefusal(before.protection, now.protection, isWeaker, `${before.name} to ${now.name}`);
+      }
+    }
+  }
+});
+
+test("the authorizer must stay, and a local listener that lacks a measure must stay local", () => {
+  const local = ["localhost", "127.0.0.1", "127.0.0.2", "[::1]"];
+  for (const protocol of ["PLAINTEXT", "SASL_PLAINTEXT", "SSL", "SASL_SSL"]) {
+    const lacking = protectionWith("CLIENTS", protocol, "authorizer.class.name=");
+    assertRefusal(protectionWith("CLIENTS", protocol), lacking, true, protocol);
+    const nodes = [...local, "", "0.0.0.0", "[::]", "one"].map(
+      (host) => [host, protectionWith("CLIENTS", protocol, listenersWith(host))] as const,
+    );
+    for (const [from, before] of nodes) {
+      for (const [to, now] of nodes) {
+        const isWeaker = protocol !== "SASL_SSL" && local.includes(from) && !local.includes(to);
+        assertRefusal(before, now, isWeaker, `${protocol} from "${from}" to "${to}"`);
+      }
+    }
+  }
+});
 
 test("a damaged record is refused until the protection is reset", async () => {
   using machines = new Machines();

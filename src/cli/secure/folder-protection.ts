@@ -1,7 +1,8 @@
 import { metadataLogDirOf } from "../../config/config-checks.ts";
 import type { LoadedConfig } from "../../config/load-broker-config.ts";
 import { readProtection } from "../../controller/protection-file.ts";
-import { lostProtection, type Protection } from "../../metadata/protection.ts";
+import { decideProtection } from "../../metadata/protection-decision.ts";
+import type { Protection } from "../../metadata/protection.ts";
 import { configuredProtection } from "../../server/security/protection-guard.ts";
 import { readNodeConfiguration } from "../start/node-configuration.ts";
 import { Problem } from "../terminal/problem.ts";
@@ -19,11 +20,12 @@ export function checkFolderProtection(
   loaded: LoadedConfig,
 ): LoadedConfig {
   const configured = configuredProtection(loaded.config);
-  const lost = lostProtection(readFolderProtection(terminal, folder), configured).join(", ");
-  if (lost === "") return loaded;
+  const secureFolder = readFolderProtection(terminal, folder);
+  const [lost] = decideProtection(configured, { secureFolder }).losses;
+  if (lost === undefined) return loaded;
   const message = `the data is secured by ${SecureFolder.shown(folder.settings)}, but the settings of this start lack ${lost}`;
   const recorded = readProtection(terminal.platform.disk, metadataLogDirOf(loaded.config));
-  if (recorded !== undefined && isAccepted(recorded, configured)) {
+  if (decideProtection(configured, { secureFolder, recorded }).verdict !== "refuse") {
     const notice = { kind: "without-effect" as const, message, settings: ["listeners"] };
     return { ...loaded, notices: [...loaded.notices, notice] };
   }
@@ -31,16 +33,6 @@ export function checkFolderProtection(
     remedy:
       "leave out your own listeners, process.roles and security settings, or move them into that file; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
   });
-}
-
-function isAccepted(recorded: Protection, configured: Protection): boolean {
-  const { brokerListeners, controllerListeners } = configured;
-  const listeners = brokerListeners.length > 0 ? brokerListeners : controllerListeners;
-  return (
-    listeners.some(({ tls, authentication }) => tls || authentication) &&
-    lostProtection(recorded, configured).length === 0 &&
-    lostProtection(configured, recorded).length === 0
-  );
 }
 
 function readFolderProtection(terminal: Terminal, folder: SecureFolder): Protection {

@@ -1,6 +1,6 @@
 /** Decides which files of `moldau secure` apply to the start of a node. */
 import { resolve } from "node:path";
-import type { ProtectionOverride } from "../../server/security/protection-guard.ts";
+import type { ProtectionOverride } from "../../metadata/protection-decision.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { start } from "../specs/start.ts";
 import {

@@ -2,7 +2,7 @@ import { hostNode, type HostedNode } from "../../host/hosted-node.ts";
 import type { NodeMonitor } from "../../host/monitor/node-monitor.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { RunningNode } from "../../server/node.ts";
-import type { ProtectionOverride } from "../../server/security/protection-guard.ts";
+import type { ProtectionOverride } from "../../metadata/protection-decision.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { NodeFacts } from "./banner.ts";

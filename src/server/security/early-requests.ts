@@ -1,8 +1,6 @@
 import type { Route } from "../../broker/handlers/route.ts";
+import type { AclRisk } from "../../metadata/protection-decision.ts";
 import { ApiKey } from "../../protocol/apis.ts";
-
-/** Whether a node without an authorizer would bypass ACLs by answering a request now. */
-export type AclRisk = "none" | "unknown" | "certain";
 
 /** Nodes need these to log in and to catch up, besides the APIs that only controllers serve. */
 const NEEDED_BY_NODES: ReadonlySet<number> = new Set([

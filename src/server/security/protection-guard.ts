@@ -10,7 +10,14 @@ import { MoldauError } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
 import {
-  isProtected,
+  decideProtection,
+  type AclRisk,
+  type ClusterEvidence,
+  type ProtectionDecision,
+  type ProtectionEvidence,
+  type ProtectionOverride,
+} from "../../metadata/protection-decision.ts";
+import {
   lostProtection,
   protectionInMetadata,
   type ListenerProtection,
@@ -19,10 +26,6 @@ import {
 import type { Clock } from "../../platform/clock.ts";
 import { DiskError, type Disk } from "../../platform/disk.ts";
 import type { NodeRoles } from "../node-roles.ts";
-import type { AclRisk } from "./early-requests.ts";
-
-/** Allows less protection than the data had: for one start, or from now on. */
-export type ProtectionOverride = "once" | "reset";
 
 interface GuardOptions {
   readonly platform: { readonly disk: Disk; readonly clock: Clock };
@@ -52,19 +55,15 @@ export function configuredProtection(config: BrokerConfig): Protection {
   };
 }
 
-/**
- * Prevents that a wrong file, variable or folder exposes secured data: a node does not start with
- * less protection than its data had. Data without a record of that is judged by its metadata.
- */
+/** Collects the evidence for {@link decideProtection} during the start of a node, and obeys it. */
 export class ProtectionGuard {
   readonly #options: GuardOptions;
   readonly #directory: string;
   readonly #configured: Protection;
-  #recorded: Protection | undefined;
-  #isChecked = false;
+  #evidence: ProtectionEvidence = {};
+  #decision: ProtectionDecision | undefined;
   #formerRegistration: BrokerImage | undefined;
-  #startedEmpty = false;
-  #areAclsChecked = false;
+  #startedEmpty = true;
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -74,22 +73,21 @@ export class ProtectionGuard {
 
   /** The protection that the data must have. A start that opens it once leaves this unchanged. */
   get recorded(): Protection | undefined {
-    return this.#recorded;
+    return this.#evidence.recorded;
   }
 
   /** Runs before the node opens a port. */
   checkRecord(): void {
     if (this.#options.protectionOverride === "reset") return;
     const { platform, logger } = this.#options;
-    this.#recorded = loadProtection(platform.disk, this.#directory, logger);
-    if (this.#recorded !== undefined) this.#check(this.#recorded);
+    this.#decideWith({ recorded: loadProtection(platform.disk, this.#directory, logger) });
   }
 
   /** Runs before the broker registers, because that replaces its former listeners. */
   checkStoredMetadata(image: MetadataImage): void {
     this.#startedEmpty = image.brokers.size === 0;
     const own = image.brokers.get(this.#options.config.nodeId);
-    if (!this.#isChecked && own !== undefined) this.#check(protectionInMetadata(image, [own]));
+    this.#decideWith({ storedRegistration: own && protectionInMetadata(image, [own]) });
   }
 
   /** A broker with an empty disk sees its former listeners only while it catches up. */
@@ -111,41 +109,19 @@ export class ProtectionGuard {
       await lifecycle?.registerListeners(this.#formerRegistration.endpoints);
   }
 
-  /** Applies to a node without an authorizer. */
   aclRisk({ head, driver }: QuorumMember): AclRisk {
-    const isAccepted =
-      this.#options.protectionOverride !== undefined || this.#recorded?.ignoresAcls === true;
-    if (this.#areAclsChecked || isAccepted) return "none";
-    if (head.acls.size > 0) return "certain";
-    return this.#startedEmpty && !driver.isCurrentSince(-Number.MAX_VALUE) ? "unknown" : "none";
+    const isKnown =
+      head.acls.size > 0 || !this.#startedEmpty || driver.isCurrentSince(-Number.MAX_VALUE);
+    const evidence = { ...this.#evidence, logHasAcls: isKnown ? head.acls.size > 0 : undefined };
+    return decideProtection(this.#configured, evidence, this.#options.protectionOverride).aclRisk;
   }
 
   /** Runs after the node has joined its cluster, from which a node with an empty disk learns. */
-  checkClusterAndRecord(image: MetadataImage): void {
-    const { config, protectionOverride } = this.#options;
-    // The record of a dedicated controller says nothing about the listeners of a broker.
-    const isUnknown = !this.#isChecked || this.#recorded?.brokerListeners.length === 0;
-    if (this.#formerRegistration !== undefined && (isUnknown || this.#recorded === undefined))
-      this.#checkBrokers(image, [this.#formerRegistration]);
-    if (isUnknown) {
-      const others = [...image.brokers.values()].filter(({ id }) => id !== config.nodeId);
-      this.#checkBrokers(image, others);
-    }
-    const wasAccepted = this.#recorded?.ignoresAcls === true;
-    const ignoresAcls = !this.#configured.authorizer && (wasAccepted || image.acls.size > 0);
-    if (ignoresAcls && !wasAccepted && this.#recorded?.authorizer !== true)
-      this.#check({ ...(this.#recorded ?? this.#configured), authorizer: true });
-    const isWeaker =
-      this.#recorded !== undefined && lostProtection(this.#recorded, this.#configured).length > 0;
-    if (protectionOverride === "reset" || (!isWeaker && isProtected(this.#configured)))
-      this.#record({ ...this.#configured, ignoresAcls });
+  checkCluster(image: MetadataImage): void {
+    this.#decideWith({ cluster: this.#clusterIn(image) });
   }
 
-  /**
-   * Follows the ACLs on a node without an authorizer. A dedicated controller starts before it has
-   * the metadata, so it is checked when it has caught up. Later ACLs only cause a warning, because
-   * the first ACL during a rolling restart must not stop the remaining nodes.
-   */
+  /** Runs at the end of the start. Makes a decision that had to wait, and warns of ignored ACLs. */
   watchAcls(quorum: QuorumMember, onRefusal: (error: Error) => void): void {
     if (this.#configured.authorizer) return;
     const { logger, platform } = this.#options;
@@ -157,37 +133,44 @@ export class ProtectionGuard {
         );
       hadAcls = acls.size > 0;
     });
-    this.#areAclsChecked = this.#configured.brokerListeners.length > 0;
-    if (this.#areAclsChecked) return;
+    if (this.#decision?.verdict === "serve") {
+      this.#evidence = { ...this.#evidence, isReady: true };
+      return;
+    }
     quorum.onCaughtUp(() => {
       try {
-        this.checkClusterAndRecord(quorum.image);
-        this.#areAclsChecked = true;
+        this.#decideWith({ cluster: this.#clusterIn(quorum.image), isReady: true });
       } catch (error) {
         platform.clock.defer(() => onRefusal(error as Error));
       }
     });
   }
 
-  #checkBrokers(image: MetadataImage, brokers: readonly BrokerImage[]): void {
-    const cluster = protectionInMetadata(image, brokers);
-    // A start that opens the data once may have just recorded the former listeners.
-    const known = this.#recorded ?? cluster;
-    const { brokerListeners } = known.brokerListeners.length > 0 ? known : cluster;
-    const { authorizer, controllerListeners } = known;
-    this.#check({ authorizer, brokerListeners, controllerListeners });
+  #clusterIn(image: MetadataImage): ClusterEvidence {
+    const former = this.#formerRegistration;
+    const others = [...image.brokers.values()].filter(
+      ({ id }) => id !== this.#options.config.nodeId,
+    );
+    return {
+      formerRegistration: former && protectionInMetadata(image, [former]),
+      otherBrokers: protectionInMetadata(image, others),
+      hasAcls: image.acls.size > 0,
+    };
   }
 
-  #check(before: Protection): void {
+  #decideWith(news: ProtectionEvidence): void {
     const { logger, protectionOverride } = this.#options;
-    this.#isChecked = true;
-    const lost = lostProtection(before, this.#configured).join(", ");
-    if (lost === "") return;
-    // Once this broker has registered, the next start cannot learn the same from the metadata.
-    this.#record(before);
-    const message = `the data in ${this.#directory} was secured, but the settings of this start lack ${lost}`;
-    if (protectionOverride !== undefined) return logger.warn(message);
-    throw new MoldauError(message, {
+    const logged = new Set(this.#decision?.losses);
+    this.#evidence = { ...this.#evidence, ...news };
+    this.#decision = decideProtection(this.#configured, this.#evidence, protectionOverride);
+    const { verdict, losses, record } = this.#decision;
+    if (record !== undefined) this.#record(record);
+    const lack = `the data in ${this.#directory} was secured, but the settings of this start lack`;
+    if (verdict !== "refuse") {
+      for (const lost of new Set(losses)) if (!logged.has(lost)) logger.warn(`${lack} ${lost}`);
+      return;
+    }
+    throw new MoldauError(`${lack} ${losses.at(-1)}`, {
       code: "PROTECTION_LOST",
       remedy:
         'Start the node with its security settings; if "moldau secure" made them, name their folder with --secure-folder. ' +
@@ -197,11 +180,11 @@ export class ProtectionGuard {
   }
 
   #record(protection: Protection): void {
-    if (isDeepStrictEqual(protection, this.#recorded)) return;
+    if (isDeepStrictEqual(protection, this.recorded)) return;
     const { platform, logger } = this.#options;
     try {
       writeProtection(platform.disk, this.#directory, protection);
-      this.#recorded = protection;
+      this.#evidence = { ...this.#evidence, recorded: protection };
     } catch (error) {
       // A node with a full disk must start, so that topics can be deleted.
       if (!(error instanceof DiskError) || error.kind !== "full") throw error;
