@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import type { Browser, Page } from "playwright-core";
+import type { Page } from "playwright-core";
 import { browserPath, launchBrowser } from "../../test/real-time/browser/chromium.fixture.ts";
 import { connect } from "../../src/client/connect.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
@@ -19,7 +19,6 @@ const images = join(root, "docs", "images");
 const VIEW = { width: 1280, height: 800 };
 /** The offset of the record at which a group is stuck. */
 const POISON = 20;
-const NARROW = { width: 360, height: 780 };
 const WAIT_MS = 180_000;
 const { values } = parseArgs({ options: { "console-only": { type: "boolean", default: false } } });
 const taken: string[] = [];
@@ -72,18 +71,15 @@ try {
   await healthyPictures(watching);
   await page.goto(address);
   if (!values["console-only"]) await busyDay(page);
-  // A group with lag, for the console.
   await traffic(page, 30);
-  await click(page, /Slow payment gateway/);
   const kafka = await connect(bootstrap, { clientId: "mailer" });
   const failing = failAtOneRecord(kafka).catch(() => undefined);
-  await troublePictures(watching);
+  await stuckPicture(watching);
   await kafka.close();
   await failing;
   await watching.close();
   if (!values["console-only"]) await badDay(page);
   await page.close();
-  await emptyCluster(browser);
   shrinkPictures();
 } finally {
   await browser.close();
@@ -175,7 +171,6 @@ async function failAtOneRecord(kafka: Kafka): Promise<void> {
 
 /** Kills all brokers, waits until they are back and nothing is lost, then replays all events. */
 async function badDay(page: Page): Promise<void> {
-  await click(page, /Slow payment gateway/);
   await click(page, "Kill all brokers");
   await until(page, async () => /down/.test(await page.locator("#broker").innerText()));
   await page.evaluate("scrollTo(0, 0)");
@@ -209,11 +204,7 @@ async function show(page: Page, hash: string): Promise<void> {
 /** The console while the shop has no problem. */
 async function healthyPictures(page: Page): Promise<void> {
   for (const [name, hash] of [
-    ["topics", "#/topics"],
     ["messages", "#/topics/shop.orders/messages"],
-    ["partitions", "#/topics/shop.orders/partitions"],
-    ["config", "#/topics/shop.orders/config"],
-    ["topic-groups", "#/topics/shop.orders/groups"],
     ["stream-program", "#/streams/shop.live-analytics"],
     ["nodes", "#/nodes"],
     ["flow", "#/flow"],
@@ -221,95 +212,13 @@ async function healthyPictures(page: Page): Promise<void> {
   ] as const) {
     await show(page, hash);
     await take(page, `console-${name}`);
-    if (name !== "overview") continue;
-    await page.emulateMedia({ colorScheme: "dark" });
-    await take(page, `console-${name}-dark`);
-    await page.emulateMedia({ colorScheme: "light" });
   }
-  await page.setViewportSize(NARROW);
-  await show(page, "#/flow");
-  await take(page, "console-narrow");
-  await show(page, "#/topics/shop.orders/messages");
-  await take(page, "console-narrow-messages");
-  await page.setViewportSize(VIEW);
-  await dialogs(page);
 }
 
-/** The console with a slow group and a stuck group. */
-async function troublePictures(page: Page): Promise<void> {
+/** The console with a stuck group. */
+async function stuckPicture(page: Page): Promise<void> {
   await show(page, "#/groups/mailer");
   await page.getByText("same offset").first().waitFor();
   await page.waitForTimeout(35_000);
   await take(page, "console-stuck");
-  await show(page, "#/groups");
-  await take(page, "console-groups");
-  await show(page, "#/groups/shop.payments");
-  await take(page, "console-group");
-}
-
-/** Pictures of the dialogs. */
-async function dialogs(page: Page): Promise<void> {
-  const opened: readonly (readonly [
-    name: string,
-    hash: string,
-    ...buttons: (string | RegExp)[],
-  ])[] = [
-    ["message", "#/topics/shop.driver-locations/messages", /^Open message/],
-    ["produce", "#/topics/shop.orders", "Produce"],
-    ["replay", "#/topics/shop.orders", "Replay"],
-    ["reset", "#/groups/shop.notifications", "Reset offsets", "Preview"],
-    ["as-code", "#/topics/shop.orders/messages?search=Kettle", "As CLI"],
-  ];
-  for (const [name, hash, ...buttons] of opened) {
-    await show(page, hash);
-    for (const button of buttons) {
-      await page.getByRole("button", { name: button, exact: true }).first().click();
-      await untilLoaded(page);
-    }
-    await take(page, `console-${name}`);
-    await page.keyboard.press("Escape");
-  }
-}
-
-/** The first page of an empty cluster, and that of a schema, with a broker of its own. */
-async function emptyCluster(consoleBrowser: Browser): Promise<void> {
-  const folder = fs.mkdtempSync(join(tmpdir(), "screenshots-empty-"));
-  const ready = join(folder, "ready.json");
-  const cli = join(root, "src", "cli", "bin.ts");
-  const ports = ["--port", "0", "--console", "0", "--schema-registry", "0"];
-  const place = [...ports, "--data", join(folder, "data")];
-  const broker = spawn(process.execPath, [cli, "start", ...place, "--ready-file", ready], {
-    stdio: "ignore",
-  });
-  const page = await consoleBrowser.newPage({ viewport: VIEW });
-  await until(page, () => Promise.resolve(fs.existsSync(ready)));
-  const facts = JSON.parse(fs.readFileSync(ready, "utf8")) as { readonly console: string };
-  await page.goto(facts.console);
-  await page.getByLabel("Language").selectOption("Node");
-  await page.waitForTimeout(3000);
-  await take(page, "console-empty");
-  await schemaPicture(page, facts.console);
-  await page.close();
-  const ended = new Promise((resolve) => broker.once("exit", resolve));
-  broker.kill("SIGTERM");
-  await ended;
-  fs.rmSync(folder, { recursive: true, force: true });
-}
-
-async function schemaPicture(page: Page, address: string): Promise<void> {
-  const total = { type: "bytes", logicalType: "decimal", precision: 9, scale: 2 };
-  const state = { type: "enum", name: "State", symbols: ["PLACED", "PAID", "SHIPPED"] };
-  const fields = [
-    { name: "id", type: { type: "string", logicalType: "uuid" } },
-    { name: "total", type: total, doc: "In euros, with taxes." },
-    { name: "state", type: state, default: "PLACED" },
-    { name: "coupon", type: ["null", "string"], default: null },
-  ];
-  const schema = JSON.stringify({ type: "record", name: "Order", fields });
-  await page.request.post(`${address}/api/schemas/orders-value/versions`, {
-    data: { type: "AVRO", schema, references: [], dryRun: false },
-  });
-  await page.goto(`${address}/#/schemas/orders-value`);
-  await page.getByRole("heading", { name: "Fields" }).waitFor();
-  await take(page, "console-schema");
 }

@@ -149,11 +149,15 @@ export function copyPackedFiles(tarball: string, clone: string): void {
 type Way = "drop-in" | "vendored" | "alias";
 
 function editAsInManual(project: string, { override }: PackageManager, way: Way): void {
-  // The manual shows the blocks of the small package once, and says what to replace for an alias.
-  const block = (name: string): string =>
-    way === "alias"
-      ? markedBlock(`vendored ${name}`).replace(/file:.*tgz/, markedBlock("alias").trim())
-      : markedBlock(`${way} ${name}`);
+  // The manual shows the overrides once, and says which path the other ways put in.
+  const block = (name: string): string => {
+    const vendored = markedBlock(`vendored ${name}`);
+    if (way === "vendored") return vendored;
+    if (way === "alias") return vendored.replace(/file:.*tgz/, markedBlock("alias").trim());
+    return name === "dependencies"
+      ? markedBlock("drop-in dependencies")
+      : vendored.replace(/moldau-kafkajs.*tgz/, KAFKAJS_PACKAGE_FILE);
+  };
   const fields = (name: string) => JSON.parse(`{${block(name)}}`) as Record<string, object>;
   const dependencies = {
     ...manifestBefore.dependencies,

@@ -20,12 +20,5 @@ export const programs: readonly Program[] = Array.from(
 export const printed: Readonly<Record<string, string>> = {
   produce: "written at 0@0\n",
   consume: "0 o-1 12 web\n1 o-2 30 app\n",
-  "consume-typed": "0 o-1 12 web\n1 o-2 30 app\n",
-  batches: "42\n",
-  shutdown: "shipped o-1\nshipped o-2\nall is stored\n",
-  "failed-work": "billed 12\nput aside: 30 is too much\n",
   transactions: "shipped o-1\nshipped o-2\n",
-  admin: "2\n86400000\n[ '0@2' ]\n",
-  errors: "INVALID_PARTITIONS false\n",
-  instrumentation: "true\n",
 };

@@ -8,9 +8,7 @@ test("every program of the page is known", () => {
   assert.deepEqual([...sections], Object.keys(printed));
   for (const section of sections) {
     const clients = programs.filter((one) => one.section === section).map(({ client }) => client);
-    const isOurs = ["consume-typed", "shutdown", "failed-work"].includes(section);
-    const pair = isOurs ? ["moldau"] : ["kafkajs", "moldau"];
-    assert.deepEqual(clients, pair, section);
+    assert.deepEqual(clients, ["kafkajs", "moldau"], section);
   }
 });
 

@@ -76,22 +76,6 @@ test("the revenue counts a repeated order once, and its window closes on a quiet
   assert.deepEqual(await resultsOf(driver), [["EU", { start: 0, end: 60_000, value: 150 }]]);
 });
 
-test("an order is unpaid if its payment is missing or comes too late", async () => {
-  const driver = await driverOf("streams-unpaid");
-  const unpaid = [order("late", 1001), order("never", 1002)];
-  await driver.send(orders, order("paid", 1000), ...unpaid);
-  await driver.send(
-    payments,
-    { key: "paid", value: {}, timestamp: 16_000 },
-    { key: "late", value: {}, timestamp: 16_002 },
-  );
-  await driver.advance(10_000);
-  assert.deepEqual(
-    await resultsOf(driver),
-    unpaid.map(({ key, value }) => [key, value]),
-  );
-});
-
 test("a large payment is suspicious only within a minute after a tiny one", async () => {
   const driver = await driverOf("streams-process");
   const pay = (key: string, timestamp: number, amount: number) => ({

@@ -9,7 +9,7 @@ import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { Session } from "../../cli/session.fixture.ts";
 import { startRealTarget } from "../client/real-target.fixture.ts";
 
-// Compares each row of the table in docs/reference/command-line.md with kcat.
+// Compares commands with their counterparts in kcat, including those in docs/reference/command-line.md.
 
 const kcat = which("kcat") ?? which("kafkacat") ?? assert.fail("these tests need kcat");
 const scratch = scratchFolder();

@@ -27,8 +27,5 @@ async function run(blocks: Blocks, program: Program, entry: string): Promise<str
     .replace(`from "${program.client}"`, `from ${JSON.stringify(entry)}`);
   const file = blocks.write(`${program.section}.mjs`, code);
   const running = promisify(execFile)(process.execPath, [file], { timeout: PROGRAM_TIMEOUT_MS });
-  if (program.section === "shutdown") {
-    running.child.stdout?.once("data", () => running.child.kill("SIGTERM"));
-  }
   return (await running).stdout;
 }

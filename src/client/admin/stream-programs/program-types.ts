@@ -11,7 +11,7 @@ export interface StreamFigures {
   readonly rate?: number | undefined;
   /** Records that wait to be read. */
   readonly lag?: number | undefined;
-  /** Records that came after their window had closed. */
+  /** Records that came too late for their place in time order. */
   readonly late?: number | undefined;
   /** The late records that were applied in full, but out of order. Only a step in `running.status()` has it, once it is above 0. */
   readonly reordered?: number | undefined;
