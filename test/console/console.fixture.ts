@@ -13,7 +13,8 @@ import type {
   ListenOptions,
   NamedCluster,
 } from "../../src/host/console/console-options.ts";
-import { insightOf } from "../../src/host/console/insight/broker-insight.ts";
+import { ClusterInsight } from "../../src/host/console/insight/cluster-insight.ts";
+import { NodeAnswers } from "../../src/host/console/insight/node-answers.ts";
 // The host loads it with the first request, and virtual time would run on meanwhile.
 import "../../src/host/console/open-console.ts";
 import type { Clock } from "../../src/platform/clock.ts";
@@ -139,7 +140,17 @@ export class ConsoleCluster implements AsyncDisposable {
 
   /** Starts a console as `moldau start` does, unless the options say otherwise. */
   startConsole(options: Partial<ConsoleHostOptions> = {}): Promise<ConsoleClient> {
-    const insight = insightOf(this.node, this.serving.platform.processMeter);
+    const { clock, processMeter } = this.serving.platform;
+    const { nodeId } = this.node;
+    const answers = new NodeAnswers(this.node, processMeter);
+    const insight = new ClusterInsight({
+      clock,
+      startedMs: processMeter.startedMs,
+      nodeId,
+      nodeIds: [nodeId],
+      ask: (_id, about, question) =>
+        Promise.resolve(structuredClone(answers.answer(about, question))),
+    });
     return this.#host({ ...this.#listening, ...this.access, insight, ...options });
   }
 

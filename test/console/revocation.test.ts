@@ -132,7 +132,10 @@ test("a topic and its producers leave an open page with the ACL, and the page st
   const isShown = async () => {
     await producer.send("orders", { value: "1" });
     const [rows] = await page.events<TopicRows>("/api/live", "topics", () => true, session);
-    const [flow] = await page.events<FlowSample>("/api/flow", "flow", () => true, session);
+    // The counters of the broker arrive with the next sample.
+    const sentMs = cluster.clock.nowMs();
+    const isLater = ({ atMs }: FlowSample): boolean => atMs > sentMs;
+    const flow = (await page.events("/api/flow", "flow", isLater, session)).at(-1);
     return [
       rows?.changed.some(({ name }) => name === "orders"),
       flow?.producers.some(({ clientId }) => clientId === "shop"),

@@ -5,7 +5,6 @@ import {
   type StreamsGroupDescription,
   type StreamsNode,
 } from "../../client/admin/streams-groups.ts";
-import { largest } from "../../core/lists.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type {
   GroupDetail,
@@ -15,12 +14,13 @@ import type {
   Subtopology,
 } from "../shared/group-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import type {
-  ClientAddress,
-  CommitPlace,
-  FetchAnswer,
-  FetchPlace,
-  FetchQuestion,
+import {
+  lastFetchMs,
+  type ClientAddress,
+  type CommitPlace,
+  type FetchAnswer,
+  type FetchPlace,
+  type FetchQuestion,
 } from "../sampling/broker-insight.ts";
 import { groupType } from "../sampling/group-sampler.ts";
 import { decodedRow } from "../messages/decoded-rows.ts";
@@ -124,7 +124,7 @@ function stallTimes(state: ConsoleState, group: string): (place: TopicPartition)
   const waiting = view.waitingSince(group);
   return (place) =>
     Math.max(
-      state.movedMs(group, place.topic, place.partition) ?? sinceMs,
+      view.movedMs(group, place.topic, place.partition) ?? sinceMs,
       waiting.get(keyOf(place)) ?? view.sample.atMs,
     );
 }
@@ -359,13 +359,10 @@ async function fetchesOf(
   for (const [index, answer] of answers.entries()) {
     const key = keyOf(asked[index]!);
     const before = found.get(key);
-    if (before === undefined || lastFetchMs(answer) > lastFetchMs(before)) found.set(key, answer);
+    if (before === undefined || lastFetchMs(answer.place) > lastFetchMs(before.place))
+      found.set(key, answer);
   }
   return found;
-}
-
-function lastFetchMs({ place }: FetchAnswer): number {
-  return largest(place?.readers.map(({ lastMs }) => lastMs) ?? [], 0);
 }
 
 /**
@@ -397,7 +394,7 @@ function movesOf(
   const moves = new Map<string, number>();
   for (const { memberId, assignment } of members) {
     for (const { topic, partition } of assignment) {
-      const movedMs = state.movedMs(group, topic, partition) ?? 0;
+      const movedMs = state.view.movedMs(group, topic, partition) ?? 0;
       moves.set(memberId, Math.max(moves.get(memberId) ?? 0, movedMs));
     }
   }

@@ -9,7 +9,7 @@ import type {
 import type { PartitionSample } from "../sampling/cluster-sample.ts";
 import type { BrokerInfo } from "../shared/cluster-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { lagAt, offsetsOf, partitionIn, topicsOf } from "../state/group-lag.ts";
+import { partitionLags, topicsOf } from "../state/group-lag.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { RECENT_MS } from "../state/record-times.ts";
 import { clientMetricLines } from "./client-metric-lines.ts";
@@ -267,7 +267,12 @@ export function* metricLines(
   const { insight, observed } = state;
   if (insight === undefined || observed === undefined) return;
   const processes = scrapedProcesses(insight);
-  yield* brokerProcessLines(insight, processes, state.mayDescribeQuotas);
+  yield* scrapedLines(
+    familiesOf(insight),
+    processes,
+    observed.latencyBucketsMs,
+    state.mayDescribeQuotas,
+  );
   const mayKnow = topicFilter(state, processes);
   yield* trafficLines(observed, mayKnow);
   yield* clientMetricLines(
@@ -281,14 +286,22 @@ export function* metricLines(
 }
 
 /** The metrics of memory, requests, ACLs and quotas, which the monitoring port of a node has too. */
-export function* brokerProcessLines(
-  insight: BrokerInsight,
-  processes: readonly ScrapedProcess[] = scrapedProcesses(insight),
-  withQuotas = true,
+export function brokerProcessLines(
+  figures: BrokerProcess,
+  bucketsMs: readonly number[],
+): Iterable<string> {
+  const own = { figures, now: figures.now("scrape"), node: [] };
+  return scrapedLines(brokerFamilies, [own], bucketsMs, true);
+}
+
+function* scrapedLines(
+  families: typeof brokerFamilies,
+  processes: readonly ScrapedProcess[],
+  bucketsMs: readonly number[],
+  withQuotas: boolean,
 ): Generator<string, void, undefined> {
-  const families = familiesOf(insight);
   yield* processLines(families, processes);
-  yield* requestLines(families, processes, insight.observe().latencyBucketsMs);
+  yield* requestLines(families, processes, bucketsMs);
   yield* authorizerLines(families, processes);
   if (withQuotas) yield* quotaLines(families, processes);
 }
@@ -305,18 +318,14 @@ function topicFilter(
 }
 
 function* replicationLines(
-  { view }: ConsoleState,
+  { view, figures }: ConsoleState,
   brokers: readonly BrokerInfo[],
 ): Generator<string, void, undefined> {
   const { inSync, offline, underReplicated, leaders } = clusterFamilies;
-  const counts = { offline: 0, underReplicated: 0 };
+  const counts = figures.replication();
   yield inSync.head;
   for (const { name, partitions } of view.sample.topics) {
-    for (const { partition, leader, isr, replicas } of partitions) {
-      if (leader < 0) counts.offline++;
-      if (isr.length < replicas.length) counts.underReplicated++;
-      yield inSync.line([name, partition], isr.length);
-    }
+    for (const { partition, isr } of partitions) yield inSync.line([name, partition], isr.length);
   }
   yield offline.head + offline.line([], counts.offline);
   yield underReplicated.head + underReplicated.line([], counts.underReplicated);
@@ -365,10 +374,8 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
   yield groupLag.head;
   for (const group of groups) {
     for (const topic of topicsOf(group)) {
-      for (const [partition, offset] of offsetsOf(group, topic)) {
-        const one = partitionIn(byName.get(topic), partition);
-        const lag = one && lagAt(group, topic, one, offset)?.records;
-        if (lag !== undefined) yield groupLag.line([group.name, topic, partition], lag);
+      for (const { log, lag } of partitionLags(group, byName.get(topic))) {
+        if (lag !== undefined) yield groupLag.line([group.name, topic, log.partition], lag.records);
       }
     }
   }
@@ -376,16 +383,15 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
   for (const group of groups) {
     const times = view.nextRecordTimes(group.name);
     for (const topic of topicsOf(group)) {
-      for (const [partition, offset] of offsetsOf(group, topic)) {
-        const one = partitionIn(byName.get(topic), partition);
-        const lag = one && lagAt(group, topic, one, offset)?.records;
+      for (const { log, lag } of partitionLags(group, byName.get(topic))) {
         if (lag === undefined) continue;
-        const ms = lag > 0 ? times.get(topicPartitionName(topic, partition)) : view.sample.atMs;
+        const ms =
+          lag.records > 0 ? times.get(topicPartitionName(topic, log.partition)) : view.sample.atMs;
         // Unknown for the first seconds.
         if (ms === undefined) continue;
         const ageMs = view.sample.atMs - ms;
         const seconds = ageMs > RECENT_MS ? Math.round(ageMs / 1000) : 0;
-        yield lagSeconds.line([group.name, topic, partition], seconds);
+        yield lagSeconds.line([group.name, topic, log.partition], seconds);
       }
     }
   }

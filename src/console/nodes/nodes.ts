@@ -22,6 +22,7 @@ import type { Kafka } from "../../client/kafka.ts";
 import { DENIAL_KEPT_MS } from "../sessions/user-rights.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { LogDirRow, MovePlan, MoveRow, NodeRow, NodesInfo } from "../shared/cluster-api.ts";
+import { logDirUsage } from "../state/broker-rows.ts";
 import { healthInfoOf } from "../state/warnings.ts";
 import { BadRequest } from "../http/request.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
@@ -273,12 +274,8 @@ function nodeRow(node: NodeDescription): NodeRow {
       ? {}
       : {
           logDirs: logDirs.map((dir): LogDirRow => ({
-            path: dir.path,
+            ...logDirUsage(dir),
             replicas: dir.replicas.length,
-            usedBytes: dir.replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-            ...(dir.totalBytes === null ? {} : { totalBytes: dir.totalBytes }),
-            ...(dir.usableBytes === null ? {} : { freeBytes: dir.usableBytes }),
-            ...(dir.error === undefined ? {} : { error: dir.error.message }),
           })),
         }),
   };

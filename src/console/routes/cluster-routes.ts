@@ -23,7 +23,7 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
 
   const listenToFlow = (listener: LiveListener): (() => void) => {
     const unlisten = state.live.listenToFlow(listener);
-    if (state.view.sample.atMs > 0) listener(eventText("flow", state.flow()));
+    if (state.view.sample.atMs > 0) listener(eventText("flow", state.figures.flow()));
     return unlisten;
   };
   app.get("/api/live", (context) => {

@@ -35,7 +35,7 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
     return plannedOrDone(context, advise());
   });
   app.get("/api/groups/:name/history", (context) =>
-    context.json(state.history.of(context.req.param("name"))),
+    context.json(state.figures.history.of(context.req.param("name"))),
   );
   app.post("/api/groups/:name/offsets", async (context) => {
     const dryRun = isDryRun(context);

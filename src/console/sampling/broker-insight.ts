@@ -1,4 +1,5 @@
 import type { ProcessUsage } from "../../platform/process-meter.ts";
+import { largest } from "../../core/lists.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 
 /**
@@ -13,7 +14,7 @@ export interface BrokerInsight {
   /** Starts to count the traffic of each client. Called when the console or its metrics are first opened. */
   observe(): Observations;
   /**
-   * Fetches the newest figures of other processes; those of this process are always the newest. Resolves after a second
+   * Fetches the newest figures from the brokers. Resolves after a second
    * at the latest, then with the last known figures of a broker that does not answer.
    */
   refresh(reader: FigureReader): Promise<void>;
@@ -165,6 +166,11 @@ export interface FetchPlace {
   /** The offset at which the last of them started, and how many started there in a row. */
   readonly begunAt: number;
   readonly begins: number;
+}
+
+/** The time of the newest fetch, or 0 if none is known. */
+export function lastFetchMs(place: FetchAnswer["place"]): number {
+  return largest(place?.readers.map(({ lastMs }) => lastMs) ?? [], 0);
 }
 
 /** A consumer that fetches from a partition. Times are in milliseconds since 1970. */

@@ -1,6 +1,7 @@
 import type { RecordCounts } from "../../client/admin/counting/record-counts.ts";
 import type { GroupRow } from "../shared/group-api.ts";
 import type { StreamHealth } from "../../client/admin/stream-programs/program-types.ts";
+import type { ClientAddress } from "./broker-insight.ts";
 
 /** State of a partition at the time of a sample. */
 export interface PartitionSample {
@@ -23,11 +24,6 @@ export interface TopicSample {
   /** The number of replicas after the running moves. */
   readonly replicationFactor?: number;
   readonly partitions: readonly PartitionSample[];
-}
-
-export interface ClientAddress {
-  readonly clientId: string;
-  readonly host: string;
 }
 
 export interface GroupSample {

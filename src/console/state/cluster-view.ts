@@ -16,6 +16,7 @@ import { oldestOf, type NextRecord } from "./record-times.ts";
 import {
   LagTable,
   partitionIn,
+  sumOfCommitted,
   sumOfCounts,
   topicsOf,
   UNREAD,
@@ -44,7 +45,7 @@ const NO_FACTS: SlowFacts = {
   owners: new Map(),
 };
 /** Period over which rates are calculated: long enough to be steady, short enough to follow changes. */
-const RATE_WINDOW_MS = 3000;
+export const RATE_WINDOW_MS = 3000;
 const TREND_WINDOW_MS = 10_000;
 /** A group with lag is stuck if it has committed nothing for this long. */
 const STUCK_AFTER_MS = 15_000;
@@ -400,7 +401,7 @@ function nextGroup(
   movement.add(atMs, lag ?? 0, beforeMs);
   const growth = wasKnown ? before.growth : new LagGrowth();
   growth.add(atMs, lag ?? 0);
-  const committedSum = before?.sample === group ? before.committedSum : sumOf(group.committed);
+  const committedSum = before?.sample === group ? before.committedSum : sumOfCommitted(group);
   // A share group also works on the records after one that holds back its start offset.
   const hasAcknowledged = group.type === "share" && (lag ?? 0) < (before?.row.lag ?? 0);
   // A group that had nothing to read gets the full time for its first commit.
@@ -467,13 +468,6 @@ function withChangedOffsets(
     }
   }
   return topics;
-}
-
-function sumOf(committed: GroupSample["committed"]): number {
-  let sum = 0;
-  for (const partitions of committed.values())
-    for (const offset of partitions.values()) sum += offset;
-  return sum;
 }
 
 /** For brokers that do not count bytes: estimates them from the average record size of the topic. */

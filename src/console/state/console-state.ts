@@ -3,17 +3,15 @@ import type { Logger } from "../../logging/logger.ts";
 import { moldauVersion } from "../../core/version.ts";
 import { sleep } from "../../platform/waiting.ts";
 import type { BrokerInfo, ClientLogin, ClusterInfo } from "../shared/cluster-api.ts";
-import type { FlowSample } from "../shared/flow-api.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { Audit } from "../audit/audit-log.ts";
 import type { OverviewSample } from "../shared/live-api.ts";
+import { ClusterFigures } from "./cluster-figures.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { OpenStreams } from "../http/event-stream.ts";
-import { Flow } from "./flow.ts";
-import type { BrokerInsight, Observations, ProcessNow } from "../sampling/broker-insight.ts";
+import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
 import type { LagLimits } from "./lag-limits.ts";
 import { forgetOld, timeQueries } from "./record-times.ts";
-import { LagHistory } from "./lag-history.ts";
 import { Live } from "./live.ts";
 import { Nodes } from "../nodes/nodes.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
@@ -24,13 +22,9 @@ import type { Masks } from "../messages/masks.ts";
 import { TopicNotes } from "../notes/topic-notes.ts";
 import { MessageReader } from "../messages/message-reader.ts";
 import { Sampler } from "../sampling/sampler.ts";
-import { groupWarnings, programWarnings, healthInfoOf } from "./warnings.ts";
 import { recentChanges } from "../sampling/recent-changes.ts";
 import { TailPositions } from "../messages/tail-position.ts";
-import type { ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
-import type { HealthInfo } from "../shared/health-api.ts";
 import { RecordCounter } from "../../client/admin/counting/record-counter.ts";
-import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 
 const BROKERS_EVERY_MS = 10_000;
 const CALL_MAX_MS = 10_000;
@@ -63,21 +57,14 @@ export interface ConsoleStateOptions {
   readonly audit?: Audit | undefined;
 }
 
-/** Counters of the broker's process at one time, for its rates. */
-interface Counters {
-  readonly atMs: number;
-  readonly requests: number;
-  readonly outBytes: number;
-}
-
-/** State of the console, shared by all open pages. */
+/** State of the console, shared by all open pages. It decides when the cluster is asked, and passes the answers to its figures. */
 export class ConsoleState {
   readonly kafka: Kafka;
+  readonly figures: ClusterFigures;
   readonly view: ClusterView;
   readonly counter: RecordCounter;
   readonly mayDescribeQuotas: boolean;
   readonly live: Live;
-  readonly history = new LagHistory();
   readonly reader: MessageReader;
   readonly notes: TopicNotes;
   readonly masks: Masks | undefined;
@@ -93,22 +80,14 @@ export class ConsoleState {
   readonly sinceMs: number;
   readonly #options: ConsoleStateOptions;
   readonly #sampler: Sampler;
-  readonly #flow = new Flow();
   /** Whether the last sample has the counters of the brokers. */
-  #hasFigures = false;
+  #hasCounters = false;
   /** Resolves with the next sample. */
   #next = Promise.withResolvers<void>();
   #brokers: { readonly atMs: number; readonly value: Promise<readonly BrokerInfo[]> } | undefined;
-  #knownBrokers: readonly BrokerInfo[] = [];
-  #controllerId = -1;
-  #isLimited = false;
-  #health: HealthInfo | undefined;
   #isAskingBrokers = false;
   /** The numbers of offline and under-replicated partitions when the brokers were last asked. */
   #symptoms = "0 0";
-  readonly #fetchedBytes = new WeakMap<object, number>();
-  #counters: Counters | undefined;
-  #process: OverviewSample["process"];
   #isLearning = false;
   readonly #closing = new AbortController();
 
@@ -121,6 +100,7 @@ export class ConsoleState {
     this.observed = insight?.observe();
     this.sinceMs = clock.nowMs();
     this.view = new ClusterView(options.lagLimits);
+    this.figures = new ClusterFigures(this.view, insight, this.observed);
     this.counter = new RecordCounter(kafka.cluster);
     this.mayDescribeQuotas = options.mayDescribeQuotas !== false;
     this.live = new Live(this.view, clock);
@@ -148,8 +128,8 @@ export class ConsoleState {
       logger,
       recentChanges: async (sinceMs, periodMs, isWatched) => {
         // The nodes of `--brokers` are asked only while the console is open.
-        this.#hasFigures = insight !== undefined && (isWatched || insight.nodeId !== undefined);
-        if (!this.#hasFigures) return recentChanges(undefined, undefined, sinceMs, periodMs);
+        this.#hasCounters = insight !== undefined && (isWatched || insight.nodeId !== undefined);
+        if (!this.#hasCounters) return recentChanges(undefined, undefined, sinceMs, periodMs);
         await insight?.refresh("page");
         return recentChanges(insight, this.observed, sinceMs, periodMs);
       },
@@ -157,7 +137,7 @@ export class ConsoleState {
       onRetention: (retention) => this.view.learnRetention(retention),
       onOwners: (owners) => this.view.learnOwners(owners),
       onTrouble: (reason) => {
-        this.live.publishTrouble(reason, this.#health);
+        this.live.publishTrouble(reason, this.figures.nodes.health);
         this.brokers().catch(() => undefined);
       },
     });
@@ -190,11 +170,6 @@ export class ConsoleState {
     await this.fresh().finally(unwatch);
   }
 
-  /** When a group's committed offset last changed between two samples. */
-  movedMs(group: string, topic: string, partition: number): number | undefined {
-    return this.view.movedMs(group, topic, partition);
-  }
-
   async cluster(): Promise<ClusterInfo> {
     const { features } = await this.kafka.admin.describeFeatures({ timeoutMs: CALL_MAX_MS });
     const brokers = await this.brokers();
@@ -202,11 +177,11 @@ export class ConsoleState {
     const level = version?.level;
     return {
       clusterId: this.kafka.cluster.clusterId ?? "",
-      controllerId: this.#controllerId,
+      controllerId: this.figures.nodes.controllerId,
       brokers,
       moldauVersion,
       product: this.insight === undefined ? "other" : "moldau",
-      ...(this.#isLimited ? { isLimited: true as const } : {}),
+      ...(this.figures.nodes.isLimited ? { isLimited: true as const } : {}),
       ...(level === undefined || level === null ? {} : { metadataVersion: String(level) }),
       bootstrap: this.#options.bootstrap,
       connection: this.#options.connection,
@@ -225,14 +200,9 @@ export class ConsoleState {
       return known.value;
     const value = this.#askBrokers();
     this.#brokers = { atMs: nowMs, value };
-    value.then(
-      (brokers) => {
-        this.#knownBrokers = brokers;
-      },
-      () => {
-        this.#brokers = undefined;
-      },
-    );
+    value.catch(() => {
+      this.#brokers = undefined;
+    });
     return value;
   }
 
@@ -240,8 +210,10 @@ export class ConsoleState {
   async brokersSoon(): Promise<readonly BrokerInfo[]> {
     const { clock } = this.kafka.cluster.platform;
     const timeout = Promise.withResolvers<readonly BrokerInfo[]>();
-    const timer = clock.setTimer(FRESH_WAIT_MAX_MS, () => timeout.resolve(this.#knownBrokers));
-    const asked = this.brokers().catch(() => this.#knownBrokers);
+    const timer = clock.setTimer(FRESH_WAIT_MAX_MS, () =>
+      timeout.resolve(this.figures.nodes.brokers),
+    );
+    const asked = this.brokers().catch(() => this.figures.nodes.brokers);
     const found = await Promise.race([asked, timeout.promise]);
     timer.cancel();
     return found;
@@ -260,19 +232,6 @@ export class ConsoleState {
     return this.kafka.close();
   }
 
-  async #learnHealth(): Promise<ClusterFacts> {
-    this.#isAskingBrokers = true;
-    let facts: ClusterFacts | undefined;
-    try {
-      facts = await this.nodes.facts();
-      return facts;
-    } finally {
-      this.#isAskingBrokers = false;
-      this.#health = facts && healthInfoOf(facts);
-      this.live.explainTrouble(this.#health);
-    }
-  }
-
   /** Asks the brokers when it is time, and at once if partitions have changed their state. */
   #followBrokers({ offline, underReplicated }: OverviewSample): void {
     if (this.#isAskingBrokers) return;
@@ -283,47 +242,26 @@ export class ConsoleState {
   }
 
   async #askBrokers(): Promise<readonly BrokerInfo[]> {
-    const { nodes, topics, quorum, isLimited } = await this.#learnHealth();
-    this.view.learnSizes(isLimited ? "not allowed" : sizesOf(nodes));
-    this.#isLimited = isLimited;
-    this.#controllerId = typeof quorum === "string" ? -1 : quorum.leaderId;
-    return nodes.map(({ id, host, port, rack, isFenced, logDirs = [] }) => {
-      const replicas = topics.flatMap(({ partitions }) =>
-        partitions.filter((partition) => partition.replicas.includes(id)),
-      );
-      return {
-        id,
-        host,
-        port,
-        ...(rack === null ? {} : { rack }),
-        isController: id === this.#controllerId,
-        ...(isFenced ? { isFenced } : {}),
-        partitions: replicas.length,
-        leaders: replicas.filter(({ leader }) => leader === id).length,
-        logDirs: logDirs.map((dir) => ({
-          path: dir.path,
-          usedBytes: dir.replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-          ...(dir.totalBytes === null ? {} : { totalBytes: dir.totalBytes }),
-          ...(dir.usableBytes === null ? {} : { freeBytes: dir.usableBytes }),
-          ...(dir.error === undefined ? {} : { error: dir.error.message }),
-        })),
-      };
-    });
+    this.#isAskingBrokers = true;
+    try {
+      this.figures.learnNodes(await this.nodes.facts());
+      return this.figures.nodes.brokers;
+    } catch (error) {
+      this.figures.forgetHealth();
+      throw error;
+    } finally {
+      this.#isAskingBrokers = false;
+      this.live.explainTrouble(this.figures.nodes.health);
+    }
   }
 
   #take(sample: ClusterSample): void {
-    const changes = this.view.apply(sample, this.#producedBytes());
-    for (const group of sample.groups) {
-      const lag = this.view.groupRow(group.name)?.lag;
-      if (lag !== undefined) this.history.take(sample.atMs, group, lag);
-    }
-    this.history.forget(changes.groups.removed);
-    const overview = this.#overview(sample);
+    const [changes, overview] = this.figures.apply(sample, this.#hasCounters);
     this.#followBrokers(overview);
     this.#next.resolve();
     this.#next = Promise.withResolvers<void>();
     this.live.publish(changes, overview);
-    if (this.live.wantsFlow) this.live.publishFlow(this.flow());
+    if (this.live.wantsFlow) this.live.publishFlow(this.figures.flow());
     this.notes.follow(sample);
     void this.#learnTimes();
   }
@@ -353,124 +291,4 @@ export class ConsoleState {
     }
     this.#isLearning = false;
   }
-
-  /** A sample for the flow page. */
-  flow(): FlowSample {
-    return this.#flow.next(this.view, this.observed, this.insight);
-  }
-
-  /** Bytes written to each topic so far, if the brokers count them. */
-  #producedBytes(): ReadonlyMap<string, number> | undefined {
-    if (this.observed === undefined || !this.#hasFigures) return undefined;
-    return new Map(
-      Array.from(this.observed.produced.values(), ({ topic, bytes }) => [topic, bytes]),
-    );
-  }
-
-  #overview(sample: ClusterSample): OverviewSample {
-    const rows = this.view.topicRows;
-    const own = rows.filter((row) => !row.isInternal);
-    const groups = this.view.groupRows;
-    const sum = (values: readonly (number | undefined)[]): number =>
-      values.reduce<number>((all, one) => all + (one ?? 0), 0);
-    const offline = sample.topics.flatMap(({ partitions }) =>
-      partitions.filter(({ leader }) => leader < 0),
-    );
-    const { outBytes, process } = this.#processSample(sample.atMs);
-    const sizes = rows.map(({ sizeBytes }) => sizeBytes);
-    const rates = own.map(({ inBytes }) => inBytes);
-    return {
-      atMs: sample.atMs,
-      topics: own.length,
-      partitions: sum(own.map(({ partitions }) => partitions)),
-      groups: groups.length,
-      inRecords: sum(own.map(({ inRecords }) => inRecords)),
-      ...(rates.includes(undefined) ? {} : { inBytes: sum(rates) }),
-      ...(outBytes === undefined ? {} : { outBytes }),
-      ...(this.view.hasSizes ? { diskBytes: sum(sizes) } : {}),
-      totalLag: sum(groups.map(({ lag }) => lag)),
-      ...upperBounds({
-        inRecords: own.some((row) => isUpperBound(row, "inRecords")),
-        lag: groups.some((row) => isUpperBound(row, "lag")),
-      }),
-      unknownLags: groups.filter(({ lag }) => lag === undefined).length,
-      underReplicated: sum(rows.map(({ underReplicated }) => underReplicated)),
-      offline: offline.length,
-      fenced: this.#knownBrokers.filter(({ isFenced }) => isFenced).length,
-      ...(this.#health === undefined ? {} : { health: this.#health }),
-      warnings: [
-        ...(this.#health?.warnings ?? []),
-        ...programWarnings(this.view),
-        ...groupWarnings(this.view),
-      ],
-      ...(process === undefined ? {} : { process, clients: process.connections }),
-    };
-  }
-
-  #processSample(atMs: number): Pick<OverviewSample, "outBytes" | "process"> {
-    const { insight, observed } = this;
-    if (insight === undefined || observed === undefined || !this.#hasFigures) {
-      // Rates begin again with the next figures. Until then a page that opens shows the last ones of the processes.
-      this.#counters = undefined;
-      return this.#process === undefined ? {} : { process: this.#process };
-    }
-    const processes = insight.processes();
-    let requests = 0;
-    for (const one of processes) {
-      for (let key = 0; key < one.requests.length; key++) requests += one.requests[key] ?? 0;
-    }
-    const before = this.#counters;
-    // Each row adds its growth, because the sum of the rows falls when a topic is deleted.
-    let outBytes = before?.outBytes ?? 0;
-    for (const row of observed.fetched.values()) {
-      outBytes += row.bytes - (this.#fetchedBytes.get(row) ?? 0);
-      this.#fetchedBytes.set(row, row.bytes);
-    }
-    this.#counters = { atMs, requests, outBytes };
-    const seconds = Math.max(0.001, (atMs - (before?.atMs ?? 0)) / 1000);
-    const rateOf = (now: number, then = now): number =>
-      Math.max(0, Math.round((now - then) / seconds));
-    const process = {
-      ...processSums(processes.flatMap((one) => one.now("page") ?? [])),
-      requests: rateOf(requests, before?.requests),
-    };
-    this.#process = process;
-    return before === undefined
-      ? { process }
-      : { process, outBytes: rateOf(outBytes, before.outBytes) };
-  }
-}
-
-/** Figures of all processes together; the slowest event loop counts. */
-function processSums(
-  running: readonly ProcessNow[],
-): Omit<NonNullable<OverviewSample["process"]>, "requests"> {
-  const sums = {
-    residentBytes: 0,
-    heapUsedBytes: 0,
-    cpuPercent: 0,
-    eventLoopP99Ms: 0,
-    connections: 0,
-  };
-  for (const { process, connections } of running) {
-    sums.residentBytes += process.residentBytes;
-    sums.heapUsedBytes += process.heapUsedBytes;
-    sums.cpuPercent += process.cpuPercent;
-    sums.eventLoopP99Ms = Math.max(sums.eventLoopP99Ms, process.eventLoopP99Ms);
-    sums.connections += connections;
-  }
-  return sums;
-}
-
-/** Bytes of each topic over all its replicas. */
-function sizesOf(nodes: ClusterFacts["nodes"]): ReadonlyMap<string, number> {
-  const sizes = new Map<string, number>();
-  for (const { logDirs = [] } of nodes) {
-    for (const { replicas } of logDirs) {
-      for (const { topic, sizeBytes } of replicas) {
-        sizes.set(topic, (sizes.get(topic) ?? 0) + sizeBytes);
-      }
-    }
-  }
-  return sizes;
 }

@@ -1,7 +1,7 @@
 import type { FlowClient, FlowGroup, FlowSample, FlowTopic } from "../shared/flow-api.ts";
 import { upperBounds as markUpperBounds } from "../shared/upper-bounds.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
-import type { ClusterView } from "./cluster-view.ts";
+import { RATE_WINDOW_MS, type ClusterView } from "./cluster-view.ts";
 import { CounterRate } from "./counter-rate.ts";
 import { ProducerGroups } from "./producer-groups.ts";
 import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
@@ -14,8 +14,6 @@ const BOXES_MAX = 40;
 const REPLACEMENT_FACTOR = 2;
 /** A producer that has sent nothing for this long is left out. */
 const QUIET_MS = 60_000;
-/** Period over which rates are calculated. */
-const WINDOW_MS = 3000;
 /** If records go to random partitions, the count of one is within so many standard deviations of the mean. */
 const CHANCE_DEVIATIONS = 4;
 
@@ -39,11 +37,11 @@ class EdgeRates {
   ): Count & { bytes: number } {
     let rate = this.#rates.get(key);
     // After a longer gap the page was closed, and the old counters are useless for the current rate.
-    if (rate === undefined || atMs - rate.lastMs > WINDOW_MS) {
+    if (rate === undefined || atMs - rate.lastMs > RATE_WINDOW_MS) {
       rate = {
         lastMs: atMs,
-        records: new CounterRate(WINDOW_MS),
-        bytes: new CounterRate(WINDOW_MS),
+        records: new CounterRate(RATE_WINDOW_MS),
+        bytes: new CounterRate(RATE_WINDOW_MS),
       };
       this.#rates.set(key, rate);
     }
@@ -219,7 +217,7 @@ function skewOf(view: ClusterView, topic: string): number {
     sum += rate;
     most = Math.max(most, rate);
   }
-  const seconds = WINDOW_MS / 1000;
+  const seconds = RATE_WINDOW_MS / 1000;
   const mean = (sum * seconds) / Math.max(1, partitions);
   const isByChance = most * seconds - mean <= CHANCE_DEVIATIONS * (Math.sqrt(mean) + 1);
   return isByChance ? 1 : Math.round((most * partitions * 10) / sum) / 10;

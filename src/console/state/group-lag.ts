@@ -102,30 +102,28 @@ function lagOf(
   for (const name of topicsOf(group)) {
     const topic = samples.get(name);
     const lags: (Count | undefined)[] = [];
-    for (const [partition, committed] of offsetsOf(group, name)) {
-      const found = partitionIn(topic, partition);
-      if (topic === undefined || found === undefined) continue;
-      const behind = lagAt(group, name, found, committed);
-      lags.push(behind);
-      if (behind === undefined || behind.records === 0) continue;
-      const position = Math.max(committed ?? 0, found.startOffset);
+    for (const { topicId, log, committed, lag } of partitionLags(group, topic)) {
+      lags.push(lag);
+      if (lag === undefined || lag.records === 0) continue;
+      const { partition } = log;
+      const position = Math.max(committed ?? 0, log.startOffset);
       // A marker at the group's position can be much older than the record after it.
-      const offset = found.counts?.nextRecord(position) ?? position;
-      const partitionTimes = times.of(topic.topicId, partition);
-      const mayBeMarker = mayBeLastMarker(found, committed);
+      const offset = log.counts?.nextRecord(position) ?? position;
+      const partitionTimes = times.of(topicId, partition);
+      const mayBeMarker = mayBeLastMarker(log, committed);
       const known = waiting.get(partitionTimes);
       // A record that is still the next one keeps the time that was found for it.
       if (known?.offset === offset && known.mayBeMarker === mayBeMarker) {
-        known.end = found.endOffset;
+        known.end = log.endOffset;
         next.push(known);
         continue;
       }
       next.push({
         topic: name,
-        topicId: topic.topicId,
+        topicId,
         partition,
         offset,
-        end: found.endOffset,
+        end: log.endOffset,
         times: partitionTimes,
         sinceMs: atMs,
         mayBeMarker,
@@ -137,6 +135,33 @@ function lagOf(
   const total =
     group.missing === undefined ? sumOfCounts(byTopic.map(([, lag]) => lag)) : undefined;
   return { group, topics, byTopic, total, next };
+}
+
+interface PartitionLag {
+  readonly topicId: string;
+  readonly log: PartitionSample;
+  readonly committed: number | undefined;
+  readonly lag: Count | undefined;
+}
+
+/** The lag of a group in each partition of a topic that it reads. */
+export function* partitionLags(
+  group: GroupSample,
+  topic: TopicSample | undefined,
+): Generator<PartitionLag> {
+  if (topic === undefined) return;
+  const { name, topicId } = topic;
+  for (const [partition, committed] of offsetsOf(group, name)) {
+    const log = partitionIn(topic, partition);
+    if (log !== undefined)
+      yield { topicId, log, committed, lag: lagAt(group, name, log, committed) };
+  }
+}
+
+export function sumOfCommitted({ committed }: GroupSample): number {
+  let sum = 0;
+  for (const offsets of committed.values()) for (const offset of offsets.values()) sum += offset;
+  return sum;
 }
 
 /** Topics in which a group has a committed offset or an assigned partition. */

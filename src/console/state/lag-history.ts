@@ -1,5 +1,6 @@
 import type { GroupSample } from "../sampling/cluster-sample.ts";
 import type { GroupHistory } from "../shared/group-api.ts";
+import { sumOfCommitted } from "./group-lag.ts";
 
 /** Samples kept for each group: an hour with one every five seconds. */
 const SAMPLES_MAX = 720;
@@ -29,13 +30,13 @@ export class LagHistory {
     let kept = this.#groups.get(group.name);
     if (kept === undefined) {
       if (this.#groups.size >= GROUPS_MAX) return;
-      const sum = sumOf(group.committed);
+      const sum = sumOfCommitted(group);
       kept = { atMs: [], lags: [], committed: [], events: [], last: group, sum };
       this.#groups.set(group.name, kept);
     } else if (kept.last !== group) {
       noteEvents(kept, atMs, group);
       kept.last = group;
-      kept.sum = sumOf(group.committed);
+      kept.sum = sumOfCommitted(group);
     }
     addSample(kept, atMs, lag, kept.sum);
   }
@@ -76,12 +77,6 @@ function addSample(kept: Kept, atMs: number, lag: number, committed: number): vo
   times.shift();
   lags.shift();
   sums.shift();
-}
-
-function sumOf(committed: GroupSample["committed"]): number {
-  let sum = 0;
-  for (const offsets of committed.values()) for (const offset of offsets.values()) sum += offset;
-  return sum;
 }
 
 function noteEvents(kept: Kept, atMs: number, group: GroupSample): void {

@@ -1,4 +1,5 @@
-import type { ClientAddress, GroupSample } from "../sampling/cluster-sample.ts";
+import type { ClientAddress } from "../sampling/broker-insight.ts";
+import type { GroupSample } from "../sampling/cluster-sample.ts";
 import type { FlowClient } from "../shared/flow-api.ts";
 
 /** Unrelated programs share the default client id of their library, so it identifies no service. */

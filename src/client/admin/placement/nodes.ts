@@ -86,7 +86,7 @@ export function nodesOf(facts: ClusterFacts): NodesDescription {
 }
 
 /** Counts leaders and replicas of each broker, and those that are behind. */
-function countReplicas(
+export function countReplicas(
   topics: readonly TopicDescription[],
   dirsOf: ReadonlyMap<number, readonly LogDir[]>,
 ) {

@@ -1,15 +1,16 @@
 import { LATENCY_BUCKETS_MS } from "../../../broker/observer/observer.ts";
-import type {
-  BrokerInsight,
-  BrokerStanding,
-  ClientAddress,
-  CommitPlace,
-  FetchAnswer,
-  FetchPlace,
-  FetchQuestion,
-  FigureReader,
-  GroupInsight,
-  Observations,
+import {
+  lastFetchMs,
+  type BrokerInsight,
+  type BrokerStanding,
+  type ClientAddress,
+  type CommitPlace,
+  type FetchAnswer,
+  type FetchPlace,
+  type FetchQuestion,
+  type FigureReader,
+  type GroupInsight,
+  type Observations,
 } from "../../../console/sampling/broker-insight.ts";
 import { largest, pushAll } from "../../../core/lists.ts";
 import type { Clock } from "../../../platform/clock.ts";
@@ -210,7 +211,8 @@ export class ClusterInsight implements BrokerInsight {
         const place = placeOf(found);
         const known = places.get(found[0]);
         // The leader may have moved to another broker.
-        if (known === undefined || lastOf(place) > lastOf(known)) places.set(found[0], place);
+        if (known === undefined || lastFetchMs(place) > lastFetchMs(known))
+          places.set(found[0], place);
       }
     }
     const missing = answers.includes(undefined) ? undefined : null;
@@ -235,11 +237,4 @@ function placeOf([, begunAt, begins, readers]: FoundPlace): FetchPlace {
       return { offset, lastMs, sinceMs, repeats, backTo, backs, backLastMs };
     }),
   };
-}
-
-function lastOf({ readers }: FetchPlace): number {
-  return largest(
-    readers.map(({ lastMs }) => lastMs),
-    0,
-  );
 }

@@ -5,6 +5,7 @@ import {
   type Traffic,
 } from "../../../broker/observer/observer.ts";
 import type {
+  BrokerProcess,
   ClientMetric,
   FigureReader,
   GroupCommit,
@@ -14,7 +15,7 @@ import { smallest } from "../../../core/lists.ts";
 import type { ProcessMeter } from "../../../platform/process-meter.ts";
 import type { RunningNode } from "../../../server/node.ts";
 import { standingOf } from "../../node-standing.ts";
-import { insightOf } from "./broker-insight.ts";
+import { processOf } from "./broker-process.ts";
 import { ChangedRows, type RowsOptions } from "./changed-rows.ts";
 import {
   Table,
@@ -47,7 +48,7 @@ const READS: typeof WRITES = { ...WRITES, figuresOf: ({ records, bytes }) => [re
 /** Answers one process of the console. Created with its first question. */
 export class NodeAnswers {
   readonly #node: RunningNode;
-  readonly #insight: ReturnType<typeof insightOf>;
+  readonly #process: BrokerProcess;
   readonly #producers: ChangedRows<ClientTraffic>;
   readonly #produced = new ChangedRows({ ...WRITES, table: Table.produced });
   readonly #fetched = new ChangedRows({ ...READS, table: Table.fetched });
@@ -89,7 +90,7 @@ export class NodeAnswers {
 
   constructor(node: RunningNode, meter: ProcessMeter) {
     this.#node = node;
-    this.#insight = insightOf(node, meter);
+    this.#process = processOf(node, meter);
     this.#producers = new ChangedRows<ClientTraffic>({
       ...WRITES,
       table: Table.producers,
@@ -118,7 +119,7 @@ export class NodeAnswers {
     const answers: { [K in FigureTopic]: (question: FigureQuestions[K]) => FigureAnswers[K] } = {
       reset: () => null,
       observe: () => {
-        this.#insight.observe();
+        this.#node.broker.observe();
         return null;
       },
       standing: () => standingOf(this.#node.state),
@@ -133,7 +134,7 @@ export class NodeAnswers {
 
   #figures(reader: FigureReader): ChangedFigures {
     const { image } = this.#node.broker;
-    const observed = this.#insight.observe();
+    const observed = this.#node.broker.observe();
     if (this.#topics !== image.topicsByName) {
       this.#topics = image.topicsByName;
       this.#topicsVersion++;
@@ -150,8 +151,7 @@ export class NodeAnswers {
       }
       if (value !== undefined) rows.push(value);
     }
-    const [own] = this.#insight.processes();
-    const now = own!.now(reader)!;
+    const now = this.#process.now(reader)!;
     const { aclCount = 0, allowedCount = 0, deniedCount = 0 } = now.authorizer ?? {};
     return {
       startedMs: now.startedMs,

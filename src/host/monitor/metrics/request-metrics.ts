@@ -53,7 +53,7 @@ export function* addRequests(out: Exposition, node: WatchedNode): Steps<void> {
       out.add(requestFamilies.time, quantileMs(counts, Number(quantile)), [api, quantile]);
     }
   }
-  for (const line of brokerProcessLines(node.insight)) {
+  for (const line of brokerProcessLines(node.process, LATENCY_BUCKETS_MS)) {
     out.addLine(line);
     yield;
   }

@@ -1,16 +1,16 @@
 import { TopicCounters } from "../../../broker/observer/topic-counters.ts";
-import type { BrokerInsight } from "../../../console/sampling/broker-insight.ts";
+import type { BrokerProcess } from "../../../console/sampling/broker-insight.ts";
 import type { ProcessMeter } from "../../../platform/process-meter.ts";
 import type { NodeState } from "../../../server/node-state.ts";
 import type { RunningNode } from "../../../server/node.ts";
 import { ResponseErrors } from "../../../server/response-errors.ts";
-import { insightOf } from "../../console/insight/broker-insight.ts";
+import { processOf } from "../../console/insight/broker-process.ts";
 import { MetadataCounters } from "./metadata-counters.ts";
 import { RecentGrowth } from "./recent-growth.ts";
 
 /** A node with the counters that only its metrics need. */
 export interface WatchedNode extends NodeState {
-  readonly insight: BrokerInsight;
+  readonly process: BrokerProcess;
   readonly topics: TopicCounters;
   readonly errors: ResponseErrors;
   readonly events: MetadataCounters;
@@ -28,7 +28,7 @@ export function watchNode(node: RunningNode, meter: ProcessMeter): WatchedNode {
   metrics.errors = new ResponseErrors();
   return {
     ...state,
-    insight: insightOf(node, meter),
+    process: processOf(node, meter),
     topics,
     errors: metrics.errors,
     events: new MetadataCounters(state),

@@ -1,0 +1,33 @@
+import type { BrokerProcess, FigureReader } from "../../../console/sampling/broker-insight.ts";
+import type { ProcessMeter, UsageReader } from "../../../platform/process-meter.ts";
+import type { RunningNode } from "../../../server/node.ts";
+
+/** Reads the metrics of this process, for the console and for the monitoring port. */
+export function processOf(node: RunningNode, meter: ProcessMeter): BrokerProcess {
+  const { broker, nodeId, metrics } = node;
+  const { startedMs } = meter;
+  const readers = new Map<FigureReader, UsageReader>();
+  return {
+    nodeId,
+    requests: metrics.requests,
+    requestBytes: metrics.requestBytes,
+    get latencies() {
+      return broker.observer?.latencies ?? [];
+    },
+    now(who) {
+      let reader = readers.get(who);
+      if (reader === undefined) {
+        reader = meter.newReader();
+        readers.set(who, reader);
+      }
+      return {
+        startedMs,
+        connections: node.connectionCount,
+        process: reader.read(),
+        authorizer: node.authorizer,
+        quotaUsages: () => broker.quotas.usages(),
+        clientMetrics: () => broker.clientTelemetry.metrics(),
+      };
+    },
+  };
+}
