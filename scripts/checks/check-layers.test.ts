@@ -49,13 +49,31 @@ test("single files and tests may import more", () => {
   assert.equal(checkLayers(layers, [...base, other]).length, 1);
 });
 
-test("a module that is open to the tests of one module is closed to all other files", () => {
-  const cli = { path: "src/cli/start.ts", text: "export const start = 1;\n" };
-  const complaintsAbout = (path: string): string[] =>
-    checkLayers(layers, [...base, cli, { path, text: 'import "../cli/start.ts";\n' }]);
-  assert.deepEqual(complaintsAbout("src/storage/log.test.ts"), []);
-  assert.match(complaintsAbout("src/storage/segment.ts").join(), /storage may not import cli/);
-  assert.match(complaintsAbout("src/core/a.test.ts").join(), /core may not import cli/);
+/** The complaints about one import between two files of `src/`. */
+function complaintsAbout(from: string, to: string, table = layers): string {
+  const text = `import "${"../".repeat(from.split("/").length)}src/${to}";\n`;
+  return checkLayers(table, [
+    { path: `src/${from}`, text },
+    { path: `src/${to}`, text: "" },
+  ]).join();
+}
+
+test("the tests of a module may import the fixtures of a named module, and nothing else of it", () => {
+  assert.equal(complaintsAbout("storage/log.test.ts", "cli/start.fixture.ts"), "");
+  assert.match(complaintsAbout("storage/log.test.ts", "cli/start.ts"), /may not import cli/);
+  assert.match(complaintsAbout("storage/segment.ts", "cli/start.ts"), /may not import cli/);
+  assert.match(complaintsAbout("storage/segment.ts", "cli/start.fixture.ts"), /only tests/);
+  assert.match(complaintsAbout("core/a.test.ts", "cli/start.fixture.ts"), /may not import cli/);
+});
+
+test("no module imports the simulator, even if the table allows it", () => {
+  const table = { ...layers, modules: { core: ["simulator"] } };
+  for (const to of ["simulator/run.ts", "simulator/node.fixture.ts"]) {
+    for (const from of ["index.ts", "core/a.ts", "core/a.test.ts", "core/a.fixture.ts"])
+      assert.match(complaintsAbout(from, to, table), /no module may import the simulator/);
+    assert.equal(complaintsAbout("simulator/run.test.ts", to, table), "");
+  }
+  assert.match(complaintsAbout("core/a.test.ts", "../test/run.fixture.ts"), /outside the modules/);
 });
 
 test("fixtures may import what tests may, and only tests may import fixtures", () => {

@@ -15,7 +15,7 @@ export interface Layers {
   readonly files: Readonly<Record<string, readonly string[]>>;
   /** More modules that every test and fixture may import. */
   readonly tests: readonly string[];
-  /** More modules that the tests and fixtures of single modules may import. */
+  /** More modules whose fixtures the tests of single modules may import. */
   readonly testsOfModules: Readonly<Record<string, readonly string[]>>;
   /** Folders that only these modules and files, and tests, may import. */
   readonly reserved: Readonly<Record<string, readonly string[]>>;
@@ -77,6 +77,9 @@ function mayImport(layers: Layers, from: string, to: string): string | undefined
   const isTest = TEST_FILE.test(from);
   const fromModule = moduleOf(from);
   const toModule = moduleOf(to);
+  if (toModule === "simulator" && fromModule !== toModule && from.startsWith("src/")) {
+    return "no module may import the simulator, not even in a test";
+  }
   for (const [folder, users] of Object.entries(layers.reserved)) {
     const inside = from.startsWith(`${folder}/`) || isTest || fromModule === undefined;
     const named = users.includes(from) || (fromModule !== undefined && users.includes(fromModule));
@@ -96,7 +99,8 @@ function mayImport(layers: Layers, from: string, to: string): string | undefined
   if (below === undefined) return `the module "${fromModule}" is not in scripts/layers.json`;
   if (below.includes(toModule) || layers.files[from]?.includes(toModule) === true) return undefined;
   if (isTest && layers.tests.includes(toModule)) return undefined;
-  if (isTest && layers.testsOfModules[fromModule]?.includes(toModule) === true) return undefined;
+  const isFixture = to.endsWith(".fixture.ts");
+  if (isFixture && layers.testsOfModules[fromModule]?.includes(toModule) === true) return undefined;
   return `${fromModule} may not import ${toModule}`;
 }
 

@@ -8,7 +8,7 @@ import {
 } from "../protocol/messages/find-coordinator.ts";
 import { listGroupsRequest, listGroupsResponse } from "../protocol/messages/list-groups.ts";
 import { offsetCommitRequest, offsetCommitResponse } from "../protocol/messages/offset-commit.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../server/simulated-node.fixture.ts";
 
 test("the groups of a deleted offsets topic are gone", async () => {
   await SimulatedNode.run(

@@ -5,7 +5,7 @@ import { Kafka } from "../client/kafka.ts";
 import "../schemas/compatibility/comparable-avro.ts";
 import "../schemas/compatibility/comparable-json.ts";
 import "../schemas/compatibility/comparable-protobuf.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../server/simulated-node.fixture.ts";
 import { silentLogger, type Logger } from "../logging/logger.ts";
 import { SCHEMAS_TOPIC } from "./registry-records.ts";
 import { registryServer, type RegistryMeans, type RegistryServer } from "./registry-server.ts";

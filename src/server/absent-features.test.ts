@@ -11,7 +11,7 @@ import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
 } from "../protocol/messages/describe-user-scram-credentials.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 /** Requests about features that Moldau lacks get the answers of an Apache Kafka that does not use them. */
 

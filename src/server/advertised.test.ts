@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { nodeListeners } from "../config/listeners.ts";
 import { loadNodeConfig, type NodeFlags } from "../config/node-config.ts";
 import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
-import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "./simulated-cluster.fixture.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { startNode } from "./node.ts";

@@ -17,7 +17,7 @@ import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import { buildBatch } from "../records/build.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 const set = ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"];
 const ANONYMOUS = "User:ANONYMOUS";

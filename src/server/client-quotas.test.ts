@@ -16,7 +16,7 @@ import { metadataRequest, metadataResponse } from "../protocol/messages/metadata
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import { buildBatch } from "../records/build.ts";
 import { RawClient } from "./raw-client.fixture.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 const TOPIC = "t";
 const CLIENT_ADDRESS = "192.0.2.7";

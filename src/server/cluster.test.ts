@@ -4,7 +4,7 @@ import type { Route } from "../broker/handlers/route.ts";
 import { ApiKey } from "../protocol/apis.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import type { PartitionImage } from "../metadata/image.ts";
-import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "./simulated-cluster.fixture.ts";
 import type { RunningNode } from "./node.ts";
 
 test("three controllers elect one of them, and another one when it is killed", () =>

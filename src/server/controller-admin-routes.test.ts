@@ -24,7 +24,7 @@ import {
   incrementalAlterConfigsResponse,
 } from "../protocol/messages/incremental-alter-configs.ts";
 import type { FetchRequest } from "../protocol/messages/fetch.ts";
-import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "./simulated-cluster.fixture.ts";
 import type { RunningNode } from "./node.ts";
 
 const CORDON = { name: "cordoned.log.dirs", value: "*" };

@@ -23,7 +23,7 @@ import { Reader } from "../protocol/reader.ts";
 import { Writer } from "../protocol/writer.ts";
 import { buildBatch } from "../records/build.ts";
 import { eventually } from "../platform/simulated/eventually.fixture.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 /** Incremental fetches must give the same state as full ones (KIP-227). */
 

@@ -6,7 +6,7 @@ import {
   alterUserScramCredentialsResponse,
 } from "../protocol/messages/alter-user-scram-credentials.ts";
 import { storedScramKeys } from "../security/sasl/scram.ts";
-import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "./simulated-cluster.fixture.ts";
 
 const SCRAM_SHA_256 = 1;
 

@@ -9,7 +9,7 @@ import {
   alterPartitionReassignmentsResponse,
 } from "../protocol/messages/alter-partition-reassignments.ts";
 import { fetchRequest, type FetchRequest } from "../protocol/messages/fetch.ts";
-import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "./simulated-cluster.fixture.ts";
 import type { RunningNode } from "./node.ts";
 
 /** Sends a heartbeat of the consumer protocol to the coordinator of the group `g`. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "./simulated-cluster.fixture.ts";
 
 /** The warning of broker 2, which starts on the machine `late` and cannot join. */
 async function noticeOf(cluster: SimulatedCluster): Promise<string | undefined> {

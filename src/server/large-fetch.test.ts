@@ -5,7 +5,7 @@ import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import { buildBatch } from "../records/build.ts";
 import { batchesIn } from "../records/record-batch.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 const FETCH_BYTES = 50 * 1024 * 1024;
 

@@ -6,7 +6,7 @@ import {
 } from "../protocol/messages/find-coordinator.ts";
 import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
 import { createLogger } from "../logging/logger.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 import { REPEATED_LINES_MS } from "./repeated-lines.ts";
 
 test("each module of a node logs with its own level", async () => {

@@ -9,7 +9,7 @@ import { buildBatch } from "../records/build.ts";
 import { Observer } from "../broker/observer/observer.ts";
 import { OBSERVED_ROWS_MAX } from "../broker/observer/recent-rows.ts";
 import { SimClock } from "../platform/simulated/clock.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 const node: SimulatedNode = SimulatedNode.forFile({}, () =>
   node.createTopic("orders", { partitions: 2 }),

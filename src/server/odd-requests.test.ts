@@ -9,7 +9,7 @@ import {
   findCoordinatorResponse,
 } from "../protocol/messages/find-coordinator.ts";
 import { offsetCommitRequest, offsetCommitResponse } from "../protocol/messages/offset-commit.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 /** Valid requests that usual clients never send. */
 

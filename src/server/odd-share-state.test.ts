@@ -18,7 +18,7 @@ import {
   writeShareGroupStateResponse,
 } from "../protocol/messages/write-share-group-state.ts";
 import { buildBatch } from "../records/build.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 /** Requests may store any numbers as the state of a share group. Those who read it still get an answer. */
 

@@ -8,7 +8,7 @@ import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { listOffsetsRequest, listOffsetsResponse } from "../protocol/messages/list-offsets.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import { buildBatch } from "../records/build.ts";
-import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 const TOPIC = "orders";
 /** This partition is in the second log directory. */

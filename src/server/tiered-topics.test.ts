@@ -7,7 +7,7 @@ import type { Disk } from "../platform/disk.ts";
 import { buildBatch } from "../records/build.ts";
 import { batchesIn } from "../records/record-batch.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
-import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "./simulated-cluster.fixture.ts";
 import { batchOf } from "../storage/storage.fixture.ts";
 
 const METADATA_LOG = "/data/__cluster_metadata-0/00000000000000000000.log";

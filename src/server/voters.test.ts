@@ -14,7 +14,7 @@ import {
   updateFeaturesRequest,
   updateFeaturesResponse,
 } from "../protocol/messages/update-features.ts";
-import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "./simulated-cluster.fixture.ts";
 import type { RunningNode } from "./node.ts";
 
 /** The first controller begins a quorum, and the others follow its log. */

@@ -4,7 +4,7 @@ import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { ModelCoordinator } from "../../src/client/group/epoch/model-coordinator.fixture.ts";
 import type { MembershipOptions } from "../../src/client/group/membership.ts";
 import { sleep } from "../../src/platform/waiting.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { SimWorld } from "../../src/platform/simulated/platform.ts";
 import { partitionsOf } from "./group-scene.fixture.ts";
 import { BROKER, BROKER_PORT, GroupWorld, type WorldMember } from "./group-world.fixture.ts";

@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { test } from "node:test";
 import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { createServedTopic } from "./served-topic.fixture.ts";
 
 const PORT = 9092;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ClientPlatform } from "../../src/client/cluster/cluster.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { ANY_HOST, type SimNetwork } from "../../src/platform/simulated/network.ts";
 import { machinePlatform } from "../real-time/client/machine.fixture.ts";
 import {

@@ -1,5 +1,5 @@
 import { writeFileAtomically } from "../../src/platform/disk.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { silentLogger, type Logger } from "../../src/logging/logger.ts";
 import { HOST, singleNodeSettings, type Surroundings } from "./surroundings.fixture.ts";
 

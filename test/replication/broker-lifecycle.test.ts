@@ -23,7 +23,7 @@ import type { RunningNode } from "../../src/server/node.ts";
 import {
   SimulatedCluster,
   type SimulatedClusterOptions,
-} from "../../src/simulator/simulated-cluster.fixture.ts";
+} from "../../src/server/simulated-cluster.fixture.ts";
 import { BROKERS, Orders } from "./orders.fixture.ts";
 
 const CONTROLLER = 9;

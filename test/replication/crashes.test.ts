@@ -19,7 +19,7 @@ import {
   updateFeaturesResponse,
 } from "../../src/protocol/messages/update-features.ts";
 import { PeerConnections } from "../../src/raft/peers/peer-connections.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../src/server/node.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { contentOf } from "../../src/broker/partition/replica-host.fixture.ts";
 import { errorName } from "../../src/protocol/error-code.ts";
 import { fetchRequest, fetchResponse } from "../../src/protocol/messages/fetch.ts";
-import type { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import type { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import type { Log } from "../../src/storage/log.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
 import { Orders, type OrdersOptions } from "./orders.fixture.ts";

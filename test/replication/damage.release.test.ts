@@ -6,7 +6,7 @@ import {
   createTopicsRequest,
   createTopicsResponse,
 } from "../../src/protocol/messages/create-topics.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
 import { ElectionType } from "../../src/protocol/constants.ts";
 import {

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { metadataRequest, metadataResponse } from "../../src/protocol/messages/metadata.ts";
 import type { RunningNode } from "../../src/server/node.ts";
 import type { SimConnection } from "../../src/platform/simulated/connection.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 
 const [BROKER_PORT, CONTROLLER_PORT] = [9092, 9093];
 

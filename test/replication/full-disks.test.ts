@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ACKS_ALL } from "../../src/broker/partition/waiting-appends.ts";
 import { CAPACITY_BYTES } from "../../src/platform/simulated/disk-machine.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { SPACE_RESERVE_FILE } from "../../src/storage/disk-space/space-reserve.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
 import { BROKERS, Orders } from "./orders.fixture.ts";

@@ -5,7 +5,7 @@ import {
   createTopicsResponse,
 } from "../../src/protocol/messages/create-topics.ts";
 import { REPEAT_WARNING_MS } from "../../src/server/controller-watch.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { runSeed } from "../../src/simulator/simulation.ts";
 import { BROKERS, Orders } from "./orders.fixture.ts";
 

@@ -10,7 +10,7 @@ import {
   createTopicsResponse,
 } from "../../src/protocol/messages/create-topics.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { UNKNOWN_LOG_END } from "../../src/storage/damage/damage-marker.ts";
 import { makeDurableDirectory } from "../../src/storage/directories/log-directory.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";

@@ -20,7 +20,7 @@ import {
 import {
   SimulatedCluster,
   type SimulatedClusterOptions,
-} from "../../src/simulator/simulated-cluster.fixture.ts";
+} from "../../src/server/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../src/server/node.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";

@@ -28,7 +28,7 @@ import type { SimObjectStore } from "../../src/platform/simulated/object-store.t
 import {
   SimulatedCluster,
   type SimulatedClusterOptions,
-} from "../../src/simulator/simulated-cluster.fixture.ts";
+} from "../../src/server/simulated-cluster.fixture.ts";
 import type { SegmentCatalogue } from "../../src/tiering/catalogue/segment-catalogue.ts";
 import { parseObjectKey } from "../../src/tiering/objects/object-keys.ts";
 

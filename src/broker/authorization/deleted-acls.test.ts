@@ -7,7 +7,7 @@ import { fetchRequest, fetchResponse } from "../../protocol/messages/fetch.ts";
 import { shareFetchRequest, shareFetchResponse } from "../../protocol/messages/share-fetch.ts";
 import { buildBatch } from "../../records/build.ts";
 import { aclOf, type Right } from "../../security/authorizer/rights.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { initialize, ONE_STATE_PARTITION } from "../share/share-node.fixture.ts";
 
 const set = [

@@ -72,7 +72,7 @@ import {
 } from "../../protocol/messages/update-features.ts";
 import { buildBatch } from "../../records/build.ts";
 import { aclOf, type Right } from "../../security/authorizer/rights.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { includes, OPERATIONS } from "./rules.fixture.ts";
 
 const set = ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"];

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MetadataDelta } from "../../metadata/delta.ts";
 import { MetadataImage } from "../../metadata/image.ts";
 import { silentLogger } from "../../logging/logger.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { BrokerLifecycle } from "./broker-lifecycle.ts";
 import type { ControllerChannel } from "./controller-channel.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { silentLogger } from "../../logging/logger.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { fetchRequest, fetchResponse } from "../../protocol/messages/fetch.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { batchOf, marker } from "../../storage/storage.fixture.ts";
 import { FetchRegions, REGIONS_UNSENT_MS_MAX } from "./regions.ts";
 

@@ -6,7 +6,7 @@ import {
   alterConfigsRequest,
   alterConfigsResponse,
 } from "../../protocol/messages/alter-configs.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 async function alter(
   node: SimulatedNode,

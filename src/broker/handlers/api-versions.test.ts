@@ -10,7 +10,7 @@ import {
   describeClusterRequest,
   describeClusterResponse,
 } from "../../protocol/messages/describe-cluster.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 test("a client names the cluster and the node that it expects both or neither", async () => {
   await SimulatedNode.run(async (node) => {

@@ -5,7 +5,7 @@ import {
   createPartitionsRequest,
   createPartitionsResponse,
 } from "../../protocol/messages/create-partitions.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 async function grow(
   node: SimulatedNode,

@@ -10,7 +10,7 @@ import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from "../../protocol/messages/find-coordinator.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 async function deleteBefore(
   node: SimulatedNode,

@@ -8,7 +8,7 @@ import {
   type DescribeClusterResponse,
 } from "../../protocol/messages/describe-cluster.ts";
 import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED } from "../../security/authorized-operations.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 function describe(
   node: SimulatedNode,

@@ -7,7 +7,7 @@ import {
   describeConfigsResponse,
   type DescribeConfigsResponse,
 } from "../../protocol/messages/describe-configs.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 async function describe(
   node: SimulatedNode,

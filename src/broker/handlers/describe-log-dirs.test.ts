@@ -8,7 +8,7 @@ import {
   type DescribeLogDirsResponse,
 } from "../../protocol/messages/describe-log-dirs.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 async function describe(
   node: SimulatedNode,

@@ -6,7 +6,7 @@ import {
   describeQuorumResponse,
   type DescribeQuorumResponse,
 } from "../../protocol/messages/describe-quorum.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 function describe(
   node: SimulatedNode,

@@ -9,7 +9,7 @@ import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from "../../protocol/messages/find-coordinator.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 type Topics = readonly { readonly topicName: string; readonly partitions: number[] }[] | null;
 

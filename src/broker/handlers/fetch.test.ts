@@ -9,7 +9,7 @@ import {
   type FetchResponse,
 } from "../../protocol/messages/fetch.ts";
 import { buildBatch } from "../../records/build.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { PrefetchedReads } from "../../storage/reading/prefetched-reads.ts";
 
 const UNKNOWN_ID = "HE14e3UeSH6ELAgpE2hYkQ";

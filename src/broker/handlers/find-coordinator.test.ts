@@ -4,7 +4,7 @@ import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from "../../protocol/messages/find-coordinator.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 test("without an error the message is NONE before version 4, and empty from there on", async () => {
   await SimulatedNode.run(async (node) => {

@@ -7,7 +7,7 @@ import {
   type InitProducerIdRequestInput,
   type InitProducerIdResponse,
 } from "../../protocol/messages/init-producer-id.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 function init(
   node: SimulatedNode,

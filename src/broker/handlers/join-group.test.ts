@@ -19,7 +19,7 @@ import {
 import { leaveGroupRequest, leaveGroupResponse } from "../../protocol/messages/leave-group.ts";
 import { syncGroupRequest, syncGroupResponse } from "../../protocol/messages/sync-group.ts";
 import { GROUP_OPERATIONS, OPERATIONS_NOT_ASKED } from "../../security/authorized-operations.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 const groupId = "billing";
 const metadata = Buffer.from("subscription");

@@ -6,7 +6,7 @@ import {
   listConfigResourcesRequest,
   listConfigResourcesResponse,
 } from "../../protocol/messages/list-config-resources.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 const { BROKER, BROKER_LOGGER, GROUP, TOPIC } = ConfigResourceType;
 

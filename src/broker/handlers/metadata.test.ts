@@ -9,7 +9,7 @@ import {
   type MetadataResponse,
 } from "../../protocol/messages/metadata.ts";
 import { TOPIC_OPERATIONS } from "../../security/authorized-operations.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 /** From here topics may be described by id. */
 const TOPIC_ID_VERSION = 12;

@@ -14,7 +14,7 @@ import {
   offsetDeleteResponse,
 } from "../../protocol/messages/offset-delete.ts";
 import { offsetFetchRequest, offsetFetchResponse } from "../../protocol/messages/offset-fetch.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 const topic = "orders";
 

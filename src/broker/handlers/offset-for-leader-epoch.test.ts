@@ -6,7 +6,7 @@ import {
   offsetForLeaderEpochResponse,
 } from "../../protocol/messages/offset-for-leader-epoch.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 async function endOf(
   node: SimulatedNode,

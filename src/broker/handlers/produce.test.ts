@@ -5,7 +5,7 @@ import { produceRequest, produceResponse } from "../../protocol/messages/produce
 import { buildBatch, type BatchOptions } from "../../records/build.ts";
 import type { Partition } from "../partition/partition.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 /** From here clients are known to read zstd (KIP-110). */
 const ZSTD_VERSION = 7;

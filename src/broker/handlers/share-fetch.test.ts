@@ -6,7 +6,7 @@ import {
   shareFetchResponse,
   type ShareFetchRequestInput,
 } from "../../protocol/messages/share-fetch.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import {
   createJobs,

@@ -37,7 +37,7 @@ import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
 } from "../../protocol/messages/write-txn-markers.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 
 const ID = "payments";

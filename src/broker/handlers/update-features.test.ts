@@ -7,7 +7,7 @@ import {
   type UpdateFeaturesRequestInput,
   type UpdateFeaturesResponse,
 } from "../../protocol/messages/update-features.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 function levelOf(node: SimulatedNode, feature: string): number | undefined {
   const { finalized } = node.broker.metadata.features();

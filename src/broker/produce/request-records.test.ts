@@ -3,7 +3,7 @@ import { test, type TestContext } from "node:test";
 import { produceRequest, produceResponse } from "../../protocol/messages/produce.ts";
 import { buildBatch } from "../../records/build.ts";
 import type { CompressionCodec } from "../../records/compression.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { RequestRecords } from "./request-records.ts";
 
 function batchOf(value: Buffer, compression: CompressionCodec = "none"): Buffer {

@@ -6,7 +6,7 @@ import { buildBatch } from "../../records/build.ts";
 import type { CompressionCodec } from "../../records/compression.ts";
 import { RecordBatchView } from "../../records/record-batch.ts";
 import { SimComputeThreads } from "../../platform/simulated/compute-threads.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { crc32c } from "../../core/crc32c.ts";
 import type { Partition } from "../partition/partition.ts";
 import { PERIOD_MS, REQUEST_BYTES_MAX, REQUESTS_MAX } from "./scan-threads.ts";

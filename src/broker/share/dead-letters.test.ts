@@ -11,7 +11,7 @@ import type { ProduceRequest } from "../../protocol/messages/produce.ts";
 import { buildBatch } from "../../records/build.ts";
 import { DECOMPRESSED_BYTES_MAX } from "../../records/compression.ts";
 import { batchesIn } from "../../records/record-batch.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { silentLogger, type LogFields } from "../../logging/logger.ts";
 import type { Route } from "../handlers/route.ts";
 import { MetadataView } from "../metadata/metadata-view.ts";

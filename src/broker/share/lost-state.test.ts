@@ -6,7 +6,7 @@ import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
 } from "../../protocol/messages/share-group-heartbeat.ts";
-import { SimulatedCluster } from "../../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import type { Broker } from "../broker.ts";
 import { ONE_STATE_PARTITION } from "./share-node.fixture.ts";
 

@@ -9,7 +9,7 @@ import {
 } from "../../protocol/messages/delete-topics.ts";
 import { batchesIn } from "../../records/record-batch.ts";
 import { eventually } from "../../platform/simulated/eventually.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import type { PartitionState } from "../partition/partition.ts";
 import {
   createJobs,

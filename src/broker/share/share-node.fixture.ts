@@ -8,7 +8,7 @@ import {
 } from "../../protocol/messages/incremental-alter-configs.ts";
 import { buildBatch } from "../../records/build.ts";
 import { eventually } from "../../platform/simulated/eventually.fixture.ts";
-import type { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import type { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import { SharePartition } from "./share-partition.ts";
 
 /** The settings of a node for tests of share groups. */

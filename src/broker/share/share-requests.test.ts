@@ -7,7 +7,7 @@ import type { MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { Access } from "../../security/authorizer/access.ts";
 import { ADA, authorizerWith, inShort } from "../../security/authorizer/rights.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 import {
   contextOf,
   image,

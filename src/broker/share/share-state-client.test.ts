@@ -4,7 +4,7 @@ import { batchesOf } from "../../coordinator/share/state-batches.fixture.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { eventually } from "../../platform/simulated/eventually.fixture.ts";
-import { SimulatedCluster } from "../../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import type { Route } from "../handlers/route.ts";
 import { ONE_STATE_PARTITION } from "./share-node.fixture.ts";
 import type { ShareStateClient } from "./share-state-client.ts";

@@ -15,7 +15,7 @@ import {
   pushTelemetryRequest,
   pushTelemetryResponse,
 } from "../../protocol/messages/push-telemetry.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
 
 const INTERVAL_MS = 1000;
 /** A gauge `a` with the value 7 and no labels, as a MetricsData message. */

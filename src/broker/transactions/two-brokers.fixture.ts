@@ -34,7 +34,7 @@ import {
   type WriteTxnMarkersRequest,
 } from "../../protocol/messages/write-txn-markers.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../protocol/schema.ts";
-import { SimulatedCluster } from "../../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import { transactional } from "../../storage/producers/producer-batches.fixture.ts";
 import type { Route } from "../handlers/route.ts";
 import { GROUP_METADATA_TOPIC } from "../metadata/internal-topics.ts";

@@ -9,7 +9,7 @@ import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from "../../protocol/messages/find-coordinator.ts";
-import { SimulatedCluster } from "../../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import { GROUP_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import { markerErrorOf, sendMarker, writeMarker } from "./write-marker.ts";
 

@@ -4,7 +4,7 @@ import { encodeRequest } from "../../protocol/framing.ts";
 import { fetchRequest } from "../../protocol/messages/fetch.ts";
 import { produceRequest } from "../../protocol/messages/produce.ts";
 import { buildBatch } from "../../records/build.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../simulated-node.fixture.ts";
 import { WriteThrottle } from "../../storage/flushing/write-throttle.ts";
 
 const HEAD = { correlationId: 1, clientId: "test" };

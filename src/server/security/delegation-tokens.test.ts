@@ -22,7 +22,7 @@ import { PlainLogin } from "../../security/sasl/plain.ts";
 import { ScramLogin } from "../../security/sasl/scram-login.ts";
 import { logIn } from "../logins.fixture.ts";
 import type { RawClient } from "../raw-client.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../simulated-node.fixture.ts";
 
 const USERS = ["ada", "bob", "eve"];
 const HOUR_MS = 3_600_000;

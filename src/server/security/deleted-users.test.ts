@@ -12,7 +12,7 @@ import {
   expireDelegationTokenResponse,
 } from "../../protocol/messages/expire-delegation-token.ts";
 import { ScramLogin } from "../../security/sasl/scram-login.ts";
-import { SimulatedCluster } from "../../simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
 import { logIn } from "../logins.fixture.ts";
 import type { RawClient } from "../raw-client.fixture.ts";
 

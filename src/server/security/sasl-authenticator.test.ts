@@ -12,7 +12,7 @@ import {
 } from "../../protocol/messages/sasl-handshake.ts";
 import { plainMessage } from "../../security/sasl/plain.ts";
 import { frameOf, type RawClient } from "../raw-client.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../simulated-node.fixture.ts";
 
 const PASSWORD = "ada's secret";
 

@@ -18,7 +18,7 @@ import type { SaslLogin } from "../../security/sasl/sasl-exchange.ts";
 import { ScramLogin } from "../../security/sasl/scram-login.ts";
 import { logIn } from "../logins.fixture.ts";
 import type { RawClient } from "../raw-client.fixture.ts";
-import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { SimulatedNode } from "../simulated-node.fixture.ts";
 
 const PASSWORD = "ada's";
 

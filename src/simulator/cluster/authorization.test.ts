@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Kafka } from "../../client/kafka.ts";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 
 const password = "a secret";
 const jaas =

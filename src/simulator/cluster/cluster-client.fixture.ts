@@ -1,5 +1,5 @@
 import { Kafka } from "../../client/kafka.ts";
-import type { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import type { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 
 interface ClientOptions {
   readonly rack?: string;

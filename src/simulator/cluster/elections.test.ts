@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import { connectTo } from "./cluster-client.fixture.ts";
 
 const partition = { topic: "orders", partition: 0 };

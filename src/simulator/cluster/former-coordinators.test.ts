@@ -16,7 +16,7 @@ import {
   streamsGroupHeartbeatRequest,
   streamsGroupHeartbeatResponse,
 } from "../../protocol/messages/streams-group-heartbeat.ts";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../server/node.ts";
 import type { RawClient } from "../../server/raw-client.fixture.ts";
 import { between, NetworkCuts } from "../faults/network-cuts.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Kafka } from "../../client/kafka.ts";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/disk-space/space-reserve.ts";
 import { connectTo } from "./cluster-client.fixture.ts";
 

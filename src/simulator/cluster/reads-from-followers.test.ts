@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { topic } from "../../client/topics/topic.ts";
 import { ApiKey } from "../../protocol/apis.ts";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import { connectTo } from "./cluster-client.fixture.ts";
 
 const numbers = topic("numbers", { value: "string", partitions: 1, replicationFactor: 2 });

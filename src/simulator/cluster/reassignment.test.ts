@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { topic } from "../../client/topics/topic.ts";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../server/node.ts";
 import { connectTo } from "./cluster-client.fixture.ts";
 

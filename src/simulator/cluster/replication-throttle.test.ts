@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Kafka } from "../../client/kafka.ts";
 import { topic } from "../../client/topics/topic.ts";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import { connectTo } from "./cluster-client.fixture.ts";
 
 const blobs = topic("blobs", { value: "bytes", partitions: 1, replicationFactor: 1 });

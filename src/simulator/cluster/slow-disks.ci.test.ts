@@ -16,7 +16,7 @@ import { batchOf } from "../../storage/storage.fixture.ts";
 import { eventually } from "../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { SimProcessLife } from "../../platform/simulated/process-life.ts";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 
 const SLOW: DiskDelays = { syncMs: [5000, 5000], readMs: [3000, 3000], blocks: true };
 const FAST: DiskDelays = { syncMs: [1, 1], readMs: [1, 1] };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sleep } from "../../platform/waiting.ts";
-import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import { connectTo } from "../cluster/cluster-client.fixture.ts";
 import { ClientTopic } from "../history/client-history.ts";
 import { History } from "../history/history.ts";

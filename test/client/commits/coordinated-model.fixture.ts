@@ -16,7 +16,7 @@ import * as fetch from "../../../src/protocol/messages/offset-fetch.ts";
 import * as sync from "../../../src/protocol/messages/sync-group.ts";
 import * as txnCommit from "../../../src/protocol/messages/txn-offset-commit.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../../src/protocol/schema.ts";
-import type { SimulatedCluster } from "../../../src/simulator/simulated-cluster.fixture.ts";
+import type { SimulatedCluster } from "../../../src/server/simulated-cluster.fixture.ts";
 
 export const TOPIC = "t";
 export const GROUP = "g";

@@ -4,7 +4,7 @@ import { ModelEvents } from "../../../src/client/consumer/model-events.fixture.t
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import type { SimHost, SimWorld } from "../../../src/platform/simulated/platform.ts";
 import { sleep } from "../../../src/platform/waiting.ts";
-import { SimulatedCluster } from "../../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../../src/server/simulated-cluster.fixture.ts";
 import { CoordinatedModel } from "./coordinated-model.fixture.ts";
 import { SESSION_MS, ways, WorkFailure, type Instance } from "./ways.fixture.ts";
 

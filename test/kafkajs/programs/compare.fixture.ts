@@ -7,7 +7,7 @@ import { Kafka as Client } from "../../../src/client/kafka.ts";
 import * as dropIn from "../../../src/kafkajs/index.ts";
 import type { SimWorld } from "../../../src/platform/simulated/platform.ts";
 import { sleep } from "../../../src/platform/waiting.ts";
-import { SimulatedCluster } from "../../../src/simulator/simulated-cluster.fixture.ts";
+import { SimulatedCluster } from "../../../src/server/simulated-cluster.fixture.ts";
 import { generateProgram, RECORDS, type Program } from "./generate.fixture.ts";
 import { ProgramRun } from "./program-run.fixture.ts";
 import { simulatedSockets, simulateGlobals } from "./simulated-kafkajs.fixture.ts";

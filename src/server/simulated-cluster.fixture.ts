@@ -10,8 +10,8 @@ import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/
 import { eventually } from "../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger, type Logger } from "../logging/logger.ts";
-import { RawClient } from "../server/raw-client.fixture.ts";
-import { startNode, type RunningNode } from "../server/node.ts";
+import { RawClient } from "./raw-client.fixture.ts";
+import { startNode, type RunningNode } from "./node.ts";
 
 const CLUSTER_ID = "kqRcYTpmTYqc3Vb-Q2Zt0A";
 const IDS = [1, 2, 3];

@@ -5,8 +5,8 @@ import { ErrorCode } from "../protocol/error-code.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import { SimulatedCluster, type SimulatedClusterOptions } from "./simulated-cluster.fixture.ts";
-import type { RunningNode } from "../server/node.ts";
-import type { RawClient } from "../server/raw-client.fixture.ts";
+import type { RunningNode } from "./node.ts";
+import type { RawClient } from "./raw-client.fixture.ts";
 import type { SimHost, SimWorld } from "../platform/simulated/platform.ts";
 
 type SimulatedNodeOptions = Omit<SimulatedClusterOptions, "roles" | "voters">;
