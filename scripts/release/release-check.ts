@@ -1,194 +1,35 @@
 /** `npm run release-check [-- PART…]`: everything that is too slow for `.ci/run`, and seeds that no run has had. */
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, readFileSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { constants, setPriority } from "node:os";
 import { delimiter, join } from "node:path";
-import { browserPath } from "../../test/real-time/browser/chromium.fixture.ts";
-import { printResult, readArguments, refuseUsage, root, run, wholeNumberOf } from "../lib.ts";
-import { isAtOrBelow, suiteOf, testFiles } from "../test-runner/suites.ts";
-
-/** Programs, or files by their absolute paths, each with the package that has it. */
-type Packages = Readonly<Record<string, string>>;
-
-interface Part {
-  readonly about: string;
-  /** The npm scripts with their arguments. They run side by side. */
-  readonly commands?: (seed: number) => readonly (readonly string[])[];
-  /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
-  readonly tests?: readonly string[];
-  /** Environment variables of the commands. */
-  readonly env?: Readonly<Record<string, string>>;
-  readonly debian?: Packages;
-  readonly condaForge?: Packages;
-}
-
-function hasBrowser(): boolean {
-  try {
-    return browserPath() !== "";
-  } catch {
-    return false;
-  }
-}
-
-/** Besides the toolchains of the interop suite. */
-const CLIENT_PROGRAMS: Packages = {
-  kcat: "kcat",
-  zsh: "zsh",
-  fish: "fish",
-  pg_ctlcluster: "postgresql",
-  ...(!hasBrowser() && {
-    "chromium-headless-shell": "chromium-headless-shell",
-  }),
-};
-
-const CONTAINER_PROGRAMS = {
-  debian: { mmdebstrap: "mmdebstrap", nft: "nftables", ip: "iproute2", curl: "curl", kcat: "kcat" },
-  condaForge: { podman: "podman", buildah: "buildah", runc: "runc" },
-} as const;
-
-const ALL_ON_THREADS = { MOLDAU_NETWORK_THREADS: "all" };
+import {
+  pathInClone,
+  printResult,
+  readArguments,
+  refuseUsage,
+  root,
+  wholeNumberOf,
+} from "../lib.ts";
+import { CLIENT_PROGRAMS, parts, type Packages, type Part } from "./parts.ts";
+import {
+  hashWorkTree,
+  readProgress,
+  remainingParts,
+  summarize,
+  writeProgress,
+  type Progress,
+} from "./progress.ts";
 
 /** The fixed seeds of the tests are far below. */
 const NEW_SEED_MIN = 100_000;
 const NEW_SEED_MAX = 1_000_000_000;
-
-function simulation(seed: number, nodes: number, count: number): string[] {
-  const steps = nodes === 1 ? [] : ["--steps", "150"];
-  return ["sim", "--seed", `${seed}`, "--seeds", `${count}`, "--nodes", `${nodes}`, ...steps];
-}
-
-function testsOfNoPart(): string[] {
-  const taken = [...parts.values()].flatMap((part) => part.tests ?? []);
-  return testFiles().filter(
-    (file) => suiteOf(file) === "release" && !taken.some((path) => isAtOrBelow(file, path)),
-  );
-}
-
-/** The parts run in this order. The longest ones come last, so that most failures show early. */
-const parts: ReadonlyMap<string, Part> = new Map(
-  Object.entries<Part>({
-    properties: {
-      about: "npm test with a new seed for its property tests",
-      commands: (seed) => [["test", "--seed", `${seed}`]],
-    },
-    threads: {
-      about:
-        "the real-time tests and the core of interop, with every connection on a network thread",
-      commands: () => [
-        ["test", "test/real-time"],
-        ["interop", "--core"],
-      ],
-      env: ALL_ON_THREADS,
-      debian: CLIENT_PROGRAMS,
-    },
-    connections: {
-      about:
-        "the contract of a connection, on the newest release of each supported Node, with and without sendfile",
-      tests: ["test/real-time/connections"],
-    },
-    chaos: {
-      about: "kills of three nodes, with every connection on a network thread",
-      commands: () => [["chaos", "--nodes", "3", "--cycles", "10", "--transactions"]],
-      env: ALL_ON_THREADS,
-      debian: CLIENT_PROGRAMS,
-    },
-    // Both runs limit the time of a start, so they must not share the processor.
-    repairs: {
-      about: "damaged files of three nodes, with every connection on a network thread",
-      commands: (seed) => [["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`]],
-      env: ALL_ON_THREADS,
-      debian: CLIENT_PROGRAMS,
-    },
-    sql: {
-      about: "new generated stream programs must give the results of SQL",
-      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "500"]],
-    },
-    seeds: {
-      about:
-        "new seeds of the simulator, with 1, 3 and 5 nodes, with a stream program, and with a bucket",
-      commands: (seed) => [
-        simulation(seed, 1, 100),
-        simulation(seed, 3, 100),
-        simulation(seed, 5, 20),
-        [...simulation(seed, 3, 20), "--streams"],
-        [...simulation(seed, 3, 100), "--tiering"],
-        [...simulation(seed, 1, 40), "--tiering"],
-      ],
-    },
-    weeks: {
-      about: "new generated weeks of an operator: the advised restores must undo each mistake",
-      commands: (seed) => [
-        ["week", "--seed", `${seed}`, "--seeds", "40"],
-        ["week", "--seed", `${seed}`, "--seeds", "15", "--nodes", "3"],
-      ],
-    },
-    moves: {
-      about: "new generated sequences of interrupted commands that move replicas and change nodes",
-      commands: (seed) => [
-        ["moves", "--seed", `${seed}`, "--seeds", "40"],
-        ["moves", "--seed", `${seed + 40}`, "--seeds", "15", "--jobs", "10"],
-      ],
-    },
-    image: {
-      about:
-        "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",
-      tests: ["test/real-time/docker"],
-      ...CONTAINER_PROGRAMS,
-    },
-    "long-tests": {
-      about: "the test files named NAME.release.test.ts that no other part runs",
-      commands: () => [["test", ...testsOfNoPart()]],
-      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
-    },
-    systems: {
-      about:
-        "the first start; a broker under Wine, on arm64 under qemu, on musl and without the pinned Node; the systemd unit; the workflow",
-      tests: ["test/real-time/systems"],
-      debian: {
-        mmdebstrap: "mmdebstrap",
-        wine: "wine",
-        "/usr/lib/wine/wine64": "wine64",
-        "qemu-aarch64-static": "qemu-user-static",
-        "/usr/aarch64-linux-gnu/lib/libstdc++.so.6": "libstdc++6-arm64-cross",
-        "systemd-analyze": "systemd",
-      },
-      condaForge: { actionlint: "actionlint" },
-    },
-    monitoring: {
-      about: "alert rules and dashboard in a real Prometheus, and faults of a secure cluster",
-      tests: ["test/real-time/monitoring"],
-      debian: { prometheus: "prometheus", promtool: "prometheus" },
-    },
-    package: {
-      about:
-        "the packed packages on three versions of Node, under Bun and Deno, with bundlers and with package managers",
-      commands: () => [["package"]],
-      debian: { kcat: "kcat" },
-    },
-    helm: {
-      about:
-        "the Helm chart on the control plane of Kubernetes, with its pods under podman; needs root",
-      tests: ["test/real-time/kubernetes"],
-      debian: { ...CONTAINER_PROGRAMS.debian, openssl: "openssl" },
-      condaForge: {
-        ...CONTAINER_PROGRAMS.condaForge,
-        etcd: "etcd",
-        helm: "kubernetes-helm",
-        kubectl: "kubernetes-client",
-        "kube-apiserver": "kubernetes-server",
-      },
-    },
-    scenarios: {
-      about: "the simulator must find each known bug",
-      commands: () => [["scenarios"]],
-    },
-    interop: {
-      about:
-        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
-      commands: () => [["interop", "--rest"]],
-      debian: CLIENT_PROGRAMS,
-    },
-  }),
-);
+const FOLDER = join(root, ".cache", "release-check");
+const PROGRESS_FILE = join(FOLDER, "progress.json");
+const FAILURE_LINES_SHOWN = 100;
 
 const USAGE = `Run the checks that a release needs besides .ci/run
 
@@ -201,8 +42,30 @@ ${[...parts].map(([name, { about }]) => `  ${name.padEnd(11)} ${about}`).join("\
 The name of a part of the interop suite runs that part alone; "npm run interop -- --list" prints them.
 
 Options
-      --seed N  repeat a run with its seed (default: a new one)
-  -h, --help    print this text`;
+      --seed N    repeat a run with its seed (default: a new one)
+      --continue  run the parts that the last whole run has not passed, with its seed
+  -h, --help      print this text`;
+
+const { positionals, values } = readArguments(USAGE, {
+  seed: { type: "string" },
+  continue: { type: "boolean", default: false },
+});
+const isWhole = positionals.length === 0;
+
+function chooseRun(): Progress {
+  if (values.continue) {
+    if (!isWhole || values.seed !== undefined)
+      refuseUsage("--continue takes no parts and no seed", USAGE);
+    const last = readProgress(PROGRESS_FILE) ?? refuseUsage("there is no run to continue", USAGE);
+    return { ...last, parts: [...parts.keys()] };
+  }
+  const seed = values.seed ?? String(randomInt(NEW_SEED_MIN, NEW_SEED_MAX));
+  return {
+    seed: wholeNumberOf("--seed", seed, USAGE),
+    parts: [...new Set(isWhole ? parts.keys() : positionals)],
+    attempts: [],
+  };
+}
 
 async function partNamed(name: string): Promise<Part> {
   const own = parts.get(name);
@@ -214,54 +77,63 @@ async function partNamed(name: string): Promise<Part> {
   return { about, commands: () => [["interop", name]], debian: CLIENT_PROGRAMS };
 }
 
-function succeeds(command: readonly string[], { env }: Part): Promise<boolean> {
-  const child = spawn(process.execPath, ["scripts/run.mjs", ...command], {
-    cwd: root,
-    env: { ...process.env, ...env },
-    stdio: "inherit",
-  });
-  return new Promise((resolve, reject) => {
-    child.on("error", reject).on("exit", (code) => resolve(code === 0));
-  });
-}
-
 /** Installs the programs of a part and runs it. A program that stays missing fails the part. */
-async function passes(part: Part, seed: number): Promise<boolean> {
+async function passes(part: Part, seed: number, logPath: string): Promise<boolean> {
+  await using log = await open(logPath, "a");
+  const succeeds = async (file: string, args: readonly string[]): Promise<boolean> => {
+    const env = { ...process.env, ...part.env };
+    const child = spawn(file, args, { cwd: root, env, stdio: ["ignore", log.fd, log.fd] });
+    if (part.isSimulated && child.pid !== undefined)
+      setPriority(child.pid, constants.priority.PRIORITY_LOW);
+    await once(child, "exit");
+    return child.exitCode === 0;
+  };
   const needs = (packages: Packages | undefined, channel: string): string[] =>
     Object.entries(packages ?? {}).map(([program, name]) => `${program}=${channel}${name}`);
-  const installed = await run("bash", [
-    ".ci/install-programs",
-    ...needs(part.debian, ""),
-    ...needs(part.condaForge, "conda-forge::"),
-  ]);
-  process.stdout.write(installed.output);
-  if (installed.code !== 0) return false;
+  const programs = [...needs(part.debian, ""), ...needs(part.condaForge, "conda-forge::")];
+  if (programs.length > 0 && !(await succeeds("bash", [".ci/install-programs", ...programs])))
+    return false;
   const commands = [...(part.commands?.(seed) ?? [])];
   if (part.tests !== undefined)
     commands.push(["test", "--suite", "release", "--seed", `${seed}`, ...part.tests]);
-  return (await Promise.all(commands.map((command) => succeeds(command, part)))).every(Boolean);
+  const results = commands.map((command) =>
+    succeeds(process.execPath, ["scripts/run.mjs", ...command]),
+  );
+  return (await Promise.all(results)).every(Boolean);
 }
 
-const { positionals, values } = readArguments(USAGE, {
-  seed: { type: "string", default: String(randomInt(NEW_SEED_MIN, NEW_SEED_MAX)) },
-});
-const seed = wholeNumberOf("--seed", values.seed, USAGE);
-const chosen = new Map<string, Part>();
-for (const name of positionals.length === 0 ? parts.keys() : positionals) {
-  chosen.set(name, await partNamed(name));
+async function runInOrder(
+  chosen: readonly (readonly [string, Part])[],
+  progress: Progress,
+): Promise<void> {
+  for (const [name, part] of chosen) {
+    const logPath = join(FOLDER, `${name}-${progress.seed}.log`);
+    console.log(`== ${name}: ${part.about}\n   its output goes to ${pathInClone(logPath)}`);
+    const [tree, beganMs] = [hashWorkTree(root), performance.now()];
+    const isOk = await passes(part, progress.seed, logPath);
+    const seconds = Math.round((performance.now() - beganMs) / 1000);
+    progress.attempts.push({ part: name, isOk, seconds, tree });
+    if (isWhole) writeProgress(PROGRESS_FILE, progress);
+    console.log(`== ${name} ${isOk ? "passed" : "FAILED"} after ${seconds} s`);
+    if (!isOk)
+      console.log(readFileSync(logPath, "utf8").split("\n").slice(-FAILURE_LINES_SHOWN).join("\n"));
+  }
 }
 
+const progress = chooseRun();
+const chosen = await Promise.all(
+  remainingParts(progress).map(async (name) => [name, await partNamed(name)] as const),
+);
 process.env.PATH = [process.env.PATH, join(root, ".cache", "programs", "bin")].join(delimiter);
+mkdirSync(FOLDER, { recursive: true });
+if (isWhole) writeProgress(PROGRESS_FILE, progress);
 
-const lines: string[] = [];
-let failed = 0;
-for (const [name, part] of chosen) {
-  console.log(`\n== ${name}: ${part.about}`);
-  const beganMs = performance.now();
-  const isOk = await passes(part, seed);
-  const seconds = Math.round((performance.now() - beganMs) / 1000);
-  lines.push(`${isOk ? "ok    " : "FAILED"} ${String(seconds).padStart(5)} s  ${name}`);
-  if (!isOk) failed++;
-}
-console.log(`\n== the release check, with --seed ${seed}\n${lines.join("\n")}`);
-printResult(chosen.size - failed, failed);
+const queues = Map.groupBy(chosen, ([, part]) => part.isSimulated);
+await Promise.all([...queues.values()].map((queue) => runInOrder(queue, progress)));
+
+const seconds = Math.round(performance.now() / 1000);
+console.log(`\n== the release check, with --seed ${progress.seed}: ${seconds} s`);
+console.log(summarize(progress, hashWorkTree(root)).join("\n"));
+const failed = remainingParts(progress).length;
+if (failed > 0 && isWhole) console.log("After a fix, run: npm run release-check -- --continue");
+printResult(progress.parts.length - failed, failed);

@@ -1,0 +1,189 @@
+import { browserPath } from "../../test/real-time/browser/chromium.fixture.ts";
+import { isAtOrBelow, suiteOf, testFiles } from "../test-runner/suites.ts";
+
+/** Programs, or files by their absolute paths, each with the package that has it. */
+export type Packages = Readonly<Record<string, string>>;
+
+export interface Part {
+  readonly about: string;
+  /** The npm scripts with their arguments. They run side by side. */
+  readonly commands?: (seed: number) => readonly (readonly string[])[];
+  /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
+  readonly tests?: readonly string[];
+  /** The part runs on virtual time and needs no program, so it can use the CPU time that the others leave. */
+  readonly isSimulated?: true;
+  /** Environment variables of the commands. */
+  readonly env?: Readonly<Record<string, string>>;
+  readonly debian?: Packages;
+  readonly condaForge?: Packages;
+}
+
+function hasBrowser(): boolean {
+  try {
+    return browserPath() !== "";
+  } catch {
+    return false;
+  }
+}
+
+/** Besides the toolchains of the interop suite. */
+export const CLIENT_PROGRAMS: Packages = {
+  kcat: "kcat",
+  zsh: "zsh",
+  fish: "fish",
+  pg_ctlcluster: "postgresql",
+  ...(!hasBrowser() && {
+    "chromium-headless-shell": "chromium-headless-shell",
+  }),
+};
+
+const CONTAINER_PROGRAMS = {
+  debian: { mmdebstrap: "mmdebstrap", nft: "nftables", ip: "iproute2", curl: "curl", kcat: "kcat" },
+  condaForge: { podman: "podman", buildah: "buildah", runc: "runc" },
+} as const;
+
+const ALL_ON_THREADS = { MOLDAU_NETWORK_THREADS: "all" };
+
+function simulation(seed: number, nodes: number, count: number): string[] {
+  const steps = nodes === 1 ? [] : ["--steps", "150"];
+  return ["sim", "--seed", `${seed}`, "--seeds", `${count}`, "--nodes", `${nodes}`, ...steps];
+}
+
+function testsOfNoPart(): string[] {
+  const taken = [...parts.values()].flatMap((part) => part.tests ?? []);
+  return testFiles().filter(
+    (file) => suiteOf(file) === "release" && !taken.some((path) => isAtOrBelow(file, path)),
+  );
+}
+
+/** The parts run in this order. The longest ones come last, so that most failures show early. */
+export const parts: ReadonlyMap<string, Part> = new Map(
+  Object.entries<Part>({
+    properties: {
+      about: "npm test with a new seed for its property tests",
+      commands: (seed) => [["test", "--seed", `${seed}`]],
+    },
+    threads: {
+      about:
+        "the real-time tests and the core of interop, with every connection on a network thread",
+      commands: () => [
+        ["test", "test/real-time"],
+        ["interop", "--core"],
+      ],
+      env: ALL_ON_THREADS,
+      debian: CLIENT_PROGRAMS,
+    },
+    connections: {
+      about:
+        "the contract of a connection, on the newest release of each supported Node, with and without sendfile",
+      tests: ["test/real-time/connections"],
+    },
+    chaos: {
+      about: "kills of three nodes, with every connection on a network thread",
+      commands: () => [["chaos", "--nodes", "3", "--cycles", "10", "--transactions"]],
+      env: ALL_ON_THREADS,
+      debian: CLIENT_PROGRAMS,
+    },
+    // Both runs limit the time of a start, so they must not share the processor.
+    repairs: {
+      about: "damaged files of three nodes, with every connection on a network thread",
+      commands: (seed) => [["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`]],
+      env: ALL_ON_THREADS,
+      debian: CLIENT_PROGRAMS,
+    },
+    sql: {
+      isSimulated: true,
+      about: "new generated stream programs must give the results of SQL",
+      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "500"]],
+    },
+    seeds: {
+      isSimulated: true,
+      about:
+        "new seeds of the simulator, with 1, 3 and 5 nodes, with a stream program, and with a bucket",
+      commands: (seed) => [
+        simulation(seed, 1, 100),
+        simulation(seed, 3, 100),
+        simulation(seed, 5, 20),
+        [...simulation(seed, 3, 20), "--streams"],
+        [...simulation(seed, 3, 100), "--tiering"],
+        [...simulation(seed, 1, 40), "--tiering"],
+      ],
+    },
+    weeks: {
+      isSimulated: true,
+      about: "new generated weeks of an operator: the advised restores must undo each mistake",
+      commands: (seed) => [
+        ["week", "--seed", `${seed}`, "--seeds", "40"],
+        ["week", "--seed", `${seed}`, "--seeds", "15", "--nodes", "3"],
+      ],
+    },
+    moves: {
+      isSimulated: true,
+      about: "new generated sequences of interrupted commands that move replicas and change nodes",
+      commands: (seed) => [
+        ["moves", "--seed", `${seed}`, "--seeds", "40"],
+        ["moves", "--seed", `${seed + 40}`, "--seeds", "15", "--jobs", "10"],
+      ],
+    },
+    image: {
+      about:
+        "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",
+      tests: ["test/real-time/docker"],
+      ...CONTAINER_PROGRAMS,
+    },
+    "long-tests": {
+      about: "the test files named NAME.release.test.ts that no other part runs",
+      commands: () => [["test", ...testsOfNoPart()]],
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
+    },
+    systems: {
+      about:
+        "the first start; a broker under Wine, on arm64 under qemu, on musl and without the pinned Node; the systemd unit; the workflow",
+      tests: ["test/real-time/systems"],
+      debian: {
+        mmdebstrap: "mmdebstrap",
+        wine: "wine",
+        "/usr/lib/wine/wine64": "wine64",
+        "qemu-aarch64-static": "qemu-user-static",
+        "/usr/aarch64-linux-gnu/lib/libstdc++.so.6": "libstdc++6-arm64-cross",
+        "systemd-analyze": "systemd",
+      },
+      condaForge: { actionlint: "actionlint" },
+    },
+    monitoring: {
+      about: "alert rules and dashboard in a real Prometheus, and faults of a secure cluster",
+      tests: ["test/real-time/monitoring"],
+      debian: { prometheus: "prometheus", promtool: "prometheus" },
+    },
+    package: {
+      about:
+        "the packed packages on three versions of Node, under Bun and Deno, with bundlers and with package managers",
+      commands: () => [["package"]],
+      debian: { kcat: "kcat" },
+    },
+    helm: {
+      about:
+        "the Helm chart on the control plane of Kubernetes, with its pods under podman; needs root",
+      tests: ["test/real-time/kubernetes"],
+      debian: { ...CONTAINER_PROGRAMS.debian, openssl: "openssl" },
+      condaForge: {
+        ...CONTAINER_PROGRAMS.condaForge,
+        etcd: "etcd",
+        helm: "kubernetes-helm",
+        kubectl: "kubernetes-client",
+        "kube-apiserver": "kubernetes-server",
+      },
+    },
+    scenarios: {
+      isSimulated: true,
+      about: "the simulator must find each known bug",
+      commands: () => [["scenarios"]],
+    },
+    interop: {
+      about:
+        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
+      commands: () => [["interop", "--rest"]],
+      debian: CLIENT_PROGRAMS,
+    },
+  }),
+);
