@@ -29,6 +29,8 @@ export interface TopicChange extends Planned {
   readonly topic: DeclaredTopic;
   /** Sentences that say what can be lost. A change with a risk needs confirmation. */
   readonly risks: readonly string[];
+  /** Sentences that say which writes are refused afterwards. They need no confirmation. */
+  readonly warnings?: readonly string[];
   /** The settings to set, or to remove with `null`. */
   readonly config: ReadonlyMap<string, string | null>;
   /** The new number of partitions of an existing topic. */
@@ -75,6 +77,8 @@ export type Change = TopicChange | LevelChange | SchemaChange | AclCreation | Ac
 /** The result of a change; successful if there is no error. */
 export interface ChangeOutcome {
   readonly error?: unknown;
+  /** The topic exists, and the error only concerns settings that the server ignores. The later steps still run. */
+  readonly hasIgnoredSettings?: boolean;
   /** Another run has made the change meanwhile. */
   readonly unchanged?: boolean;
   /** Differences that are only known afterwards. */

@@ -13,6 +13,7 @@ import {
   morePartitionsRisk,
   topicRisks,
   valuesOfTopic,
+  WRITE_LIMITS,
 } from "../client/admin/risks/setting-risks.ts";
 import {
   FOLLOWER_REPLICAS,
@@ -46,7 +47,10 @@ export function planTopic(
     const after = value ?? inheritedValue(entry) ?? "(default)";
     return { field, before: isPinned ? `${before} (inherited)` : before, after };
   });
-  const risks = topicRisks(name, found.config, config).map(({ message }) => message);
+  const risks: string[] = [];
+  const warnings: string[] = [];
+  for (const { setting, message } of topicRisks(name, found.config, config))
+    (WRITE_LIMITS.has(setting) ? warnings : risks).push(message);
   if (growTo !== undefined) {
     differences.unshift({ field: "partitions", before: String(count), after: String(growTo) });
     risks.push(morePartitionsRisk(name));
@@ -69,6 +73,7 @@ export function planTopic(
     risks,
     refusal,
     isUnchanged,
+    ...(warnings.length > 0 && { warnings }),
     ...(minInsyncRaise !== undefined && { minInsyncRaise }),
     ...(deferral !== "" && { deferral }),
   };

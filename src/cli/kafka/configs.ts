@@ -37,6 +37,7 @@ import { withUndo } from "../commands/undo.ts";
 import { assessSettings } from "../../client/admin/risks/assess-settings.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { assessLogins } from "../../client/admin/risks/login-risks.ts";
+import { quotaRisks } from "../../client/admin/risks/client-limits.ts";
 
 /** Types of entities with settings, by their names in this tool. */
 const RESOURCE_TYPES: Readonly<Record<string, ConfigResourceType>> = {
@@ -355,6 +356,7 @@ async function alterQuotas(
     const entity = Object.fromEntries(
       entities.map(({ type, name }) => [QUOTA_TYPES[type] ?? type, name]),
     );
+    await printWarnings(terminal, quotaRisks(quotas));
     const outcomes = await alterClientQuotas(cluster, [{ entity, quotas }], {
       validateOnly: options["dry-run"],
     });

@@ -3,6 +3,8 @@ import { quotaEntityText } from "../../client/admin/quotas.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { object } from "../http/request.ts";
 import type { QuotaChange, SecurityPlan } from "../shared/security-api.ts";
+import { quotaRisks } from "../../client/admin/risks/client-limits.ts";
+import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;
 
@@ -26,5 +28,5 @@ export async function changeQuotas({ admin }: Kafka, change: QuotaChange): Promi
     if (old === value) return [{ action: "unchanged", text: `${head} ${value}` }];
     return [{ action: "change", text: `${head} ${old} → ${value}` }];
   });
-  return { applied: !dryRun, rows };
+  return { applied: !dryRun, ...warned(quotaRisks(quotas)), rows };
 }

@@ -47,7 +47,7 @@ test("a setting of a topic has the same warning in every way", async () => {
     ["retention.ms", "-1", /^$/],
     ["retention.ms", null, /from unlimited to the broker's default/],
     ["local.retention.ms", "1000", /from 30 days to 1 second/],
-    ["cleanup.policy", "compact", /from "delete" to "compact"/],
+    ["cleanup.policy", "compact", /from "delete" to "compact".*without a key are refused/],
     ["unclean.leader.election.enable", "true", /lose committed records/],
   ] as const) {
     project.write({ "kafka.yaml": { topics: { orders: { config: { [name]: value } } } } });
@@ -290,4 +290,46 @@ test("a higher min.insync.replicas has the same warning in every way", async () 
     ["topic alter pair -c min.insync.replicas=2", `apply ${project.file}`],
     /to pair need all replicas/,
   );
+});
+
+test("a limit that locks clients out has the same warning in every way, and needs no confirmation", async () => {
+  await using project = await Project.start();
+  const page = await project.features.console();
+  for (const [name, value, expected] of [
+    ["message.max.bytes", "1048576", /from 1048588 to 1048576.*larger batches.*inherit it: orders/],
+    ["max.connections.per.ip", "500", /further connections are refused/],
+    ["max.connections.per.ip", "600", /^$/],
+  ] as const) {
+    const request = ["PATCH", "brokers/1/config", { changes: { [name]: value } }] as const;
+    await assertSame(project, page, request, [`config set broker 1 ${name}=${value}`], expected);
+  }
+  for (const [name, value, expected] of [
+    ["max.message.bytes", "100", /to 100 B.*larger batches are refused/],
+    ["max.message.bytes", "200", /^$/],
+    ["message.timestamp.before.max.ms", "1000", /older timestamps are refused/],
+    ["message.timestamp.after.max.ms", "1000", /further ahead are refused/],
+  ] as const) {
+    const changes = { [name]: value };
+    project.write({ "kafka.yaml": { topics: { orders: { config: changes } } } });
+    const lines = [`topic alter orders -c ${name}=${value}`, `apply ${project.file}`];
+    await assertSame(
+      project,
+      page,
+      ["PATCH", "topics/orders/config", { changes }],
+      lines,
+      expected,
+    );
+  }
+  for (const [name, rate, expected] of [
+    ["consumer_byte_rate", 1024, /cannot read past a batch of more than 10(\.0)? KiB/],
+    ["producer_byte_rate", 1024, /can time out/],
+    ["consumer_byte_rate", 200_000, /^$/],
+  ] as const) {
+    const body = { entity: { user: "ada" }, quotas: { [name]: rate } };
+    const lines = [
+      `kafka-configs --alter --user ada --add-config ${name}=${rate}`,
+      `quota set user=ada ${name}=${rate}`,
+    ];
+    await assertSame(project, page, ["POST", "quotas", body], lines, expected);
+  }
 });

@@ -2,6 +2,7 @@ import { presentDigests, readAppliedAcls, rememberAcls } from "../../../apply/ap
 import { applyChanges } from "../../../apply/apply-changes.ts";
 import {
   aclEditOf,
+  isOpen,
   minInsyncRaisesOf,
   needsConfirmation,
   type Change as Planned,
@@ -74,6 +75,9 @@ export async function run(
     const outcomes = new Map<Planned, ChangeOutcome | undefined>();
     const exitCode = await carryOutWithUndo(terminal, { ...options, "dry-run": isDry }, cluster, {
       warnings: [
+        ...changes
+          .filter(isOpen)
+          .flatMap((change) => (change.kind === "topic" ? (change.warnings ?? []) : [])),
         ...(await blockedWriteWarnings(cluster, minInsyncRaisesOf(plan))),
         ...(await assessAcls(cluster, edit, observed.acls)),
       ],

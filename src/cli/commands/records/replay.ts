@@ -109,7 +109,7 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
     },
   );
   await out?.close();
-  // Nobody expects the offsets of a topic in a selection of its records.
+  // The offsets of groups matter only for a copy of the whole topic.
   if (options.from === undefined && !isFiltered(options))
     await printWarnings(terminal, shifted.warnings());
   const what = `${countText(count, "record")} of ${replay.source}`;

@@ -112,19 +112,12 @@ export function runCreate(
   const host = options.host ?? "*";
   const permission = options.deny ? "deny" : "allow";
   const wanted = resources.flatMap((text) => {
-    const { resourceType, resourceName = CLUSTER_NAME, patternType } = aclResource(text);
-    return operationsFor(operations, resourceType).map(
-      (operation) =>
-        ({
-          resourceType,
-          resourceName,
-          patternType,
-          principal,
-          host,
-          operation,
-          permission,
-        }) as const,
-    );
+    const { resourceName = CLUSTER_NAME, ...resource } = aclResource(text);
+    const rule = { ...resource, resourceName, principal, host, permission } as const;
+    return operationsFor(operations, rule.resourceType).map((operation) => ({
+      ...rule,
+      operation,
+    }));
   });
   return withCluster(terminal, options, async (cluster) => {
     const existing = new Set((await describeAcls(cluster, { principal })).map(aclName));

@@ -19,6 +19,7 @@ import type { QuotaRow } from "../../shapes/security.ts";
 import { BYTE_UNITS } from "../../../core/byte-units.ts";
 import { nearest } from "../../../core/nearest-word.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { quotaRisks } from "../../../client/admin/risks/client-limits.ts";
 
 type EntityType = keyof QuotaEntity;
 
@@ -198,6 +199,7 @@ async function alter(
         ...(differences.length === 0 ? { settled: { result: "unchanged" } } : {}),
       },
     ],
+    warnings: quotaRisks(quotas),
     apply: () => alterClientQuotas(cluster, [{ entity, quotas }]),
   });
 }

@@ -3,6 +3,7 @@ import type { ConfigChange, ConfigResource } from "../configs.ts";
 import { subjectsOf, type UndoSubject } from "../undo.ts";
 import { blockedWriteRisks, raiseOf } from "./blocked-writes.ts";
 import { brokerDefaultRisks } from "./broker-defaults.ts";
+import { connectionRisks } from "./client-limits.ts";
 import { readSettings } from "./optional-reads.ts";
 import {
   newValue,
@@ -40,7 +41,10 @@ export async function assessSettings(
     CLEANUP_SETTINGS.has(setting) ? topics : [],
   );
   return {
-    warnings: risks.map(({ message }) => message),
+    warnings: [
+      ...risks.map(({ message }) => message),
+      ...(await connectionRisks(cluster, resource, changes)),
+    ],
     subjects: subjectsOf("topic", [...new Set(harmed)]),
   };
 }

@@ -6,6 +6,8 @@ import { BRIEFLY, orUnknown } from "./optional-reads.ts";
 import type { SettingRisk, ValueOf } from "./setting-risks.ts";
 
 export const MIN_INSYNC = "min.insync.replicas";
+const WRITES = `With the higher ${MIN_INSYNC}, writes with acks=all`;
+const UNKNOWN = `${WRITES} may be refused; the in-sync replicas are unknown.`;
 
 export interface MinInsyncRaise {
   readonly from: number;
@@ -21,12 +23,13 @@ export function raiseOf({
   return to > from ? { from, to } : undefined;
 }
 
-/** The risks of the same raise in several topics. */
+/** The risks of the same raise in several topics, which are `undefined` if they cannot be listed. */
 export async function blockedWriteRisks(
   cluster: Cluster,
-  topics: readonly string[],
+  topics: readonly string[] | undefined,
   raise: MinInsyncRaise,
 ): Promise<SettingRisk[]> {
+  if (topics === undefined) return [{ setting: MIN_INSYNC, topics: [], message: UNKNOWN }];
   const warnings = await blockedWriteWarnings(
     cluster,
     new Map(topics.map((topic) => [topic, raise])),
@@ -43,8 +46,7 @@ export async function blockedWriteWarnings(
   const listed = cluster.isOfControllers
     ? undefined
     : await orUnknown(listTopics(cluster, { ...BRIEFLY, includeInternal: true }));
-  const start = `With the higher ${MIN_INSYNC}, writes with acks=all`;
-  if (listed === undefined) return [`${start} may be refused; the in-sync replicas are unknown.`];
+  if (listed === undefined) return [UNKNOWN];
   const blocked: string[] = [];
   const withoutSpare: string[] = [];
   for (const { name, partitions } of listed) {
@@ -59,11 +61,11 @@ export async function blockedWriteWarnings(
   return [
     ...sentenceAbout(
       blocked,
-      (list) => `${start} to ${list} are refused at once, because too few replicas are in sync.`,
+      (list) => `${WRITES} to ${list} are refused at once, because too few replicas are in sync.`,
     ),
     ...sentenceAbout(
       withoutSpare,
-      (list) => `${start} to ${list} need all replicas, so they are refused while one is down.`,
+      (list) => `${WRITES} to ${list} need all replicas, so they are refused while one is down.`,
     ),
   ];
 }

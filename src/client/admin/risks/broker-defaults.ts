@@ -18,6 +18,9 @@ const BROKER_SETTINGS: ReadonlyMap<string, string> = new Map([
   ["min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"],
   ["max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"],
   ["min.insync.replicas", "min.insync.replicas"],
+  ["max.message.bytes", "message.max.bytes"],
+  ["message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms"],
+  ["message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"],
   ["flush.ms", "log.flush.interval.ms"],
   ["flush.messages", "log.flush.interval.messages"],
   ["unclean.leader.election.enable", "unclean.leader.election.enable"],
@@ -65,7 +68,7 @@ export async function brokerDefaultRisks(
   const raise = values.map(raiseOf).find((one) => one !== undefined);
   if (raise === undefined) return risks;
   const topics = await inheritingTopics(cluster, MIN_INSYNC, false);
-  return [...risks, ...(await blockedWriteRisks(cluster, topics ?? [], raise))];
+  return [...risks, ...(await blockedWriteRisks(cluster, topics, raise))];
 }
 
 function topicsText(topics: readonly string[] | undefined): string {

@@ -1,4 +1,4 @@
-/** Finds the changes of a topic's settings after which brokers can delete or lose records that they keep today. */
+/** Finds the changes of a topic's settings after which brokers can delete, lose or refuse records that they keep today. */
 import type { ConfigEntry } from "../config-values.ts";
 import type { ConfigChange } from "../configs.ts";
 import { isSameValue } from "../ensure.ts";
@@ -10,8 +10,16 @@ export type ValueOf = (name: string) => string | undefined;
 const DELETES = "records can be deleted at once";
 const UNFLUSHED = "a power failure can lose more acknowledged records";
 
-/** The limits whose lowering loses records, with the consequence. For `flush.*`, raising them does. */
+/** The limits of a topic whose lowering loses no records, but locks producers out. */
+export const WRITE_LIMITS: ReadonlyMap<string, string> = new Map([
+  ["max.message.bytes", "producers that send larger batches are refused"],
+  ["message.timestamp.before.max.ms", "producers that send older timestamps are refused"],
+  ["message.timestamp.after.max.ms", "producers whose clocks are further ahead are refused"],
+]);
+
+/** The limits whose lowering is a risk, with the consequence. For `flush.*`, raising them is. */
 const LIMITS: ReadonlyMap<string, string> = new Map([
+  ...WRITE_LIMITS,
   ["retention.ms", DELETES],
   ["retention.bytes", DELETES],
   ["local.retention.ms", "records can be deleted from the brokers' disks at once"],
@@ -124,9 +132,12 @@ function limitRisk(name: string, before: ValueOf, after: ValueOf): string | unde
   const isFlush = name.startsWith("flush.");
   if (isFlush ? to <= from || from === Infinity : to >= from || to === Infinity) return undefined;
   const verb = Number.isNaN(from) ? "goes" : `is ${isFlush ? "raised" : "lowered"}`;
+  const isRoundedAway = limitText(name, from) === limitText(name, to);
+  const format = (limit: number): string =>
+    isRoundedAway ? String(limit) : limitText(name, limit);
   const change = Number.isNaN(to)
     ? `goes from ${limitText(name, from)} to the broker's default, which may be ${isFlush ? "higher" : "lower"}`
-    : `${verb} from ${limitText(name, from)} to ${limitText(name, to)}`;
+    : `${verb} from ${format(from)} to ${format(to)}`;
   return `${change}, so ${LIMITS.get(name)}`;
 }
 
@@ -160,7 +171,10 @@ function choiceRisk(name: string, before: ValueOf, after: ValueOf): string | und
   const value = after(name);
   if (name === "cleanup.policy") {
     const policy = value === undefined ? "the broker's default" : `"${value}"`;
-    return `changes from "${before(name) ?? ""}" to ${policy}, so other records can be deleted`;
+    const needsKeys =
+      value?.includes("compact") === true && before(name)?.includes("compact") !== true;
+    const refusal = needsKeys ? ", and new records without a key are refused" : "";
+    return `changes from "${before(name) ?? ""}" to ${policy}, so other records can be deleted${refusal}`;
   }
   const [dangerous, consequence] = SWITCHES.get(name) ?? [];
   if (dangerous === undefined || before(name)?.toLowerCase() === dangerous) return undefined;
