@@ -38,8 +38,7 @@ export async function applyChanges(
       if (!(thrown instanceof MoldauError)) throw thrown;
       cause = thrown;
     }
-    if (cause !== undefined || [...outcomes.values()].some(({ error }) => error !== undefined))
-      break;
+    if (cause !== undefined || [...outcomes.values()].some(stopsRun)) break;
   }
   return changes.map((change) => {
     const outcome = outcomes.get(change);
@@ -49,6 +48,10 @@ export async function applyChanges(
     cause = undefined;
     return { error };
   });
+}
+
+function stopsRun({ error, hasIgnoredSettings }: ChangeOutcome): boolean {
+  return error !== undefined && hasIgnoredSettings !== true;
 }
 
 function skipped({ kind, name }: Change): MoldauError {
@@ -71,7 +74,7 @@ async function changeTopics(
     return false;
   });
   const raced = new Set(awaited.filter((change) => responses.get(change)?.error !== undefined));
-  const different = await waitForTopics(cluster, awaited, raced);
+  const { different, ignored } = await waitForTopics(cluster, awaited, raced);
   for (const change of awaited) {
     const unchanged = raced.has(change) && change.action === "create";
     outcomes.set(
@@ -79,6 +82,7 @@ async function changeTopics(
       different.has(change) ? { error: responses.get(change)?.error } : { unchanged },
     );
   }
+  for (const [change, error] of ignored) outcomes.set(change, { error, hasIgnoredSettings: true });
 }
 
 async function changeLevels(

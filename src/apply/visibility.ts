@@ -18,38 +18,78 @@ const PAUSE_MS_MAX = 500;
 /** A broker that has just stopped is still listed for some seconds. */
 const BROKER_TIMEOUT_MS = 5000;
 
+/** If all brokers report the same other values for so long, they do not lag, but ignore or rewrite the settings. */
+const SETTLED_AFTER_MS = 15_000;
+const REMEDY =
+  "if this server ignores or rewrites a value, remove it from the file, or write it as reported";
+
+/** Something that a broker reports in place of the declaration. */
+interface Mismatch {
+  readonly text: string;
+  /** Present for a setting, because the rest of the run does not depend on one. */
+  readonly setting?: { readonly change: TopicChange; readonly name: string };
+}
+
+interface TopicResults {
+  /** The raced changes whose topics differ from the declaration. */
+  readonly different: ReadonlySet<TopicChange>;
+  /** The changes with settings that the cluster has accepted, but does not report. */
+  readonly ignored: ReadonlyMap<TopicChange, MoldauError>;
+}
+
 /**
- * Waits until the topics are as declared. For the `raced` changes, which another run has made first, it waits until that
- * run's change is visible, and returns those whose topics differ from the declaration.
+ * Waits until the topics are as declared, except for ignored settings. For the `raced` changes, which another run has made
+ * first, it waits until that run's change is visible.
  */
 export async function waitForTopics(
   cluster: Cluster,
   changes: readonly TopicChange[],
   raced: ReadonlySet<TopicChange>,
-): Promise<ReadonlySet<TopicChange>> {
+): Promise<TopicResults> {
   const different = new Set<TopicChange>();
-  if (changes.length === 0) return different;
+  if (changes.length === 0) return { different, ignored: new Map() };
   const declared = changes.map(({ topic }) => topic);
-  await onEveryBroker(cluster, async (brokerId) => {
+  const lasting = await onEveryBroker(cluster, async (brokerId) => {
     const topics = await observeTopics(cluster, declared, {
       brokerId,
       timeoutMs: BROKER_TIMEOUT_MS,
     });
-    return changes.flatMap((change) => {
+    return changes.flatMap((change): Mismatch[] => {
       const found = topics.get(change.name);
-      if (found === undefined) return `no topic ${change.name}`;
+      if (found === undefined) return [{ text: `no topic ${change.name}` }];
       const next = planTopic(change.topic, found);
       if (raced.has(change) && found.replicas.length >= (change.growTo ?? 0)) {
         if (!next.isUnchanged) different.add(change);
         return [];
       }
-      return next.differences.map(
-        ({ field, before, after }) =>
-          `${before ?? "no value"} instead of ${after} for ${field} of the topic ${change.name} (${placeOf(change.topic, field)})`,
-      );
+      return next.differences.map(({ field, before, after }) => ({
+        text: `${before ?? "no value"} instead of ${after} for ${field} of the topic ${change.name}`,
+        ...(next.config.has(field) && { setting: { change, name: field } }),
+      }));
     });
   });
-  return different;
+  return { different, ignored: ignoredSettingErrors(lasting) };
+}
+
+function ignoredSettingErrors(mismatches: readonly Mismatch[]): Map<TopicChange, MoldauError> {
+  const settings = mismatches.flatMap(({ text, setting }) =>
+    setting === undefined ? [] : { ...setting, text },
+  );
+  const errors = new Map<TopicChange, MoldauError>();
+  for (const [change, own] of Map.groupBy(settings, (setting) => setting.change)) {
+    const where = placeOf(change.topic, own[0]!.name);
+    const message = `${where}: the change was accepted, but all brokers report ${listOf(own)}`;
+    // Another client may have changed the setting meanwhile, which must not fail the start of a node.
+    errors.set(
+      change,
+      new MoldauError(message, { code: "CHANGE_REFUSED", remedy: REMEDY, retriable: true }),
+    );
+  }
+  return errors;
+}
+
+function listOf(mismatches: readonly Mismatch[]): string {
+  return nameList(mismatches.map(({ text }) => text));
 }
 
 /** Waits until the ACLs exist, or are removed. */
@@ -73,9 +113,10 @@ export async function waitForAcls(
       ]),
     );
     return pending.map(({ action, name, acl }) => {
-      if (action === "delete") return `the deleted ACL "${name}"`;
+      if (action === "delete") return { text: `the deleted ACL "${name}"` };
       const others = principals.get(ruleOf(acl));
-      return `no ACL "${name}"${others === undefined ? "" : ` (but the same rule for ${others})`}`;
+      const hint = others === undefined ? "" : ` (but the same rule for ${others})`;
+      return { text: `no ACL "${name}"${hint}` };
     });
   });
 }
@@ -94,24 +135,40 @@ export async function waitForSchema(
   return version;
 }
 
-/** `findMismatches` returns what a broker reports in place of the declaration. */
+/** Waits until no broker has a mismatch, or until all have settled on the same mismatches of settings, which it returns. */
 async function onEveryBroker(
   cluster: Cluster,
-  findMismatches: (brokerId: number) => Promise<readonly string[]>,
-): Promise<void> {
+  findMismatches: (brokerId: number) => Promise<readonly Mismatch[]>,
+): Promise<readonly Mismatch[]> {
+  const { clock } = cluster.platform;
+  const settledAfterMs = Math.min(SETTLED_AFTER_MS, cluster.deadline().remainingMs() / 2);
   const done = new Set<number>();
+  let last: readonly Mismatch[] = [];
+  let sameSinceMs = clock.monotonicMs();
   await poll(cluster, async () => {
+    const roundStartMs = clock.monotonicMs();
     const ids = await brokerIds(cluster, cluster.deadline());
     let obstacle: string | undefined;
     for (const id of ids.filter((one) => !done.has(one))) {
       const mismatches = await findMismatches(id).catch(ignoreUnavailable);
       if (mismatches === undefined) obstacle ??= `broker ${id} does not respond`;
       else if (mismatches.length === 0) done.add(id);
-      else
-        obstacle = `broker ${id} reports ${nameList(mismatches)}; if this server ignores or rewrites a value, remove it from the file, or write it as reported`;
+      else obstacle = `broker ${id} reports ${listOf(mismatches)}; ${REMEDY}`;
+      if (mismatches === undefined || !areSameSettings(mismatches, last))
+        sameSinceMs = clock.monotonicMs();
+      last = mismatches ?? [];
     }
-    return obstacle;
+    // If one broker shows the change, the others only lag.
+    return done.size === 0 && roundStartMs - sameSinceMs >= settledAfterMs ? undefined : obstacle;
   });
+  return done.size === 0 ? last : [];
+}
+
+function areSameSettings(some: readonly Mismatch[], others: readonly Mismatch[]): boolean {
+  return (
+    some.length === others.length &&
+    some.every(({ text, setting }, index) => setting !== undefined && text === others[index]?.text)
+  );
 }
 
 const UNAVAILABLE: ReadonlySet<string> = new Set(["TIMED_OUT", "BROKER_NOT_AVAILABLE"]);

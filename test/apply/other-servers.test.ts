@@ -8,6 +8,7 @@ import { ApiKey } from "../../src/protocol/apis.ts";
 import {
   AclOperation,
   AclPermissionType,
+  ConfigSource,
   PatternType,
   ResourceType,
 } from "../../src/protocol/constants.ts";
@@ -19,17 +20,27 @@ import {
   describeConfigsRequest,
   describeConfigsResponse,
 } from "../../src/protocol/messages/describe-configs.ts";
+import {
+  createAclsRequest,
+  createAclsResponse,
+  type CreateAclsRequest,
+} from "../../src/protocol/messages/create-acls.ts";
+import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from "../../src/protocol/messages/incremental-alter-configs.ts";
+import { messageOf } from "../../src/core/errors.ts";
 import { memoryFiles } from "../../src/apply/memory-files.ts";
-import { observe, observeTopics } from "../../src/apply/observe.ts";
-import { planTopic } from "../../src/apply/plan-topic.ts";
+import { observe } from "../../src/apply/observe.ts";
+import { applyChanges } from "../../src/apply/apply-changes.ts";
 import { planChanges } from "../../src/apply/plan.ts";
 import { readDeclaration } from "../../src/apply/read-declaration.ts";
-import { waitForAcls, waitForTopics } from "../../src/apply/visibility.ts";
+import { waitForAcls } from "../../src/apply/visibility.ts";
 
-async function scene(yaml: string) {
-  const fake = await FakeCluster.start(new SimWorld({ seed: 1 }), 1);
+async function scene(yaml: string, brokers = 1) {
+  const fake = await FakeCluster.start(new SimWorld({ seed: 1 }), brokers);
   const broker = fake.broker(1);
-  broker.limit(ApiKey.DESCRIBE_TOPIC_PARTITIONS, undefined);
+  for (const one of fake.brokers) one.limit(ApiKey.DESCRIBE_TOPIC_PARTITIONS, undefined);
   const { platform } = fake.world.host("client").start();
   const cluster = await fake.run(
     Cluster.connect({ platform, bootstrap: [broker.address], requestTimeoutMs: 2000 }),
@@ -80,22 +91,65 @@ test("an ACL that is listed under a number is found by its resource id, or the e
   );
 });
 
-test("the error about an ignored setting has its line, its declared value and the reported one", async () => {
-  const { fake, broker, cluster, declaration } = await scene(
-    "topics: { a: { config: { min.insync.replicas: 2, flush.ms: 5 } } }",
+/** Applies two topics and an ACL, and returns the errors. `shows` says whether a broker reports the settings of the first topic. */
+async function applyTo(shows: (brokerId: number, afterMs: number) => boolean): Promise<string[]> {
+  const { fake, cluster, declaration } = await scene(
+    `topics:
+  a: { config: { min.insync.replicas: 2, flush.ms: 5 } }
+  b: { config: { flush.ms: 5 } }
+acls: { x: [{ allow: read, resources: topic:a }] }`,
+    2,
   );
-  fake.leaders.set("a", [1]);
-  broker.serve(describeConfigsRequest, describeConfigsResponse, ({ resources }) => ({
-    results: resources.map(({ resourceType, resourceName }) => ({
-      resourceType,
-      resourceName,
-      configs: [{ name: "flush.ms", value: "100" }],
-    })),
+  const { clock } = fake.world;
+  fake.leaders.set("a", [1]).set("b", [1]);
+  let alteredMs: number | undefined;
+  let acls: CreateAclsRequest["creations"] = [];
+  const declared = Array.from(declaration.topics[0]!.config, ([name, value]) => ({
+    name,
+    value,
+    configSource: ConfigSource.DYNAMIC_TOPIC_CONFIG,
   }));
-  const found = await fake.run(observeTopics(cluster, declaration.topics));
-  const changes = declaration.topics.map((topic) => planTopic(topic, found.get("a")));
-  await assert.rejects(
-    fake.run(waitForTopics(cluster, changes, new Set())),
-    /reports 100 instead of 5 for flush\.ms of the topic a \(k:1\), no value instead of 2 for min\.insync\.replicas/,
-  );
+  for (const [index, broker] of fake.brokers.entries()) {
+    const isShown = (topic: string): boolean =>
+      alteredMs !== undefined &&
+      (topic === "b" || shows(index + 1, clock.monotonicMs() - alteredMs));
+    broker.serve(describeConfigsRequest, describeConfigsResponse, ({ resources }) => ({
+      results: resources.map((resource) => ({
+        ...resource,
+        configs: isShown(resource.resourceName) ? declared : [{ name: "flush.ms", value: "100" }],
+      })),
+    }));
+    broker.serve(
+      incrementalAlterConfigsRequest,
+      incrementalAlterConfigsResponse,
+      ({ resources }) => {
+        alteredMs = clock.monotonicMs();
+        return { responses: resources };
+      },
+    );
+    broker.serve(createAclsRequest, createAclsResponse, ({ creations }) => {
+      acls = creations;
+      return { results: [{}] };
+    });
+    broker.serve(describeAclsRequest, describeAclsResponse, () => ({
+      resources: acls.map((acl) => ({ ...acl, patternType: PatternType.LITERAL, acls: [acl] })),
+    }));
+  }
+  const changes = planChanges(declaration, await fake.run(observe({ cluster }, declaration)));
+  const outcomes = await fake.run(applyChanges({ cluster }, changes));
+  return outcomes.map(({ error }) => (error === undefined ? "done" : messageOf(error)));
+}
+
+test("an ignored setting fails only its topic, with its line, its declared value and the reported one", async () => {
+  assert.deepEqual(await applyTo(() => false), [
+    "k:2: the change was accepted, but all brokers report 100 instead of 5 for flush.ms of the topic a, no value instead of 2 for min.insync.replicas of the topic a",
+    "done",
+    "done",
+  ]);
+});
+
+test("a setting does not count as ignored if it is only late, or if one broker shows it", async () => {
+  assert.deepEqual(await applyTo((_, afterMs) => afterMs > 800), ["done", "done", "done"]);
+  const errors = await applyTo((brokerId) => brokerId === 1);
+  assert.match(errors.join(), /^not done within .*broker 2 reports 100 .*acl .* is not confirmed/);
 });
