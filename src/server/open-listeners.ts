@@ -213,8 +213,8 @@ export class OpenListeners {
   }
 
   #tlsOf({ name: listener }: ListenerSetting): ListenerTls {
-    const { config, platform, logger } = this.#options;
-    return new ListenerTls({ ...platform, config, listener, logger });
+    const { config, platform, logger, blockedClients } = this.#options;
+    return new ListenerTls({ ...platform, config, listener, logger, blockedClients });
   }
 }
 

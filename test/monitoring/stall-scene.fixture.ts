@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { clusterFacts } from "../../src/client/admin/health/cluster-facts.ts";
 import { stallHealth } from "../../src/client/admin/health/stall-health.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
+import type { SimDisk } from "../../src/platform/simulated/disk.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { RawClient } from "../../src/server/raw-client.fixture.ts";
 import { BOTH, MonitoredCluster } from "./monitored-cluster.fixture.ts";
@@ -16,6 +17,20 @@ const SETTINGS = [
 /** Two such records do not fit into one segment. */
 const LARGE_VALUE = Buffer.alloc(600_000);
 
+export const BUCKET = "s3://bucket/shop";
+export const WITH_BUCKET = [
+  `rsm.config.tier=${BUCKET}`,
+  "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+  "remote.log.manager.task.interval.ms=30000",
+];
+
+export interface SceneOptions {
+  readonly roles?: readonly string[];
+  readonly set?: readonly string[];
+}
+
+export type Step = (scene: StallScene) => unknown;
+
 /** A monitored cluster in which a test causes a stall, and reads what the operator would see. */
 export class StallScene {
   readonly cluster: MonitoredCluster;
@@ -27,10 +42,7 @@ export class StallScene {
   }
 
   static run(
-    {
-      roles = [BOTH],
-      set = [],
-    }: { readonly roles?: readonly string[]; readonly set?: readonly string[] },
+    { roles = [BOTH], set = [] }: SceneOptions,
     work: (scene: StallScene) => Promise<void>,
   ): Promise<void> {
     return MonitoredCluster.run(roles, async (cluster) => {
@@ -47,6 +59,22 @@ export class StallScene {
 
   async alter(configs: Readonly<Record<string, string | number>>): Promise<void> {
     await this.kafka.admin.alterConfigs({ type: "topic", name: "orders" }, configs);
+  }
+
+  async alterBrokers(configs: Readonly<Record<string, number | null>>): Promise<void> {
+    await this.kafka.admin.alterConfigs({ type: "broker", name: "" }, configs);
+  }
+
+  /** The disk of node 1. */
+  get disk(): SimDisk {
+    return this.cluster.host(1).disk;
+  }
+
+  /** Restarts node 1 with further settings. */
+  async restart(...set: readonly string[]): Promise<void> {
+    this.cluster.kill(1);
+    this.cluster.settings = [...this.cluster.settings, ...set];
+    await this.cluster.start(1);
   }
 
   async writeSegments(count: number, timestamp = this.cluster.world.clock.nowMs()): Promise<void> {
@@ -81,7 +109,14 @@ export class StallScene {
     await this.passMinutes(minutes);
     await this.assertWarnings();
     assert.equal(await this.metric("moldau_work_stalled_seconds"), 0);
-    const ageSeconds = await this.metric("moldau_work_last_success_age_seconds", work);
-    assert.ok(ageSeconds !== undefined && ageSeconds <= minutes * 60 + 5, `${work}: ${ageSeconds}`);
+    const ages: (number | undefined)[] = [];
+    for (const id of this.kafka.cluster.brokers.keys())
+      ages.push(
+        (await this.cluster.scrape([id])).sum("moldau_work_last_success_age_seconds", work),
+      );
+    assert.ok(
+      ages.some((seconds = Infinity) => seconds <= minutes * 60 + 5),
+      `${work}: ${ages.join()}`,
+    );
   }
 }

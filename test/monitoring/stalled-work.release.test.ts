@@ -3,60 +3,14 @@ import { test } from "node:test";
 import { clusterFacts } from "../../src/client/admin/health/cluster-facts.ts";
 import { stallHealth } from "../../src/client/admin/health/stall-health.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { buildBatch } from "../../src/records/build.ts";
-import { TieredCluster } from "../tiering/tiered-cluster.fixture.ts";
 import { BOTH } from "./monitored-cluster.fixture.ts";
+import { testRows } from "./stall-causes.fixture.ts";
 import { StallScene } from "./stall-scene.fixture.ts";
 
 const ORDERS = { topic: "orders", partition: 0 };
 const COMPACT = "log.cleanup.policy=compact";
-const BROKERS = { type: "broker", name: "" } as const;
-const HOUR_MS = 3_600_000;
 
-test("a cleaner that is turned off or too slow is reported", () =>
-  StallScene.run({ set: [COMPACT, "log.cleaner.enable=false"] }, async (scene) => {
-    const { cluster, kafka } = scene;
-    await scene.writeSegments(3);
-    await scene.passMinutes(6);
-    await scene.assertWarnings(/^Compaction.*\(disabled\)/);
-    await kafka.admin.alterConfigs(BROKERS, { "log.cleaner.io.max.bytes.per.second": 400 });
-    cluster.kill(1);
-    cluster.settings = cluster.settings.slice(0, -1);
-    await cluster.start(1);
-    await scene.passMinutes(62);
-    await scene.assertWarnings(/^Compaction.*\(backlog\)/);
-    await kafka.admin.alterConfigs(BROKERS, { "log.cleaner.io.max.bytes.per.second": null });
-    await scene.assertResumes("compaction", 30);
-  }));
-
-test("a timestamp in the future stalls compaction and retention", () =>
-  StallScene.run({}, async (scene) => {
-    await scene.alter({
-      "cleanup.policy": "compact,delete",
-      "retention.ms": 120_000,
-      "min.compaction.lag.ms": 1000,
-      "message.timestamp.after.max.ms": 100 * HOUR_MS,
-    });
-    await scene.writeSegments(2, scene.cluster.world.clock.nowMs() + 99 * HOUR_MS);
-    await scene.passMinutes(64);
-    await scene.assertWarnings(
-      /^Compaction.*\(future-timestamp\)/,
-      /^Retention.*\(future-timestamp\).*orders-0/,
-    );
-    await scene.alter({ "retention.bytes": 1 });
-    await scene.assertResumes("retention", 6);
-  }));
-
-test("a move to a broker that is down is reported", () =>
-  StallScene.run({ roles: ["broker", BOTH] }, async (scene) => {
-    await scene.writeSegments(1);
-    scene.cluster.kill(1);
-    await scene.kafka.admin.alterPartitionReassignments([{ ...ORDERS, replicas: [1] }]);
-    await scene.passMinutes(6);
-    await scene.assertWarnings(/^Moves.*orders-0 to broker 1, because broker 1 is down/);
-    await scene.cluster.start(1);
-    await scene.assertResumes("moves");
-  }));
+testRows({ areLong: true });
 
 test("missing replicas stall a coordinator's load, retention and clients", () => {
   const set = [
@@ -156,47 +110,3 @@ test("an idle node is green, and a node without a report is unknown", () =>
     );
     assert.deepEqual([mixed, none], ["unknown: not reported by node 2", ""]);
   }));
-
-test("a failing bucket stalls uploads, local retention and compaction, and a healthy backup stalls nothing", () => {
-  const set = [
-    "rsm.config.backup.enable=true",
-    "rsm.config.backup.interval.ms=120000",
-    "remote.log.manager.task.interval.ms=30000",
-    "metadata.max.idle.interval.ms=0",
-  ];
-  return TieredCluster.run({ set }, async (tiered) => {
-    const { cluster, bucket } = tiered;
-    await tiered.createTopic("prices", {
-      "cleanup.policy": "compact",
-      "remote.storage.enable": false,
-      "min.cleanable.dirty.ratio": 0,
-    });
-    const write = async (): Promise<void> => {
-      const key = Buffer.from("a");
-      await tiered.append(
-        buildBatch([{ timestamp: cluster.world.clock.nowMs(), key, value: key }]),
-        "prices",
-      );
-      tiered.roll("prices");
-      await tiered.writeSegments(1);
-    };
-    const stallsSoon = async (): Promise<string[]> => {
-      await cluster.pause(450_000);
-      const { groups } = tiered.node().broker.stalls.report(undefined);
-      return groups
-        .map(({ work, cause, subjects }) => `${work} ${cause} ${subjects.join()}`)
-        .sort();
-    };
-    await write();
-    assert.deepEqual(await stallsSoon(), []);
-    bucket.plan({ kind: "denied", operation: "put", times: Infinity });
-    await write();
-    assert.deepEqual(await stallsSoon(), [
-      "compaction backup prices-0",
-      "retention bucket orders-0",
-      "uploads bucket orders-0",
-    ]);
-    bucket.heal();
-    assert.deepEqual(await stallsSoon(), []);
-  });
-});

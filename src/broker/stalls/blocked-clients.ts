@@ -114,11 +114,12 @@ export class BlockedClients {
     const key = hasRoom || rows.has(own) ? own : OTHERS;
     const nowMs = this.#clock.monotonicMs();
     const { count = 0, firstMs = nowMs, lastMs = nowMs, gapMs = 0 } = rows.get(key) ?? {};
+    // A burst of retries, or a request for many partitions, counts once.
+    if (count > 0 && delayMs === 0 && toSeconds(nowMs) === toSeconds(lastMs)) return;
     rows.set(key, {
       subject: key === OTHERS ? OTHERS : formatClient(client, resource),
       refusal,
-      // A burst of retries, or a request for many partitions, counts once.
-      count: count === 0 || toSeconds(nowMs) !== toSeconds(lastMs) ? count + 1 : count,
+      count: count + 1,
       firstMs,
       lastMs: nowMs + Math.min(delayMs, FORGOTTEN_AFTER_MS),
       gapMs: Math.max(gapMs, nowMs - lastMs),

@@ -35,3 +35,12 @@ for (const [name, [usedAt, firstMinute, expected]] of Object.entries(cases)) {
     }
   });
 }
+
+test("growth that fills the volume within the hour is found in six minutes, and a single jump is ignored", () => {
+  const [steep, jump] = [new DiskTrend(60_000), new DiskTrend(60_000)];
+  for (let minute = 0; minute < 6; minute++) {
+    steep.add(2000 * minute);
+    jump.add(minute < 3 ? 0 : 80_000);
+  }
+  assert.deepEqual([steep.bytesPerHour(TOTAL_BYTES), jump.bytesPerHour(TOTAL_BYTES)], [120_000, 0]);
+});

@@ -1,10 +1,12 @@
-import { smallest } from "../../core/lists.ts";
+import { largest, smallest } from "../../core/lists.ts";
 
 const HOUR_MS = 3_600_000;
 /** Steady growth shows in short periods. Growth in steps, or under a sawtooth, shows only in longer ones. */
 const PERIODS_MS = [HOUR_MS / 6, HOUR_MS, 4 * HOUR_MS];
 /** The use must grow from each of these periods to the next, which a burst of half an hour does not achieve. */
 const PERIODS = 6;
+/** Growth in such short periods counts only if the volume would be full before the longer ones show it. */
+const URGENT_PERIOD_MS = 60_000;
 const HISTORY_MS = 24 * HOUR_MS;
 /** A peak may exceed the one before by this share of the fall between them. */
 const PEAK_MARGIN = 0.25;
@@ -27,10 +29,11 @@ export class DiskTrend {
 
   /** The lasting growth, or 0 if there is none. */
   bytesPerHour(totalBytes: number): number {
-    return PERIODS_MS.reduce(
-      (rate, periodMs) => Math.max(rate, (this.#growth(periodMs, totalBytes) * HOUR_MS) / periodMs),
-      0,
-    );
+    const rateIn = (periodMs: number): number =>
+      (this.#growth(periodMs, totalBytes) * HOUR_MS) / periodMs;
+    const recent = rateIn(URGENT_PERIOD_MS);
+    const isUrgent = recent >= totalBytes - (this.#usedBytes.at(-1) ?? 0);
+    return Math.max(largest(PERIODS_MS.map(rateIn)), isUrgent ? recent : 0);
   }
 
   /** The least growth between the lowest points of the last periods. */

@@ -3,7 +3,7 @@ import type { HoldCause } from "../../logging/background-work.ts";
 export const HOLD_REMEDIES: Readonly<Record<HoldCause, string>> = {
   backlog:
     "Check the load of the node and of its disk. For compaction, raise log.cleaner.threads or log.cleaner.io.max.bytes.per.second.",
-  backup: "Get the backup going again; `moldau cluster health` says why it is behind.",
+  backup: "Repair the backup; `moldau cluster health` says why it is behind.",
   "broker-down": "Start that broker, or cancel the moves with `moldau cluster cancel`.",
   bucket:
     "Check the bucket and the quota of uploads; see docs/operate/monitoring.md#a-slow-or-failing-bucket.",
@@ -36,6 +36,7 @@ export const RULE_REMEDIES = {
   quota: "Raise the quota with `moldau quota set`, or let the producers send smaller batches.",
   permission: "Grant the permission with `moldau acl create`, or stop the client.",
   login: "Correct the client's credentials or mechanism. The log of the node has the reason.",
+  tls: "Correct the client's security.protocol, truststore or certificate, or renew the certificate of the listener.",
   connections: "Let the client reuse its connections, or raise the limit.",
   "group-size":
     "Stop some members, or raise group.max.size, group.consumer.max.size, group.share.max.size, group.streams.max.size or group.share.max.share.sessions.",

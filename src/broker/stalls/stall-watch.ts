@@ -1,3 +1,4 @@
+import { largest } from "../../core/lists.ts";
 import type { BackgroundWork, HeldWork, HoldCause } from "../../logging/background-work.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
@@ -13,6 +14,11 @@ import { HOLD_REMEDIES } from "./remedies.ts";
 import { groupStalls, topicResource, type Stall } from "./stall.ts";
 
 export const SAMPLE_MS = 30_000;
+/**
+ * Progress must exceed that of so many samples, because a lag that grows also falls at times. They span less than the
+ * tolerated time, so that one burst of records is no stall.
+ */
+const COMPARED_SAMPLES = 6;
 
 /** One kind of work, which several parts of a node may share. */
 export interface WatchedWork {
@@ -34,6 +40,7 @@ interface Wait {
   readonly work: WatchedWork;
   readonly hold: HeldWork;
   readonly sinceMs: number;
+  readonly recentProgress: readonly number[];
 }
 
 /** Samples the holds of all background work, and reports those that last without progress. */
@@ -107,10 +114,8 @@ export class StallWatch {
         yield;
         if (this.#isClosed) return;
         if (hold === undefined) continue;
-        const key = `${work.name} ${hold.cause} ${hold.subject}`;
-        const before = this.#waits.get(key);
-        const isStuck = before !== undefined && (hold.progress ?? 0) <= (before.hold.progress ?? 0);
-        waits.set(key, { work, hold, sinceMs: isStuck ? before.sinceMs : nowMs });
+        const key = `${work.name} ${hold.subject}`;
+        waits.set(key, nextWait(this.#waits.get(key), work, hold, nowMs));
       }
     }
     const stalls = [...waits.values()].flatMap((wait) => stallOf(wait, nowMs) ?? []);
@@ -142,20 +147,26 @@ function* holdsOf({ parts }: WatchedWork): Generator<HeldWork | undefined> {
   for (const part of parts) yield* part.holds();
 }
 
+/** A wait continues if its cause changes to one with the same tolerated time, as with a broker that keeps crashing. */
+function nextWait(
+  before: Wait | undefined,
+  work: WatchedWork,
+  hold: HeldWork,
+  nowMs: number,
+): Wait {
+  const { cause, progress = 0 } = hold;
+  if (before === undefined || work.toleratedMs(before.hold.cause) !== work.toleratedMs(cause))
+    return { work, hold, sinceMs: nowMs, recentProgress: [progress] };
+  const sinceMs = progress > largest(before.recentProgress) ? nowMs : before.sinceMs;
+  const recentProgress = [...before.recentProgress, progress].slice(-COMPARED_SAMPLES);
+  return { work, hold, sinceMs, recentProgress };
+}
+
 function stallOf({ work, hold, sinceMs }: Wait, nowMs: number): Stall | undefined {
   const { cause, subject, detail, topic } = hold;
   const durationMs = nowMs - sinceMs;
   if (durationMs < work.toleratedMs(cause)) return undefined;
   const resource = topic === undefined ? undefined : topicResource(topic);
   const remedy = HOLD_REMEDIES[cause];
-  return {
-    work: work.name,
-    cause,
-    subject,
-    detail,
-    remedy,
-    durationMs,
-    resource,
-    namesClient: false,
-  };
+  return { work: work.name, cause, subject, detail, remedy, durationMs, resource };
 }

@@ -23,7 +23,7 @@ export interface Stall {
   readonly durationMs: number;
   /** The resource whose name may be in the subject or the detail. */
   readonly resource: Resource | undefined;
-  readonly namesClient: boolean;
+  readonly namesClient?: true;
 }
 
 export function topicResource(name: string): Resource {
@@ -59,7 +59,8 @@ export function groupStalls(stalls: readonly Stall[], access: Access | undefined
 
 /** The names of users, clients and addresses need the permission with which their quotas can be listed. */
 function maySee(access: Access, { resource, namesClient }: Stall): boolean {
-  if (namesClient && !access.toCluster(AclOperation.DESCRIBE_CONFIGS, UNLOGGED)) return false;
+  if (namesClient === true && !access.toCluster(AclOperation.DESCRIBE_CONFIGS, UNLOGGED))
+    return false;
   if (resource === undefined) return true;
   return access.toResource(AclOperation.DESCRIBE, resource.type, resource.name, UNLOGGED);
 }

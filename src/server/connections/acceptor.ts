@@ -8,7 +8,7 @@ import type { ThreadPlacement } from "../network-threads/thread-placement.ts";
 import type { RepeatedLines } from "../repeated-lines.ts";
 import type { ListenerTls } from "../security/listener-tls.ts";
 import { LOGIN_MS_MAX, PendingLogins } from "../security/pending-logins.ts";
-import { explainProtocolMismatch } from "./protocol-mismatch.ts";
+import { explainProtocolMismatch, isTlsHandshake } from "./protocol-mismatch.ts";
 import type { UnreadAnswers } from "./unread-answers.ts";
 import type { BlockedClients } from "../../broker/stalls/blocked-clients.ts";
 import type { ClientRule } from "../../broker/stalls/remedies.ts";
@@ -227,7 +227,8 @@ export class Acceptor {
     const mismatch = explainProtocolMismatch(start);
     const reason = mismatch ?? this.#reasonForSize(start.readInt32BE(0));
     this.#warn(mismatch ?? "bad frame", connection, reason);
-    if (mismatch === undefined && start.readInt32BE(0) > this.#options.frameBytesMax)
+    if (isTlsHandshake(start)) this.#noteRefusal(connection, "tls", reason);
+    else if (mismatch === undefined && start.readInt32BE(0) > this.#options.frameBytesMax)
       this.#noteRefusal(connection, "size", reason);
   }
 

@@ -14,6 +14,7 @@ import type { ConnectionSecurity } from "../../wire/authentication.ts";
 import { RepeatedLines } from "../repeated-lines.ts";
 import { endsOf, expiryWarnings, type CertificateEnd } from "./certificate-ends.ts";
 import { clientTlsOf, listenerError, serverTlsOf, storeFiles } from "./key-stores.ts";
+import type { BlockedClients } from "../../broker/stalls/blocked-clients.ts";
 
 /** How often the files with certificates are looked at. */
 const CHECK_MS = 10_000;
@@ -24,6 +25,7 @@ export interface ListenerTlsOptions {
   readonly clock: Clock;
   readonly listener: string;
   readonly logger: Logger;
+  readonly blockedClients?: BlockedClients;
 }
 
 /** The listener itself, or this node's connections to that listener of other nodes. */
@@ -60,10 +62,17 @@ export class ListenerTls {
    * @throws MoldauError LISTENER_CERTIFICATES, or the error of `listen`
    */
   async open(listen: (tls: TlsListening) => Promise<Listener>): Promise<Listener> {
-    const { listener } = this.#options;
+    const { listener, blockedClients } = this.#options;
     const versions = this.#presentVersions();
     const options = await serverTlsOf(this.#options);
-    const onFailed = (error: Error, client: string): void => this.#logFailure(error, { client });
+    const onFailed = (error: Error, client: string): void => {
+      this.#logFailure(error, { client });
+      const detail = `its TLS handshakes with the listener ${listener} fail: ${error.message}`;
+      blockedClients?.refused(
+        { clientAddress: client.replace(/:\d+$/, "") },
+        { rule: "tls", detail },
+      );
+    };
     const opened = await listen({ options, onFailed }).catch((thrown: unknown) => {
       if (!(thrown instanceof TlsError)) throw thrown;
       throw listenerError(listener, {

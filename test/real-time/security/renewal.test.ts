@@ -145,3 +145,47 @@ test("the client of console and registry connects again after its broker has cha
   for (const connection of opened) connection.destroy();
   assert.equal((await kafka.admin.describeCluster()).brokers.length, 1);
 });
+
+test("a client that keeps failing its handshakes is reported until it has a new certificate", async (t) => {
+  const scratch = scratchFolder();
+  const { cert, key } = next.issue({ commonName: "node", names: [host] });
+  const set = [
+    `listeners=SSL://${host}:0`,
+    "ssl.client.auth=required",
+    `ssl.keystore.certificate.chain=${cert}`,
+    `ssl.keystore.key=${key}`,
+    `ssl.truststore.certificates=${next.cert}`,
+  ];
+  const real = nodeHostPlatform;
+  let aheadMs = 0;
+  const clock = { ...real.clock, monotonicMs: () => real.clock.monotonicMs() + aheadMs };
+  const { config } = loadNodeConfig({ dataDirectory: scratch.path, flags: { set } });
+  const node = await startNode({ platform: { ...real, clock }, config, logger: silentLogger });
+  t.after(() => node.close().finally(() => scratch.remove()));
+  const reportAfterAttempt = async (issuer: Authority): Promise<string> => {
+    aheadMs += 30_000;
+    const tls = { ca: next.cert, ...issuer.issue({ commonName: "ada" }) };
+    const options = {
+      ...real,
+      security: new ConnectionSecurity({ tls }, real),
+      clientId: "ada",
+      timeoutMs,
+    };
+    const opening = BrokerConnection.open({ host, port: node.port }, options);
+    if (issuer === former) await assert.rejects(opening);
+    else (await opening).close();
+    const { groups } = node.broker.stalls.report(undefined);
+    return groups
+      .map(({ cause, subjects, detail }) => `${cause}: ${subjects.join()}: ${detail}`)
+      .join();
+  };
+  const blocked = /^tls: a client at 127\.0\.0\.1: .* SSL fail: no CA in the truststore/;
+  await eventually(real.clock, "it is reported", async () =>
+    blocked.test(await reportAfterAttempt(former)),
+  );
+  await eventually(
+    real.clock,
+    "the report ends",
+    async () => (await reportAfterAttempt(next)) === "",
+  );
+});
