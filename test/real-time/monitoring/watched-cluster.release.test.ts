@@ -23,6 +23,9 @@ interface Dashboard {
 const INCIDENTAL_ALERTS =
   /^Moldau(DiskAlmostFull|NodeBusy|FailedProduceRequests|FrequentElections):.*$/gm;
 
+/** These have series only during a problem that has lasted minutes, which test/monitoring provokes on virtual time. */
+const PROBLEM_METRICS = /\bmoldau_(work_stalled|clients_blocked|directory_full_in_seconds)\b/;
+
 const opened = new AsyncDisposableStack();
 let cluster: SecureCluster;
 let prometheus: Prometheus;
@@ -87,6 +90,7 @@ async function expectData(expression: string, labels: readonly string[] = []): P
     .replaceAll("$job", "moldau")
     .replaceAll(/\$(namespace|topic)/g, ".*")
     .replaceAll("$__rate_interval", "5m");
+  if (PROBLEM_METRICS.test(query)) return assert.deepEqual(await prometheus.query(query), []);
   await until(
     query,
     () => prometheus.query(query),
