@@ -5,6 +5,7 @@ import { test } from "node:test";
 import type { Warned } from "../../../src/console/shared/warned.ts";
 import { jsonRequest, type ConsoleClient } from "../../console/console-client.fixture.ts";
 import { WITH_AUTHORIZER } from "../../console/console.fixture.ts";
+import { Machines } from "../machines.fixture.ts";
 import { assertExit, Project } from "./project.fixture.ts";
 
 const OPEN = {
@@ -332,4 +333,13 @@ test("a limit that locks clients out has the same warning in every way, and need
     ];
     await assertSame(project, page, ["POST", "quotas", body], lines, expected);
   }
+});
+
+test("a higher min.insync.replicas has a warning even if the topics cannot be listed", async () => {
+  using machines = new Machines();
+  await machines.startAll([1], "controller.quorum.voters=1@one:9093");
+  const { stdout, stderr } = await machines.run(
+    "config set broker default min.insync.replicas=3 --bootstrap-controller one:9093 --dry-run",
+  );
+  assert.match(stderr, /may be refused; the in-sync replicas are unknown/, stdout + stderr);
 });
