@@ -26,7 +26,7 @@ export interface NodeDescription {
   readonly replicas: number;
   /** The number of this node's replicas that are behind their leaders. */
   readonly outOfSync: number;
-  /** How much smaller they are than their leaders; null if the brokers do not say. */
+  /** How much smaller they are than their leaders; null if the brokers do not report sizes. */
   readonly behindBytes: number | null;
   /** Records behind in the metadata log. */
   readonly metadataLag: number | null;

@@ -17,12 +17,12 @@ export type MoveRequest = Exclude<MoveGoal, { readonly kind: "replace" | "balanc
 
 /** A partition whose new replicas are not in sync yet. */
 export interface MovingPartition extends OngoingReassignment {
-  /** How much the new replicas have of the largest replica of this partition; null if the brokers do not say. */
+  /** How much the new replicas have of the largest replica of this partition; null if the brokers do not report sizes. */
   readonly copiedBytes: number | null;
   readonly totalBytes: number | null;
 }
 
-/** The moves under way, of all partitions or of some, with their progress. */
+/** The running moves, of all partitions or of some, with their progress. */
 export async function movesUnderWay(
   cluster: Cluster,
   partitions: readonly TopicPartition[] | null = null,
@@ -41,7 +41,7 @@ export async function movesUnderWay(
   });
 }
 
-/** Bytes of each replica, by partition and broker; `undefined` if the brokers do not say. */
+/** Bytes of each replica, by partition and broker; `undefined` if the brokers do not report sizes. */
 async function sizesOf(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
@@ -63,7 +63,7 @@ async function sizesOf(
   return sizes;
 }
 
-/** Cancels moves that are under way; the partitions get their old replicas back. Returns one outcome for each. */
+/** Cancels running moves; the partitions get their old replicas back. Returns one outcome for each. */
 export async function cancelMoves(
   cluster: Cluster,
   partitions: readonly TopicPartition[] | null = null,

@@ -162,7 +162,7 @@ export class JobRunner {
       this.#throttledBrokers = answering;
       return this.#wait(observed, waitReason(observed, running));
     }
-    // A cancelled move is not started again, because somebody wanted it to stop.
+    // Planning again would restart the moves that the operator has cancelled.
     if (hasFailures) return this.#finish(observed, "failed");
     const plan = decideJob(observed, withoutDeletedTopics(observed, this.#job));
     const first = plan.first.find(

@@ -198,7 +198,7 @@ export class Observer {
   }
 }
 
-/** Whether another look at the cluster may help. */
+/** Whether a retry may succeed. */
 export function isTransientFailure(
   thrown: unknown,
 ): thrown is KafkaError & { readonly retriable: true } {

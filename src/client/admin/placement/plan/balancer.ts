@@ -1,18 +1,26 @@
 /**
- * Evens out bins by moves and swaps that each lower the cost in `Shares`.
+ * Evens out locations by moves and swaps that each lower the cost in `Shares`.
  *
- * Starting takes more than continuing: a bin must be outside the tolerance, and a step must help even if the sizes are
+ * Starting takes more than continuing: a location must be outside the tolerance, and a step must help even if the sizes are
  * a little different. The search ends when no step helps at all. So a second run finds nothing, although it has no
  * memory of the first one and the partitions have grown.
  */
 import { searchExactly, searchInGroups, type Admits } from "./exact-search.ts";
-import { COPY_COST, Grade, hasRoom, setBins, Shares, type Bin, type Item } from "./shares.ts";
+import {
+  COPY_COST,
+  Grade,
+  hasRoom,
+  setLocations,
+  Shares,
+  type Location,
+  type Item,
+} from "./shares.ts";
 
 /** The most passes over all replicas in one descent, and the most descents. */
 const PASSES_MAX = 200;
 const DESCENTS_MAX = 4;
 const PASSES_WITHOUT_SWAPS = 2;
-/** Revising planned moves saves ever fewer bytes, so it ends when the passes have covered this many pairs of a partition and a bin. */
+/** Revising planned moves saves ever fewer bytes, so it ends when the passes have covered this many pairs of a partition and a location. */
 const REVISED_PAIRS_MAX = 500_000;
 /** Up to this number of partitions, an exact search also looks for a plan that copies less. */
 const SMALL_PARTITIONS_MAX = 16;
@@ -21,7 +29,7 @@ const GAIN_MIN = 1e-12;
 /** The fraction of the mean bytes with which the slope of the cost is measured. */
 const PROBE = 1e-6;
 
-/** A step must help even if the loads of the bins and the sizes of the partitions are wrong by these fractions. */
+/** A step must help even if the loads of the locations and the sizes of the partitions are wrong by these fractions. */
 interface Margin {
   readonly load: number;
   readonly size: number;
@@ -29,43 +37,43 @@ interface Margin {
 const TO_START: Margin = { load: 0.015, size: 0.025 };
 const TO_CONTINUE: Margin = { load: 0.003, size: 0.01 };
 
-type MoveFilter = (item: Item, from: Bin, to: Bin) => boolean;
+type MoveFilter = (item: Item, from: Location, to: Location) => boolean;
 
 /**
- * Changes the bins of the items. Replicas in other bins stay, and no partition gets fewer racks.
- * @param joining If given, only these bins are a reason to start, and they do not exceed their share to relieve others.
+ * Changes the locations of the items. Replicas in other locations stay, and no partition gets fewer racks.
+ * @param joining If given, only these locations are a reason to start, and they do not exceed their share to relieve others.
  */
 export function balance(
-  bins: readonly Bin[],
+  locations: readonly Location[],
   items: readonly Item[],
   admits: Admits,
-  joining?: readonly Bin[],
+  joining?: readonly Location[],
 ): void {
-  if (bins.length > 1) new Balancer(bins, items, admits, joining).run();
+  if (locations.length > 1) new Balancer(locations, items, admits, joining).run();
 }
 
 class Balancer {
   readonly #shares: Shares;
-  readonly #bins: ReadonlySet<Bin>;
+  readonly #locations: ReadonlySet<Location>;
   readonly #items: readonly Item[];
   readonly #largestFirst: readonly Item[];
   readonly #smallestFirst: readonly Item[];
   readonly #admits: Admits;
-  readonly #joining: readonly Bin[] | undefined;
-  /** The bins with a cost. A step between two other bins cannot improve the distribution. */
-  #costly: ReadonlySet<Bin> = new Set();
+  readonly #joining: readonly Location[] | undefined;
+  /** The locations with a cost. A step between two other locations cannot improve the distribution. */
+  #costly: ReadonlySet<Location> = new Set();
   #grade: number = Grade.EVEN;
   #margin = TO_START;
   #pairsLeft = REVISED_PAIRS_MAX;
 
   constructor(
-    bins: readonly Bin[],
+    locations: readonly Location[],
     items: readonly Item[],
     admits: Admits,
-    joining: readonly Bin[] | undefined,
+    joining: readonly Location[] | undefined,
   ) {
-    this.#shares = new Shares(bins, items.length);
-    this.#bins = new Set(bins);
+    this.#shares = new Shares(locations, items.length);
+    this.#locations = new Set(locations);
     this.#items = items;
     this.#largestFirst = items.toSorted((a, b) => b.bytes - a.bytes);
     this.#smallestFirst = items.toSorted((a, b) => a.bytes - b.bytes);
@@ -88,13 +96,13 @@ class Balancer {
     }
   }
 
-  /** Moves that take no bin across the mean come first, because no later move has to make up for them. */
+  /** Moves that take no location across the mean come first, because no later move has to make up for them. */
   #moveSurplus(): void {
     const shares = this.#shares;
     const { meanBytes, meanCount } = shares;
     const isSurplus: MoveFilter = ({ bytes }, from, to) =>
       from.bytes - bytes >= meanBytes && to.bytes + bytes <= meanBytes;
-    const isNeeded = (from: Bin, to: Bin): boolean =>
+    const isNeeded = (from: Location, to: Location): boolean =>
       shares.bytesCost(from.bytes) + shares.bytesCost(to.bytes) > 0;
     this.#moveEach(
       this.#items,
@@ -120,7 +128,7 @@ class Balancer {
       // Moves copy less than swaps. But if bytes and counts conflict, moves go back and forth for many passes.
       const hasSwapped = (!hasMoved || pass >= PASSES_WITHOUT_SWAPS) && this.#swapEach();
       if (!hasMoved && !hasSwapped) return;
-      this.#pairsLeft -= this.#items.length * this.#bins.size;
+      this.#pairsLeft -= this.#items.length * this.#locations.size;
     }
   }
 
@@ -140,25 +148,25 @@ class Balancer {
 
   #assess(): void {
     const shares = this.#shares;
-    const isCostly = (bin: Bin): boolean =>
+    const isCostly = (location: Location): boolean =>
       this.#margin === TO_START
-        ? shares.grade([bin]) !== Grade.EVEN && this.#joining?.includes(bin) !== false
-        : shares.costOf(bin) > 0;
+        ? shares.grade([location]) !== Grade.EVEN && this.#joining?.includes(location) !== false
+        : shares.costOf(location) > 0;
     this.#grade = shares.grade();
-    this.#costly = new Set(shares.bins.filter(isCostly));
+    this.#costly = new Set(shares.locations.filter(isCostly));
   }
 
   /** Makes the best move of each partition, and returns whether there was any. */
   #moveEach(items: readonly Item[], filter: MoveFilter): boolean {
     let hasMoved = false;
     for (const item of items) {
-      let best: readonly [Bin, Bin] | undefined;
+      let best: readonly [Location, Location] | undefined;
       let bestGain = GAIN_MIN;
-      for (const from of item.bins) {
-        if (!this.#bins.has(from)) continue;
+      for (const from of item.locations) {
+        if (!this.#locations.has(from)) continue;
         // A move that is only planned may have become unnecessary.
-        const triesAll = this.#costly.has(from) || !item.homes.includes(from);
-        for (const to of triesAll ? this.#bins : this.#costly) {
+        const triesAll = this.#costly.has(from) || !item.origins.includes(from);
+        for (const to of triesAll ? this.#locations : this.#costly) {
           if (!filter(item, from, to) || !this.#allows(item, from, to)) continue;
           const gain = this.#gain(item, from, to, undefined);
           if (gain > bestGain) [best, bestGain] = [[from, to], gain];
@@ -171,13 +179,18 @@ class Balancer {
     return hasMoved;
   }
 
-  /** Swaps replicas between all pairs of bins, and returns whether it has swapped any. */
+  /** Swaps replicas between all pairs of locations, and returns whether it has swapped any. */
   #swapEach(): boolean {
-    const held = new Map(this.#shares.bins.map((bin): [Bin, Item[]] => [bin, []]));
-    for (const item of this.#smallestFirst) for (const bin of item.bins) held.get(bin)?.push(item);
-    const movable = (from: Bin, to: Bin): Item[] =>
-      held.get(from)!.filter((item) => item.bins.includes(from) && this.#allows(item, from, to));
-    const emptiestFirst = this.#shares.bins.toSorted((a, b) => a.bytes - b.bytes);
+    const held = new Map(
+      this.#shares.locations.map((location): [Location, Item[]] => [location, []]),
+    );
+    for (const item of this.#smallestFirst)
+      for (const location of item.locations) held.get(location)?.push(item);
+    const movable = (from: Location, to: Location): Item[] =>
+      held
+        .get(from)!
+        .filter((item) => item.locations.includes(from) && this.#allows(item, from, to));
+    const emptiestFirst = this.#shares.locations.toSorted((a, b) => a.bytes - b.bytes);
     let swaps = 0;
     for (const from of emptiestFirst.toReversed()) {
       for (const to of emptiestFirst) {
@@ -198,12 +211,12 @@ class Balancer {
   }
 
   /** The costs are convex, so if shifting a few bytes does not pay for their copy, no swap does. */
-  #isWorthShifting(from: Bin, to: Bin): boolean {
+  #isWorthShifting(from: Location, to: Location): boolean {
     return this.#bytesGain(from, to, PROBE * this.#shares.scaleBytes) > PROBE * COPY_COST;
   }
 
   /** Swaps items for partners, which are sorted by size, and returns the number of swaps. */
-  #swap(from: Bin, to: Bin, items: readonly Item[], partners: Item[]): number {
+  #swap(from: Location, to: Location, items: readonly Item[], partners: Item[]): number {
     const bestSwap = (item: Item): { item: Item; index: number; gain: number } => {
       const above = firstAtLeast(partners, item.bytes - (from.bytes - to.bytes) / 2);
       const best = { item, index: -1, gain: GAIN_MIN };
@@ -227,20 +240,20 @@ class Balancer {
     return swaps;
   }
 
-  #allows(item: Item, from: Bin, to: Bin): boolean {
-    if (item.isFixed || item.bins.includes(to) || !hasRoom(to, item)) return false;
-    if (!item.homes.includes(to) && !this.#admits(to, item)) return false;
+  #allows(item: Item, from: Location, to: Location): boolean {
+    if (item.isFixed || item.locations.includes(to) || !hasRoom(to, item)) return false;
+    if (!item.origins.includes(to) && !this.#admits(to, item)) return false;
     if (from.rack === to.rack) return true;
     let gainsRack = true;
-    for (const bin of item.bins) {
-      if (bin !== from && bin.rack === from.rack) return true;
-      if (bin.rack === to.rack) gainsRack = false;
+    for (const location of item.locations) {
+      if (location !== from && location.rack === from.rack) return true;
+      if (location.rack === to.rack) gainsRack = false;
     }
     return gainsRack;
   }
 
   /** How much the cost falls if `item` moves, and `partner` moves in the opposite direction. */
-  #gain(item: Item, from: Bin, to: Bin, partner: Item | undefined): number {
+  #gain(item: Item, from: Location, to: Location, partner: Item | undefined): number {
     const shares = this.#shares;
     const bytes = item.bytes - (partner?.bytes ?? 0);
     const count = partner === undefined ? 1 : 0;
@@ -270,13 +283,15 @@ class Balancer {
     return grade > this.#grade ? 0 : gain;
   }
 
-  #moveCost(item: Item, from: Bin, to: Bin): number {
+  #moveCost(item: Item, from: Location, to: Location): number {
     const copies =
-      this.#pairsLeft > 0 ? Number(item.homes.includes(from)) - Number(item.homes.includes(to)) : 1;
+      this.#pairsLeft > 0
+        ? Number(item.origins.includes(from)) - Number(item.origins.includes(to))
+        : 1;
     return copies * this.#shares.copyCost(item);
   }
 
-  #bytesGain(from: Bin, to: Bin, bytes: number): number {
+  #bytesGain(from: Location, to: Location, bytes: number): number {
     const shares = this.#shares;
     const errorBytes = Math.sign(bytes) * this.#margin.load * shares.scaleBytes;
     const source = from.bytes - errorBytes;
@@ -285,8 +300,8 @@ class Balancer {
     return before - shares.bytesCost(source - bytes) - shares.bytesCost(target + bytes);
   }
 
-  #move(item: Item, from: Bin, to: Bin): void {
-    setBins(item, item.bins.with(item.bins.indexOf(from), to));
+  #move(item: Item, from: Location, to: Location): void {
+    setLocations(item, item.locations.with(item.locations.indexOf(from), to));
     this.#margin = TO_CONTINUE;
     this.#assess();
   }

@@ -66,7 +66,7 @@ export const SIZES = {
 
 export interface Shape {
   readonly brokers: number;
-  /** So many of the brokers have no replicas. */
+  /** The number of brokers without replicas. */
   readonly empty: number;
   readonly racks: number;
   readonly logDirs: number;

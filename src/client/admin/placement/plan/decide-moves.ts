@@ -25,7 +25,7 @@ import type {
 } from "./plan-types.ts";
 import { noSpace, refusedGoal } from "./refusals.ts";
 import { risksOfMoves, shortcomingsOf } from "./risks.ts";
-import { setBins, sumOf, type Bin } from "./shares.ts";
+import { setLocations, sumOf, type Location } from "./shares.ts";
 import { sizeWaitOf, waitOf } from "./waits.ts";
 
 type LogDirPlans = ReadonlyMap<DraftBroker, LogDirPlan>;
@@ -54,7 +54,7 @@ export function decideMoves(cluster: ObservedCluster, goal: MoveGoal): MovePlan 
   while ([...logDirs.values()].some(({ unplaced }) => unplaced.length > 0)) {
     for (const [{ id }, { unplaced }] of logDirs) {
       if (!balances && unplaced[0] !== undefined) return refused(noSpace(unplaced[0], [id]));
-      for (const partition of unplaced) setBins(partition, partition.homes);
+      for (const partition of unplaced) setLocations(partition, partition.origins);
     }
     logDirs = planAllLogDirs(draft, open, movesLogs);
   }
@@ -107,8 +107,8 @@ function concernOf(goal: MoveGoal): (partition: DraftPartition) => boolean {
     return ({ observed }) => topics.has(observed.topic);
   }
   const ids = new Set(goal.kind === "replace" ? [goal.broker] : goal.brokers);
-  return ({ observed, bins }) =>
-    observed.replicas.some((id) => ids.has(id)) || bins.some(({ id }) => ids.has(id));
+  return ({ observed, locations }) =>
+    observed.replicas.some((id) => ids.has(id)) || locations.some(({ id }) => ids.has(id));
 }
 
 /** Waits if only some brokers have reported sizes, because the moves for a wrong estimate would have to be undone. */
@@ -121,13 +121,18 @@ function balanceBrokers(
     const waits = partitions.flatMap((partition) => sizeWaitOf(partition) ?? []);
     if (waits.length > 0) return waits;
   }
-  const largestFit = new Map<Bin, number>();
+  const largestFit = new Map<Location, number>();
   for (const broker of receivers) {
     const rooms = broker.logDirs.map(({ roomBytes }) => roomBytes);
     largestFit.set(broker, broker.logDirCount === null ? Infinity : largest(rooms, 0));
   }
   const joining = receivers.length < open.length ? receivers : undefined;
-  balance(open, partitions, (bin, { bytes }) => bytes <= (largestFit.get(bin) ?? -1), joining);
+  balance(
+    open,
+    partitions,
+    (location, { bytes }) => bytes <= (largestFit.get(location) ?? -1),
+    joining,
+  );
   return [];
 }
 
@@ -142,12 +147,12 @@ function planAllLogDirs(
 
 /** Replicas that stay keep their order, and new ones take the positions of those that leave. */
 function restoreOrder(partition: DraftPartition): void {
-  const { homes, bins } = partition;
-  const arriving = bins.filter((broker) => !homes.includes(broker));
-  const ordered = homes.flatMap((broker) =>
-    bins.includes(broker) ? broker : (arriving.shift() ?? []),
+  const { origins, locations } = partition;
+  const arriving = locations.filter((broker) => !origins.includes(broker));
+  const ordered = origins.flatMap((broker) =>
+    locations.includes(broker) ? broker : (arriving.shift() ?? []),
   );
-  setBins(partition, [...ordered, ...arriving]);
+  setLocations(partition, [...ordered, ...arriving]);
 }
 
 function byName({ observed: a }: DraftPartition, { observed: b }: DraftPartition): number {
@@ -156,13 +161,13 @@ function byName({ observed: a }: DraftPartition, { observed: b }: DraftPartition
 }
 
 function moveOf(partition: DraftPartition, logDirs: LogDirPlans): PlannedMove {
-  const { observed, homes, bins, bytes, isSizeKnown } = partition;
-  const arriving = bins.filter((broker) => isNewOn(partition, broker));
+  const { observed, origins, locations, bytes, isSizeKnown } = partition;
+  const arriving = locations.filter((broker) => isNewOn(partition, broker));
   return {
     topic: observed.topic,
     partition: observed.partition,
-    before: idsOf(homes),
-    replicas: idsOf(bins),
+    before: idsOf(origins),
+    replicas: idsOf(locations),
     copyBytes: isSizeKnown || arriving.length === 0 ? bytes * arriving.length : null,
     logDirs: arriving.flatMap((broker) => {
       const path = logDirs.get(broker)?.paths.get(partition);
@@ -172,7 +177,7 @@ function moveOf(partition: DraftPartition, logDirs: LogDirPlans): PlannedMove {
 }
 
 function needsElection(partition: DraftPartition): boolean {
-  const [preferred] = partition.bins;
+  const [preferred] = partition.locations;
   if (partition.isMoving || preferred?.isOpen !== true) return false;
   return isInSync(partition, preferred) && partition.observed.leader !== preferred.id;
 }
@@ -198,7 +203,7 @@ function loadsOf({ brokers, partitions }: Draft): MovePlan["loads"] {
   const before = loadsBy(({ observed }) =>
     observed.replicas.filter((id) => !observed.adding.includes(id)),
   );
-  const after = loadsBy(({ bins }) => idsOf(bins));
+  const after = loadsBy(({ locations }) => idsOf(locations));
   return [...brokers.keys()].map((brokerId) => ({
     brokerId,
     before: before(brokerId),

@@ -7,7 +7,7 @@ import type {
   ObservedLog,
   ObservedPartition,
 } from "./plan-types.ts";
-import { addLoad, sumOf, type Bin, type Item } from "./shares.ts";
+import { addLoad, sumOf, type Location, type Item } from "./shares.ts";
 
 /**
  * Balancing leaves this fraction of a volume free. The reserve is at most the size of all partitions, so that a small
@@ -15,13 +15,13 @@ import { addLoad, sumOf, type Bin, type Item } from "./shares.ts";
  */
 const RESERVE = 0.2;
 
-export interface DraftLogDir extends Bin {
+export interface DraftLogDir extends Location {
   readonly path: string;
   /** Free space beyond `roomBytes`, which only a necessary move may take. */
   readonly reserveBytes: number;
 }
 
-export interface DraftBroker extends Bin {
+export interface DraftBroker extends Location {
   readonly id: number;
   readonly isRegistered: boolean;
   readonly isLive: boolean;
@@ -34,7 +34,7 @@ export interface DraftBroker extends Bin {
   readonly logDirs: readonly DraftLogDir[];
 }
 
-/** `homes` is the present target, and `bins` is the planned one. */
+/** `origins` is the present target, and `locations` is the planned one. */
 export interface DraftPartition extends Item<DraftBroker> {
   readonly observed: ObservedPartition;
   readonly name: string;
@@ -66,7 +66,7 @@ export function draftOf(cluster: ObservedCluster): Draft {
     .toSorted((a, b) => a.partition - b.partition || (a.topic < b.topic ? -1 : 1))
     .map((observed) => draftPartition(observed, brokers, meanBytes));
   for (const partition of partitions) {
-    for (const broker of partition.homes) {
+    for (const broker of partition.origins) {
       addLoad(broker, partition, 1);
       reserveRunningCopy(partition, broker);
     }
@@ -123,7 +123,7 @@ function draftPartition(
   meanBytes: number,
 ): DraftPartition {
   const { replicas, adding, removing, leader, logs } = observed;
-  const homes = replicas.filter((id) => !removing.includes(id)).map((id) => brokers.get(id)!);
+  const origins = replicas.filter((id) => !removing.includes(id)).map((id) => brokers.get(id)!);
   const isMoving = adding.length > 0 || removing.length > 0;
   const bytes = sizeOf(observed);
   // If the leader has described its logs without this one, the partition has just been created.
@@ -135,14 +135,14 @@ function draftPartition(
         logs.map(({ sizeBytes }) => sizeBytes),
         isNew ? 0 : meanBytes,
       ),
-    isSingle: homes.length === 1,
+    isSingle: origins.length === 1,
     isFixed:
       isMoving ||
       leader === null ||
       logs.some(({ isFuture }) => isFuture) ||
-      homes.some(({ isAssignable }) => !isAssignable),
-    homes,
-    bins: [...homes],
+      origins.some(({ isAssignable }) => !isAssignable),
+    origins,
+    locations: [...origins],
     observed,
     name: topicPartitionName(observed.topic, observed.partition),
     isMoving,
@@ -175,8 +175,11 @@ export function isNewOn({ observed }: DraftPartition, broker: DraftBroker): bool
   return !observed.replicas.includes(broker.id);
 }
 
-export function isChanged({ homes, bins }: DraftPartition): boolean {
-  return homes.length !== bins.length || homes.some((broker, index) => broker !== bins[index]);
+export function isChanged({ origins, locations }: DraftPartition): boolean {
+  return (
+    origins.length !== locations.length ||
+    origins.some((broker, index) => broker !== locations[index])
+  );
 }
 
 export function idsOf(brokers: readonly DraftBroker[]): number[] {

@@ -7,14 +7,14 @@ import {
   type DraftBroker,
   type DraftPartition,
 } from "./draft.ts";
-import { countExcess, setBins, sumOf } from "./shares.ts";
+import { countExcess, setLocations, sumOf } from "./shares.ts";
 
 type Counts = Map<DraftBroker, number>;
 /** For each pair of brokers, the partitions that the first leads and the second could lead. */
 type Handovers = ReadonlyMap<DraftBroker, Map<DraftBroker, Set<DraftPartition>>>;
 
 export function leaderCounts({ partitions }: Draft, brokers: readonly DraftBroker[]): Counts {
-  const led = Map.groupBy(partitions, ({ bins }) => bins[0]);
+  const led = Map.groupBy(partitions, ({ locations }) => locations[0]);
   return new Map(brokers.map((broker) => [broker, led.get(broker)?.length ?? 0]));
 }
 
@@ -48,8 +48,8 @@ export function planLeaders(
     if (chain.length === 0) exhausted.add(first);
     for (const [from, to] of chain) {
       const partition = handovers.get(from)!.get(to)!.values().next().value!;
-      for (const broker of partition.bins) handovers.get(from)!.get(broker)?.delete(partition);
-      setBins(partition, [to, ...partition.bins.filter((broker) => broker !== to)]);
+      for (const broker of partition.locations) handovers.get(from)!.get(broker)?.delete(partition);
+      setLocations(partition, [to, ...partition.locations.filter((broker) => broker !== to)]);
       offer(handovers, partition);
       counts.set(from, counts.get(from)! - 1).set(to, counts.get(to)! + 1);
     }
@@ -57,7 +57,7 @@ export function planLeaders(
 }
 
 function offer(handovers: Handovers, partition: DraftPartition): void {
-  const [leader, ...followers] = partition.bins;
+  const [leader, ...followers] = partition.locations;
   const offers = leader && handovers.get(leader);
   for (const broker of followers) {
     if (!handovers.has(broker) || !(isInSync(partition, broker) || isNewOn(partition, broker)))

@@ -10,7 +10,7 @@ import {
   type DraftPartition,
 } from "./draft.ts";
 import type { PlannedLogDirMove } from "./plan-types.ts";
-import { Grade, hasRoom, setBins, Shares, type Item } from "./shares.ts";
+import { Grade, hasRoom, setLocations, Shares, type Item } from "./shares.ts";
 
 export interface LogDirPlan {
   /** The directory of each new replica. */
@@ -32,7 +32,7 @@ export function planLogDirs(
   movesLogs: boolean,
 ): LogDirPlan {
   const logDirs = broker.logDirs.map((logDir) => ({ ...logDir }));
-  const partitions = all.filter(({ bins }) => bins.includes(broker));
+  const partitions = all.filter(({ locations }) => locations.includes(broker));
   const logs = partitions.map((partition): Log => {
     const isNew = isNewOn(partition, broker);
     const found = isNew ? undefined : logOn(partition, broker);
@@ -40,12 +40,12 @@ export function planLogDirs(
       bytes: partition.bytes,
       isSingle: false,
       isFixed: !isNew && (!movesLogs || found?.isFuture !== false || !isInSync(partition, broker)),
-      homes: logDirs.filter(({ path }) => path === found?.logDir),
-      bins: [],
+      origins: logDirs.filter(({ path }) => path === found?.logDir),
+      locations: [],
       partition,
     };
   });
-  for (const log of logs) setBins(log, log.homes);
+  for (const log of logs) setLocations(log, log.origins);
   const arriving = logs.filter(({ partition }) => isNewOn(partition, broker));
   const unplaced: DraftPartition[] = [];
   for (const log of arriving.toSorted((a, b) => b.bytes - a.bytes)) {
@@ -58,7 +58,7 @@ export function planLogDirs(
       shares.crowding(logDir, log),
     ]);
     if (chosen === undefined) unplaced.push(log.partition);
-    else setBins(log, [chosen]);
+    else setLocations(log, [chosen]);
   }
   // The loads are unknown while the broker has yet to create the log of a running move.
   const isKnown = partitions.every(
@@ -70,7 +70,7 @@ export function planLogDirs(
   const paths = new Map<DraftPartition, string>();
   const moves: PlannedLogDirMove[] = [];
   for (const log of logs) {
-    const [from, to] = [log.homes[0]?.path, log.bins[0]?.path];
+    const [from, to] = [log.origins[0]?.path, log.locations[0]?.path];
     if (to === undefined || to === from) continue;
     const { topic, partition } = log.partition.observed;
     if (from === undefined) paths.set(log.partition, to);

@@ -11,7 +11,7 @@ import {
 } from "./draft.ts";
 import type { MoveGoal } from "./plan-types.ts";
 import { noLeader, noSpace, tooFewBrokers } from "./refusals.ts";
-import { hasRoom, setBins, Shares, sumOf } from "./shares.ts";
+import { hasRoom, setLocations, Shares, sumOf } from "./shares.ts";
 import { awaitedReplicas } from "./waits.ts";
 
 /** Whether the goal forbids replicas of its partitions on a broker. */
@@ -31,16 +31,16 @@ export function planNecessaryMoves(
   const shares = new Shares([...draft.brokers.values()], draft.partitions.length);
   // The largest come first, because the small ones can fill the gaps.
   for (const partition of partitions.toSorted((a, b) => b.bytes - a.bytes)) {
-    const { homes, observed } = partition;
-    const factor = goal.kind === "resize" ? goal.replicas : homes.length;
-    const isDemanded = factor !== homes.length || homes.some(({ id }) => mustLeave(goal, id));
+    const { origins, observed } = partition;
+    const factor = goal.kind === "resize" ? goal.replicas : origins.length;
+    const isDemanded = factor !== origins.length || origins.some(({ id }) => mustLeave(goal, id));
     if (!isDemanded && awaitedReplicas(partition).every(({ isLive }) => isLive)) continue;
     if (observed.leader === null) {
       if (isDemanded) return noLeader(partition);
       continue;
     }
     const chosen = chooseReplicas(partition, factor, { goal, targets, shares });
-    if (chosen.length === factor) setBins(partition, chosen);
+    if (chosen.length === factor) setLocations(partition, chosen);
     else if (isDemanded) {
       const full = targets.filter((broker) => !chosen.includes(broker));
       return chosen.length + full.length < factor
@@ -63,16 +63,16 @@ function chooseReplicas(
   factor: number,
   { goal, targets, shares }: Choices,
 ): DraftBroker[] {
-  const { homes, observed } = partition;
+  const { origins, observed } = partition;
   // A reassignment that removes more replicas than it adds ends only when all remaining ones are in sync.
   const needsAll = factor < observed.replicas.length - observed.adding.length;
-  const staying = homes.filter(
+  const staying = origins.filter(
     ({ id, isLive, isAssignable }) =>
       isAssignable &&
       !mustLeave(goal, id) &&
       (isLive || !(needsAll || observed.adding.includes(id))),
   );
-  const others = targets.filter((broker) => !homes.includes(broker) && fits(partition, broker));
+  const others = targets.filter((broker) => !origins.includes(broker) && fits(partition, broker));
   const chosen: DraftBroker[] = [];
   const isUnused = (broker: DraftBroker): boolean => !chosen.includes(broker);
   const sharingRack = (broker: DraftBroker): number =>
@@ -83,7 +83,7 @@ function chooseReplicas(
         !broker.isLive,
         !isInSync(partition, broker),
         sharingRack(broker),
-        broker !== homes[0],
+        broker !== origins[0],
         shares.crowding(broker, partition),
       ]) ??
       lowest(others.filter(isUnused), (broker) => [

@@ -58,7 +58,7 @@ export type MoveGoal =
   | { readonly kind: "replace"; readonly broker: number; readonly by: number }
   /** The replicas of topics go to these brokers. */
   | { readonly kind: "move"; readonly topics: readonly string[]; readonly to: readonly number[] }
-  /** Each partition of topics gets so many replicas. */
+  /** Each partition of topics gets this number of replicas. */
   | { readonly kind: "resize"; readonly topics: readonly string[]; readonly replicas: number }
   /** Brokers and their log directories get equal shares. */
   | { readonly kind: "balance" };

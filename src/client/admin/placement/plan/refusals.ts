@@ -94,18 +94,18 @@ export function noSpace({ name, bytes }: DraftPartition, brokers: readonly numbe
 /** @param allowed the brokers that the goal allows, including those that take no replicas now */
 export function tooFewBrokers(
   goal: MoveGoal,
-  { name, homes, observed }: DraftPartition,
+  { name, origins, observed }: DraftPartition,
   allowed: readonly DraftBroker[],
 ): KafkaError {
   const code = "INVALID_REPLICATION_FACTOR";
   const most = allowed.filter(({ isOpen }) => isOpen).length;
   const brokers = countText(most, "broker");
-  let message = `${name} has ${homes.length} replicas, and only ${brokers} would be left`;
+  let message = `${name} has ${origins.length} replicas, and only ${brokers} would be left`;
   if (goal.kind === "resize") message = `${goal.replicas} replicas do not fit on ${brokers}`;
   if (goal.kind === "move")
-    message = `${observed.topic} has ${homes.length} replicas, which do not fit on ${brokers}`;
+    message = `${observed.topic} has ${origins.length} replicas, which do not fit on ${brokers}`;
   // A lower replication factor would give up safety for good because of a transient problem.
-  const factor = goal.kind === "resize" ? goal.replicas : homes.length;
+  const factor = goal.kind === "resize" ? goal.replicas : origins.length;
   const registered = allowed.filter(({ isRegistered }) => isRegistered);
   const closed = registered.find(({ isOpen }) => !isOpen);
   if (closed !== undefined && registered.length >= factor) {

@@ -12,34 +12,34 @@ export function risksOfMoves(changed: readonly DraftPartition[]): MoveRisk[] {
     risks.set(message, { kind, message });
   };
   for (const partition of changed) {
-    const { homes, bins } = partition;
+    const { origins, locations } = partition;
     const { topic, minInsyncReplicas } = partition.observed;
-    if (bins.length < homes.length) {
-      const result = `${topic} will have ${countText(bins.length, "replica")}`;
+    if (locations.length < origins.length) {
+      const result = `${topic} will have ${countText(locations.length, "replica")}`;
       if (minInsyncReplicas === null) {
         add(
           "below-min-insync",
           `${result}, which may be fewer than its min.insync.replicas; that setting is unknown`,
         );
-      } else if (bins.length < minInsyncReplicas) {
+      } else if (locations.length < minInsyncReplicas) {
         add(
           "below-min-insync",
           `${result}, which is fewer than its min.insync.replicas=${minInsyncReplicas}`,
         );
-      } else if (bins.length === minInsyncReplicas && bins.length > 1) {
+      } else if (locations.length === minInsyncReplicas && locations.length > 1) {
         add(
           "no-spare-replica",
           `${result} and min.insync.replicas=${minInsyncReplicas}, so it refuses writes with acks=all while one replica is down`,
         );
       }
-      if (bins.length === 1)
+      if (locations.length === 1)
         add("single-replica", `${result}, so the loss of one disk loses its records`);
     }
-    const racksBefore = rackCount(homes.filter(({ rack }) => rack !== null));
-    if (rackCount(bins) < Math.min(racksBefore, bins.length)) {
+    const racksBefore = rackCount(origins.filter(({ rack }) => rack !== null));
+    if (rackCount(locations) < Math.min(racksBefore, locations.length)) {
       add("fewer-racks", `partitions of ${topic} will have their replicas in fewer racks`);
     }
-    for (const broker of bins.filter((bin) => isNewOn(partition, bin))) {
+    for (const broker of locations.filter((location) => isNewOn(partition, location))) {
       if (broker.roomBytes < 0)
         add("low-space", `broker ${broker.id} will have little free disk space`);
       if (!partition.isSizeKnown || broker.roomBytes === Infinity) {

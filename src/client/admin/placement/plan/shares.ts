@@ -1,6 +1,6 @@
-/** Measures how evenly replicas are distributed over bins, which are brokers or the log directories of one broker. */
+/** Measures how evenly replicas are distributed over locations, which are brokers or the log directories of one broker. */
 
-/** A bin is even if its load is within this fraction of the mean. */
+/** A location is even if its load is within this fraction of the mean. */
 const TOLERANCE = 0.1;
 /** Once replicas move, they aim for this fraction, so that a little growth does not cause the next moves. */
 const AIM = 0.05;
@@ -8,53 +8,53 @@ const AIM = 0.05;
 const BYTES_FIRST = 0.08;
 /** Deviations are fractions of at least this size, so that a few records cause no moves. */
 const SCALE_MIN_BYTES = 10 * 1024;
-/** The cost of copying as many bytes as the mean bin has, and of moving as many replicas. */
+/** The cost of copying as many bytes as the mean location has, and of moving as many replicas. */
 export const COPY_COST = 0.002;
 const MOVE_COST = 0.001;
 
-export interface Bin {
+export interface Location {
   readonly rack: string | null;
   bytes: number;
   count: number;
-  /** The number of partitions that have no other replica, so that the bin has to lead them. */
+  /** The number of partitions that have no other replica, so that the location has to lead them. */
   singles: number;
   /** The bytes that may still be copied here. A replica that leaves frees nothing, because all moves run at once. */
   roomBytes: number;
 }
 
 /** A partition with its replicas. */
-export interface Item<B extends Bin = Bin> {
+export interface Item<B extends Location = Location> {
   readonly bytes: number;
   readonly isSingle: boolean;
   readonly isFixed: boolean;
-  /** The bins that have the partition without this plan. */
-  readonly homes: readonly B[];
-  readonly bins: B[];
+  /** The locations that have the partition without this plan. */
+  readonly origins: readonly B[];
+  readonly locations: B[];
 }
 
-/** Adds a replica to the load of a bin, or subtracts it. */
-export function addLoad(bin: Bin, item: Item, sign: 1 | -1): void {
-  bin.bytes += sign * item.bytes;
-  bin.count += sign;
-  if (item.isSingle) bin.singles += sign;
-  if (!item.homes.includes(bin)) bin.roomBytes -= sign * item.bytes;
+/** Adds a replica to the load of a location, or subtracts it. */
+export function addLoad(location: Location, item: Item, sign: 1 | -1): void {
+  location.bytes += sign * item.bytes;
+  location.count += sign;
+  if (item.isSingle) location.singles += sign;
+  if (!item.origins.includes(location)) location.roomBytes -= sign * item.bytes;
 }
 
-export function setBins<B extends Bin>(item: Item<B>, bins: readonly B[]): void {
-  for (const bin of item.bins) addLoad(bin, item, -1);
-  item.bins.length = 0;
-  for (const bin of bins) {
-    item.bins.push(bin);
-    addLoad(bin, item, 1);
+export function setLocations<B extends Location>(item: Item<B>, locations: readonly B[]): void {
+  for (const location of item.locations) addLoad(location, item, -1);
+  item.locations.length = 0;
+  for (const location of locations) {
+    item.locations.push(location);
+    addLoad(location, item, 1);
   }
 }
 
-export function hasRoom(bin: Bin, item: Item): boolean {
-  return item.bytes <= Math.max(0, bin.roomBytes) || item.homes.includes(bin);
+export function hasRoom(location: Location, item: Item): boolean {
+  return item.bytes <= Math.max(0, location.roomBytes) || item.origins.includes(location);
 }
 
-export function rackCount(bins: readonly Bin[]): number {
-  return new Set(bins.map(({ rack }) => rack)).size;
+export function rackCount(locations: readonly Location[]): number {
+  return new Set(locations.map(({ rack }) => rack)).size;
 }
 
 export function sumOf<T>(values: Iterable<T>, amountOf: (value: T) => number): number {
@@ -70,12 +70,12 @@ export function countExcess(count: number, mean: number, tolerance = TOLERANCE):
   return Math.max(0, low - count, count - high);
 }
 
-/** The state of a bin, or of the worst of several bins. A lower grade is better. */
+/** The state of a location, or of the worst of several locations. A lower grade is better. */
 export const Grade = { EVEN: 0, UNEVEN_COUNTS: 1, UNEVEN_BYTES: 2 } as const;
 
-/** The equal share of each bin, and the cost of deviating from it. The costs are convex. */
+/** The equal share of each location, and the cost of deviating from it. The costs are convex. */
 export class Shares {
-  readonly bins: readonly Bin[];
+  readonly locations: readonly Location[];
   readonly meanBytes: number;
   readonly meanCount: number;
   readonly scaleBytes: number;
@@ -83,17 +83,17 @@ export class Shares {
   /** By the number of replicas. A search asks for these millions of times. */
   readonly #countCosts = new Map<number, number>();
 
-  constructor(bins: readonly Bin[], partitions: number) {
-    this.bins = bins;
-    this.meanBytes = sumOf(bins, ({ bytes }) => bytes) / bins.length;
-    this.meanCount = sumOf(bins, ({ count }) => count) / bins.length;
+  constructor(locations: readonly Location[], partitions: number) {
+    this.locations = locations;
+    this.meanBytes = sumOf(locations, ({ bytes }) => bytes) / locations.length;
+    this.meanCount = sumOf(locations, ({ count }) => count) / locations.length;
     this.scaleBytes = Math.max(this.meanBytes, SCALE_MIN_BYTES);
-    this.#meanLeaders = partitions / bins.length;
+    this.#meanLeaders = partitions / locations.length;
   }
 
-  grade(bins = this.bins): number {
+  grade(locations = this.locations): number {
     let worst: number = Grade.EVEN;
-    for (const { bytes, count, singles } of bins) {
+    for (const { bytes, count, singles } of locations) {
       worst = Math.max(worst, this.gradeOf(bytes, count, singles));
     }
     return worst;
@@ -109,13 +109,13 @@ export class Shares {
     return singles > this.#meanLeaders ? countExcess(singles, this.#meanLeaders) : 0;
   }
 
-  costOf({ bytes, count, singles }: Bin): number {
+  costOf({ bytes, count, singles }: Location): number {
     return this.bytesCost(bytes) + this.countCost(count, singles);
   }
 
   /**
    * The slopes here and in `countCost` set the priorities: the tolerance for bytes, the tolerance for counts, the aim
-   * for bytes, the aim for counts, and last `COPY_COST`. The squares even out bins that cannot reach the tolerance.
+   * for bytes, the aim for counts, and last `COPY_COST`. The squares even out locations that cannot reach the tolerance.
    */
   bytesCost(bytes: number): number {
     const deviation = Math.abs(bytes - this.meanBytes) / this.scaleBytes;
@@ -143,9 +143,9 @@ export class Shares {
     return MOVE_COST / Math.max(1, this.meanCount) + (COPY_COST * item.bytes) / this.scaleBytes;
   }
 
-  /** Orders the bins for a new replica: a large one goes where few bytes are, and a small one where few replicas are. */
-  crowding(bin: Bin, item: Item): number {
-    const byCount = bin.count / Math.max(1, this.meanCount) ** 2;
-    return (item.bytes * bin.bytes) / this.scaleBytes ** 2 + 0.1 * byCount;
+  /** Orders the locations for a new replica: a large one goes where few bytes are, and a small one where few replicas are. */
+  crowding(location: Location, item: Item): number {
+    const byCount = location.count / Math.max(1, this.meanCount) ** 2;
+    return (item.bytes * location.bytes) / this.scaleBytes ** 2 + 0.1 * byCount;
   }
 }

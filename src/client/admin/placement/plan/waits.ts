@@ -5,7 +5,7 @@ import type { MoveGoal, MoveWait } from "./plan-types.ts";
 /** The replicas that have to be in sync before the controller ends the running move. */
 export function awaitedReplicas(partition: DraftPartition): DraftBroker[] {
   const { adding, removing } = partition.observed;
-  return partition.homes.filter(
+  return partition.origins.filter(
     (broker) =>
       !isInSync(partition, broker) &&
       (adding.length < removing.length || adding.includes(broker.id)),
@@ -13,9 +13,9 @@ export function awaitedReplicas(partition: DraftPartition): DraftBroker[] {
 }
 
 export function waitOf(partition: DraftPartition, goal: MoveGoal): MoveWait | undefined {
-  const { observed, homes, isMoving } = partition;
+  const { observed, origins, isMoving } = partition;
   // A broker that replaces itself has a new disk, and copies its replicas without a reassignment.
-  const refilling = homes.filter(
+  const refilling = origins.filter(
     (broker) =>
       goal.kind === "replace" && broker.id === goal.broker && !isInSync(partition, broker),
   );
@@ -58,7 +58,7 @@ export function waitOf(partition: DraftPartition, goal: MoveGoal): MoveWait | un
 
 /** The wait for a leader that has not described its logs. */
 export function sizeWaitOf(partition: DraftPartition): MoveWait | undefined {
-  const leader = partition.homes.find(({ id }) => id === partition.observed.leader);
+  const leader = partition.origins.find(({ id }) => id === partition.observed.leader);
   if (partition.isSizeKnown || leader?.logDirCount !== null || !leader.isOpen) return undefined;
   return wait(
     partition,
