@@ -6,6 +6,8 @@
  * memory of the first one and the partitions have grown.
  */
 import { searchExactly, searchInGroups, type Admits } from "./exact-search.ts";
+import { gainBound, PROBE, slopesOf, type Slopes } from "./gain-bounds.ts";
+import { relieveOverfull } from "./overfull.ts";
 import {
   COPY_COST,
   Grade,
@@ -26,8 +28,6 @@ const REVISED_PAIRS_MAX = 500_000;
 const SMALL_PARTITIONS_MAX = 16;
 /** A smaller gain is a rounding error. */
 const GAIN_MIN = 1e-12;
-/** The fraction of the mean bytes with which the slope of the cost is measured. */
-const PROBE = 1e-6;
 
 /** A step must help even if the loads of the locations and the sizes of the partitions are wrong by these fractions. */
 interface Margin {
@@ -49,12 +49,13 @@ export function balance(
   admits: Admits,
   joining?: readonly Location[],
 ): void {
+  relieveOverfull(locations, items, admits);
   if (locations.length > 1) new Balancer(locations, items, admits, joining).run();
 }
 
 class Balancer {
   readonly #shares: Shares;
-  readonly #locations: ReadonlySet<Location>;
+  readonly #slopes = new Map<Location, Slopes>();
   readonly #items: readonly Item[];
   readonly #largestFirst: readonly Item[];
   readonly #smallestFirst: readonly Item[];
@@ -62,6 +63,8 @@ class Balancer {
   readonly #joining: readonly Location[] | undefined;
   /** The locations with a cost. A step between two other locations cannot improve the distribution. */
   #costly: ReadonlySet<Location> = new Set();
+  #allTargets: readonly Slopes[] = [];
+  #costlyTargets: readonly Slopes[] = [];
   #grade: number = Grade.EVEN;
   #margin = TO_START;
   #pairsLeft = REVISED_PAIRS_MAX;
@@ -73,7 +76,6 @@ class Balancer {
     joining: readonly Location[] | undefined,
   ) {
     this.#shares = new Shares(locations, items.length);
-    this.#locations = new Set(locations);
     this.#items = items;
     this.#largestFirst = items.toSorted((a, b) => b.bytes - a.bytes);
     this.#smallestFirst = items.toSorted((a, b) => a.bytes - b.bytes);
@@ -128,7 +130,7 @@ class Balancer {
       // Moves copy less than swaps. But if bytes and counts conflict, moves go back and forth for many passes.
       const hasSwapped = (!hasMoved || pass >= PASSES_WITHOUT_SWAPS) && this.#swapEach();
       if (!hasMoved && !hasSwapped) return;
-      this.#pairsLeft -= this.#items.length * this.#locations.size;
+      this.#pairsLeft -= this.#items.length * this.#slopes.size;
     }
   }
 
@@ -146,7 +148,7 @@ class Balancer {
     return true;
   }
 
-  #assess(): void {
+  #assess(changed = this.#shares.locations): void {
     const shares = this.#shares;
     const isCostly = (location: Location): boolean =>
       this.#margin === TO_START
@@ -154,6 +156,10 @@ class Balancer {
         : shares.costOf(location) > 0;
     this.#grade = shares.grade();
     this.#costly = new Set(shares.locations.filter(isCostly));
+    for (const location of changed)
+      this.#slopes.set(location, slopesOf(shares, location, this.#margin.load));
+    this.#allTargets = [...this.#slopes.values()];
+    this.#costlyTargets = this.#allTargets.filter(({ location }) => this.#costly.has(location));
   }
 
   /** Makes the best move of each partition, and returns whether there was any. */
@@ -163,10 +169,14 @@ class Balancer {
       let best: readonly [Location, Location] | undefined;
       let bestGain = GAIN_MIN;
       for (const from of item.locations) {
-        if (!this.#locations.has(from)) continue;
+        const source = this.#slopes.get(from);
+        if (source === undefined) continue;
         // A move that is only planned may have become unnecessary.
         const triesAll = this.#costly.has(from) || !item.origins.includes(from);
-        for (const to of triesAll ? this.#locations : this.#costly) {
+        const bound = gainBound(source.giving, item) - this.#moveCostMin(item, from);
+        const targets = triesAll ? this.#allTargets : this.#costlyTargets;
+        for (const { location: to, taking } of targets) {
+          if (bound + gainBound(taking, item) <= bestGain) continue;
           if (!filter(item, from, to) || !this.#allows(item, from, to)) continue;
           const gain = this.#gain(item, from, to, undefined);
           if (gain > bestGain) [best, bestGain] = [[from, to], gain];
@@ -186,17 +196,27 @@ class Balancer {
     );
     for (const item of this.#smallestFirst)
       for (const location of item.locations) held.get(location)?.push(item);
-    const movable = (from: Location, to: Location): Item[] =>
-      held
-        .get(from)!
+    const movable = (
+      from: Location,
+      to: Location,
+      { minBytes = 0, maxBytes = Infinity } = {},
+    ): Item[] => {
+      const items = held.get(from)!;
+      return items
+        .slice(firstAtLeast(items, minBytes), firstAtLeast(items, maxBytes))
         .filter((item) => item.locations.includes(from) && this.#allows(item, from, to));
+    };
     const emptiestFirst = this.#shares.locations.toSorted((a, b) => a.bytes - b.bytes);
     let swaps = 0;
     for (const from of emptiestFirst.toReversed()) {
       for (const to of emptiestFirst) {
         if (!this.#costly.has(from) && !this.#costly.has(to)) continue;
-        if (this.#isWorthShifting(from, to))
-          swaps += this.#swap(from, to, movable(from, to), movable(to, from));
+        if (this.#isWorthShifting(from, to)) {
+          // A swap shifts bytes only if the partner is smaller.
+          const items = movable(from, to, { minBytes: held.get(to)![0]?.bytes ?? Infinity });
+          const maxBytes = items.at(-1)?.bytes ?? 0;
+          swaps += this.#swap(from, to, items, movable(to, from, { maxBytes }));
+        }
         if (this.#shares.singlesExcess(from.singles) === 0) continue;
         const singles = movable(from, to).filter(({ isSingle }) => isSingle);
         swaps += this.#swap(
@@ -283,12 +303,19 @@ class Balancer {
     return grade > this.#grade ? 0 : gain;
   }
 
-  #moveCost(item: Item, from: Location, to: Location): number {
+  #moveCost(item: Item, from: Location, to: Location | undefined): number {
     const copies =
       this.#pairsLeft > 0
-        ? Number(item.origins.includes(from)) - Number(item.origins.includes(to))
+        ? Number(item.origins.includes(from)) -
+          Number(to !== undefined && item.origins.includes(to))
         : 1;
     return copies * this.#shares.copyCost(item);
+  }
+
+  /** A move back to an origin saves a copy. */
+  #moveCostMin(item: Item, from: Location): number {
+    const left = item.origins.find((origin) => !item.locations.includes(origin));
+    return this.#moveCost(item, from, left);
   }
 
   #bytesGain(from: Location, to: Location, bytes: number): number {
@@ -302,8 +329,9 @@ class Balancer {
 
   #move(item: Item, from: Location, to: Location): void {
     setLocations(item, item.locations.with(item.locations.indexOf(from), to));
+    const changed = this.#margin === TO_CONTINUE ? [from, to] : this.#shares.locations;
     this.#margin = TO_CONTINUE;
-    this.#assess();
+    this.#assess(changed);
   }
 }
 

@@ -86,6 +86,7 @@ const cases: [string, (number | ObservedBroker)[], string[], MoveGoal, string][]
   ["a lower factor names the lagging replica", [1, 2, 3], ["1 2? -3?"], resize(2), "lagging 2"],
   ["too few replicas are a risk", [1, 2], ["2 1"], resize(1), "2, below-min-insync, single-replica"],
   ["a replacement takes the replicas that it lacks", [1, 2, dead(3), 4], ["1 3?", "4 3?"], replace(3, 4), "1 4, 4 2"],
+  ["a successor leads what the old broker has led", [1, 3, 4], ["3 1", "3 1"], replace(3, 4), "4 1, 4 1"],
   ["a broker that replaces itself has to catch up", [1, 2], ["1 2?"], replace(2, 2), "lagging 2"],
   ["balancing names a broker that it leaves out", [1, 2, dead(3)], ["1", "2"], BALANCE, "broker-left-out"],
   ["leaders are evened out without copies", [1, 2], ["1 2?", "1 2"], BALANCE, "2 1"],
@@ -163,6 +164,64 @@ test("logs move only to directories that are online and not cordoned", () => {
       BALANCE,
     ),
     "copying 1, copying 1",
+  );
+});
+
+test("a full disk does not even get empty replicas", () => {
+  const partitions = times(4, partitionOn([1], 0));
+  assert.equal(
+    summaryOf(clusterOf([1, withFree(2, 0.4)], partitions), remove(1)),
+    "INVALID_REPLICA_ASSIGNMENT",
+  );
+  assert.equal(summaryOf(clusterOf([1, withFree(2, 0.4)], partitions), BALANCE), "uneven");
+  assert.deepEqual(
+    decideMoves(clusterOf([withFree(1, 9, 0.4)], partitions), BALANCE).logDirMoves,
+    [],
+  );
+});
+
+test("only balancing empties a cordoned directory, and it names the replicas that stay", () => {
+  for (const [free, second, moved, risks] of [
+    [9, "1 2", 2, ""],
+    [3.5, "1 2", 1, "stays-cordoned"],
+    [9, "2 1?", 1, "stays-cordoned"],
+  ] as const) {
+    const logDirs = [
+      logDir("/0", { isCordoned: true }),
+      logDir("/1", { totalBytes: 10 * MB, usableBytes: free * MB }),
+    ];
+    const { logs } = partitionOn([1, 2]);
+    const cluster = clusterOf(
+      [broker(1, { logDirs }), 2],
+      [partitionOn([1, 2]), { ...partitionOf(second), logs }],
+    );
+    const plan = decideMoves(cluster, BALANCE);
+    assert.deepEqual(
+      plan.logDirMoves.map(({ from, to }) => [from, to]),
+      times(moved, ["/0", "/1"]),
+    );
+    assert.equal(plan.risks.map(({ kind }) => kind).join(), risks);
+    assert.deepEqual(decideMoves(cluster, resize(2)).logDirMoves, []);
+  }
+});
+
+test("a disk that is too small for its share gives up replicas once, even if their space is not free yet", () => {
+  const full = logDir("/0", { totalBytes: 10 * MB, usableBytes: 0 });
+  const inSecond = partitionOn([1], MB, {
+    logs: [{ brokerId: 1, logDir: "/1", sizeBytes: MB, isFuture: false }],
+  });
+  for (const [brokers, other] of [
+    [[broker(1, { logDirs: [full] }), 2], partitionOn([2])],
+    [[broker(1, { logDirs: [full, logDir("/1")] })], inSecond],
+  ] as const) {
+    const cluster = clusterOf(brokers, [...times(10, partitionOn([1])), ...times(10, other)]);
+    const plan = decideMoves(cluster, BALANCE);
+    assert.equal(plan.moves.length + plan.logDirMoves.length, 2);
+    assert.ok(decideMoves(applied(cluster, plan), BALANCE).isReached);
+  }
+  assert.equal(
+    summaryOf(clusterOf([withFree(1, 1)], times(9, partitionOn([1]))), BALANCE),
+    "low-space",
   );
 });
 

@@ -6,6 +6,7 @@ import {
   draftOf,
   idsOf,
   isChanged,
+  isFull,
   isInSync,
   isNewOn,
   type Draft,
@@ -24,7 +25,7 @@ import type {
   PlannedMove,
 } from "./plan-types.ts";
 import { noSpace, refusedGoal } from "./refusals.ts";
-import { risksOfMoves, shortcomingsOf } from "./risks.ts";
+import { logDirShortcomings, risksOfMoves, shortcomingsOf } from "./risks.ts";
 import { setLocations, sumOf, type Location } from "./shares.ts";
 import { sizeWaitOf, waitOf } from "./waits.ts";
 
@@ -60,11 +61,11 @@ export function decideMoves(cluster: ObservedCluster, goal: MoveGoal): MovePlan 
   }
   for (const partition of draft.partitions.filter(isChanged)) restoreOrder(partition);
   const concerned = draft.partitions.filter(isConcerned);
-  planLeaders(
-    draft,
-    open,
-    concerned.filter((partition) => isChanged(partition) || (balances && !partition.isFixed)),
+  const reorderable = concerned.filter(
+    (partition) => isChanged(partition) || (balances && !partition.isFixed),
   );
+  // A successor leads the partitions that the old broker has led.
+  if (goal.kind !== "replace") planLeaders(draft, open, reorderable);
 
   const changed = draft.partitions.filter(isChanged).sort(byName);
   const unchanged = concerned.filter((partition) => !isChanged(partition)).sort(byName);
@@ -78,10 +79,8 @@ export function decideMoves(cluster: ObservedCluster, goal: MoveGoal): MovePlan 
     ({ observed: { topic, partition } }) => ({ topic, partition }),
   );
   const risks = [...risksOfMoves(changed), ...(balances ? shortcomingsOf(draft, receivers) : [])];
-  for (const [{ id }, { isEven }] of logDirs) {
-    const message = `the log directories of broker ${id} stay more than 10 % from their mean`;
-    if (movesLogs && !isEven) risks.push({ kind: "uneven", message });
-  }
+  if (movesLogs)
+    for (const [broker, plan] of logDirs) pushAll(risks, logDirShortcomings(broker, plan));
   const isReached = moves.length + logDirMoves.length + elections.length + waits.length === 0;
   return { refusal, moves, logDirMoves, elections, waits, risks, loads: loadsOf(draft), isReached };
 }
@@ -123,8 +122,10 @@ function balanceBrokers(
   }
   const largestFit = new Map<Location, number>();
   for (const broker of receivers) {
-    const rooms = broker.logDirs.map(({ roomBytes }) => roomBytes);
-    largestFit.set(broker, broker.logDirCount === null ? Infinity : largest(rooms, 0));
+    const rooms = broker.logDirs.map((logDir) =>
+      isFull(logDir) ? -1 : Math.max(0, logDir.roomBytes),
+    );
+    largestFit.set(broker, broker.logDirCount === null ? Infinity : largest(rooms, -1));
   }
   const joining = receivers.length < open.length ? receivers : undefined;
   balance(

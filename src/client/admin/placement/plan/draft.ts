@@ -5,6 +5,7 @@ import type {
   ObservedBroker,
   ObservedCluster,
   ObservedLog,
+  ObservedLogDir,
   ObservedPartition,
 } from "./plan-types.ts";
 import { addLoad, sumOf, type Location, type Item } from "./shares.ts";
@@ -13,7 +14,10 @@ import { addLoad, sumOf, type Location, type Item } from "./shares.ts";
  * Balancing leaves this fraction of a volume free. The reserve is at most the size of all partitions, so that a small
  * cluster can be balanced on a volume that other files fill.
  */
-const RESERVE = 0.2;
+export const RESERVE = 0.2;
+/** With less free space than both of these, a broker treats a directory as full, and its replicas do not catch up. */
+const FULL_BELOW_BYTES = 64 * 1024 * 1024;
+const FULL_BELOW_SHARE = 0.05;
 
 export interface DraftLogDir extends Location {
   readonly path: string;
@@ -32,6 +36,7 @@ export interface DraftBroker extends Location {
   readonly logDirCount: number | null;
   /** The log directories that take new replicas. */
   readonly logDirs: readonly DraftLogDir[];
+  readonly cordonedPaths: readonly string[];
 }
 
 /** `origins` is the present target, and `locations` is the planned one. */
@@ -80,6 +85,20 @@ function sizeOf({ logs, isr }: ObservedPartition): number | null {
   return whole.length === 0 ? null : largest(whole.map(({ sizeBytes }) => sizeBytes));
 }
 
+/** The bytes that a directory takes before it is full; negative if it is full, and infinite if unknown. */
+export function writableBytes(logDir: ObservedLogDir): number {
+  return (logDir.usableBytes ?? Infinity) - marginBytes(logDir);
+}
+
+function marginBytes({ totalBytes }: ObservedLogDir): number {
+  return Math.min(FULL_BELOW_BYTES, FULL_BELOW_SHARE * (totalBytes ?? 0));
+}
+
+/** A full directory does not even take an empty replica. */
+export function isFull({ roomBytes, reserveBytes }: DraftLogDir): boolean {
+  return roomBytes + reserveBytes < 0;
+}
+
 function draftBroker(broker: ObservedBroker, allBytes: number): DraftBroker {
   const { id, rack, isFenced } = broker;
   // A broker answers with no directories if the client lacks the permission.
@@ -87,15 +106,18 @@ function draftBroker(broker: ObservedBroker, allBytes: number): DraftBroker {
   const online = described?.filter(({ isOffline }) => !isOffline) ?? [];
   const logDirs = online
     .filter(({ isCordoned }) => !isCordoned)
-    .map(({ path, totalBytes, usableBytes }): DraftLogDir => {
-      const freeBytes = usableBytes ?? Infinity;
-      const reserveBytes = Math.min(Math.floor(RESERVE * (totalBytes ?? 0)), allBytes, freeBytes);
+    .map((logDir): DraftLogDir => {
+      const { path, totalBytes } = logDir;
+      const freeBytes = writableBytes(logDir);
+      const wantedBytes = Math.min(Math.floor(RESERVE * (totalBytes ?? 0)), allBytes);
+      const reserveBytes = Math.max(0, Math.min(wantedBytes - marginBytes(logDir), freeBytes));
       return {
         rack: null,
         bytes: 0,
         count: 0,
         singles: 0,
         roomBytes: freeBytes - reserveBytes,
+        volumeBytes: totalBytes ?? Infinity,
         path,
         reserveBytes,
       };
@@ -106,7 +128,9 @@ function draftBroker(broker: ObservedBroker, allBytes: number): DraftBroker {
     bytes: 0,
     count: 0,
     singles: 0,
-    roomBytes: described === null ? Infinity : sumOf(logDirs, ({ roomBytes }) => roomBytes),
+    roomBytes:
+      described === null ? Infinity : sumOf(logDirs, ({ roomBytes }) => Math.max(0, roomBytes)),
+    volumeBytes: described === null ? Infinity : sumOf(logDirs, ({ volumeBytes }) => volumeBytes),
     id,
     isRegistered: true,
     isLive: !isFenced,
@@ -114,6 +138,7 @@ function draftBroker(broker: ObservedBroker, allBytes: number): DraftBroker {
     isOpen: !isFenced && isAssignable && (described === null || logDirs.length > 0),
     logDirCount: described?.length ?? null,
     logDirs,
+    cordonedPaths: online.filter(({ isCordoned }) => isCordoned).map(({ path }) => path),
   };
 }
 

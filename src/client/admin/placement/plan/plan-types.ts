@@ -60,7 +60,7 @@ export type MoveGoal =
   | { readonly kind: "move"; readonly topics: readonly string[]; readonly to: readonly number[] }
   /** Each partition of topics gets this number of replicas. */
   | { readonly kind: "resize"; readonly topics: readonly string[]; readonly replicas: number }
-  /** Brokers and their log directories get equal shares. */
+  /** Brokers and their log directories get equal shares, as far as their disks allow. Cordoned directories are emptied. */
   | { readonly kind: "balance" };
 
 /** A reassignment to request. Both lists begin with the preferred leader, and they may differ only in their order. */
@@ -100,6 +100,7 @@ export interface MoveRisk {
     | "low-space"
     | "unknown-sizes"
     | "broker-left-out"
+    | "stays-cordoned"
     | "uneven";
   readonly message: string;
 }

@@ -2,6 +2,8 @@
 import { bytesText, countText } from "../../../../core/quantity-text.ts";
 import { isNewOn, type Draft, type DraftBroker, type DraftPartition } from "./draft.ts";
 import { leaderCounts, unevenLeaders } from "./leaders.ts";
+import type { LogDirPlan } from "./log-dir-moves.ts";
+import { isOverfull } from "./overfull.ts";
 import type { MoveRisk } from "./plan-types.ts";
 import { Grade, rackCount, Shares } from "./shares.ts";
 
@@ -67,6 +69,10 @@ export function shortcomingsOf(draft: Draft, judged: readonly DraftBroker[]): Mo
     risks.push({ kind: "unknown-sizes", message });
   }
   const open = brokers.filter(({ isOpen }) => isOpen);
+  for (const { id } of open.filter(isOverfull)) {
+    const message = `broker ${id} stays nearly full, because no other broker can take its replicas`;
+    risks.push({ kind: "low-space", message });
+  }
   const shares = new Shares(open, draft.partitions.length);
   const leaders = leaderCounts(draft, open);
   const uneven = unevenLeaders(leaders);
@@ -78,6 +84,22 @@ export function shortcomingsOf(draft: Draft, judged: readonly DraftBroker[]): Mo
     if (grade === Grade.UNEVEN_BYTES) load = bytesText(broker.bytes);
     const message = `with ${load}, broker ${broker.id} stays more than 10 % from the mean; no better plan was found for these partitions, racks and disks`;
     risks.push({ kind: "uneven", message });
+  }
+  return risks;
+}
+
+export function logDirShortcomings(
+  { id }: DraftBroker,
+  { isEven, cordonedCount }: LogDirPlan,
+): MoveRisk[] {
+  const risks: MoveRisk[] = [];
+  if (!isEven) {
+    const message = `the log directories of broker ${id} stay more than 10 % from their mean`;
+    risks.push({ kind: "uneven", message });
+  }
+  if (cordonedCount > 0) {
+    const message = `the cordoned directories of broker ${id} keep ${countText(cordonedCount, "replica")}; a replica moves only if it is in sync and fits in another directory`;
+    risks.push({ kind: "stays-cordoned", message });
   }
   return risks;
 }

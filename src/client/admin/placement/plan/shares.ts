@@ -20,13 +20,15 @@ export interface Location {
   singles: number;
   /** The bytes that may still be copied here. A replica that leaves frees nothing, because all moves run at once. */
   roomBytes: number;
+  /** The size of the volumes that take replicas; infinite if unknown. */
+  readonly volumeBytes: number;
 }
 
 /** A partition with its replicas. */
 export interface Item<B extends Location = Location> {
   readonly bytes: number;
   readonly isSingle: boolean;
-  readonly isFixed: boolean;
+  isFixed: boolean;
   /** The locations that have the partition without this plan. */
   readonly origins: readonly B[];
   readonly locations: B[];
