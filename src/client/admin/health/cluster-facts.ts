@@ -12,6 +12,7 @@ import { describeControllerAt } from "../damage.ts";
 import { listTopicsAt, type TopicDescription } from "../describe-topics.ts";
 import { describeLogDirsAt, type LogDir } from "../log-dirs.ts";
 import { describeQuorumAt, latestObserver, type QuorumDescription } from "../quorum.ts";
+import { listReassignmentsAt, type OngoingReassignment } from "../reassignments.ts";
 import type { StallReport } from "../../../protocol/stall-report.ts";
 
 /** The time that a node has for its answer. An election of a controller takes less. */
@@ -52,6 +53,8 @@ export interface ClusterFacts {
   /** Without a controller: the controllers in the settings of a broker, if the user may read them. */
   readonly configuredControllers: string | undefined;
   readonly topics: readonly TopicDescription[];
+  /** The running moves. They are requested only if a replica is out of sync. */
+  readonly moves?: readonly OngoingReassignment[];
   /** `min.insync.replicas` of the topics that have replicas out of sync, as far as it is known. */
   readonly minInSyncReplicas: ReadonlyMap<string, number>;
 }
@@ -89,10 +92,15 @@ export async function clusterFacts(
     ? cluster.anyConnection(cluster.deadline(soon(cluster)))
     : cluster.connectionTo(sourceId, deadline, NODE_CHANNEL));
   const wanted = { includeFencedBrokers: true, includeAuthorizedOperations: !wasLimited };
-  const [{ brokers, authorizedOperations }, topics] = await Promise.all([
+  const [{ brokers, authorizedOperations }, listed] = await Promise.all([
     describeBrokersAt(cluster, source, cluster.deadline(soon(cluster)), wanted),
     isOfControllers ? [] : listTopicsAt(source, cluster.bounds(deadline)),
   ]);
+  const isLimited = wasLimited || authorizedOperations?.includes("describe") === false;
+  const { topics, moves } =
+    isLimited || quorum === "no controller" || !listed.some(isBehind)
+      ? { topics: listed, moves: [] }
+      : await withMoves(cluster, source, listed);
   const [minInSyncReplicas, configuredControllers] = await Promise.all([
     minInSyncReplicasOf(cluster, topics),
     quorum === "no controller" && !isOfControllers && sourceId !== undefined
@@ -105,7 +113,6 @@ export async function clusterFacts(
     const seenMs = lastSeenMs ?? lastFetchMs(quorum, broker.id) ?? earlierMs;
     return { ...broker, failure, logDirs, bucket, damage, stalls, lastSeenMs: seenMs };
   });
-  const isLimited = wasLimited || authorizedOperations?.includes("describe") === false;
   return {
     isOfControllers,
     isLimited,
@@ -114,6 +121,7 @@ export async function clusterFacts(
     recovery,
     configuredControllers,
     topics,
+    moves,
     minInSyncReplicas,
   };
 }
@@ -218,15 +226,29 @@ function lastFetchMs(quorum: ClusterFacts["quorum"], id: number): number | undef
   );
 }
 
+function isBehind({ partitions }: TopicDescription): boolean {
+  return partitions.some(({ isr, replicas }) => isr.length < replicas.length);
+}
+
+/** Lists the topics again after the moves, because a move that has just ended would look like a lagging replica. */
+async function withMoves(
+  cluster: Cluster,
+  source: BrokerConnection,
+  listed: readonly TopicDescription[],
+): Promise<Required<Pick<ClusterFacts, "topics" | "moves">>> {
+  const moves = await orError(listReassignmentsAt(source, { timeoutMs: QUORUM_ATTEMPT_MS_MAX }));
+  if (moves instanceof KafkaError) return { topics: listed, moves: [] };
+  const topics = await orError(listTopicsAt(source, soon(cluster)));
+  return { topics: topics instanceof KafkaError ? listed : topics, moves };
+}
+
 async function minInSyncReplicasOf(
   cluster: Cluster,
   topics: readonly TopicDescription[],
 ): Promise<ReadonlyMap<string, number>> {
   const found = new Map<string, number>();
   const resources = topics
-    .filter(({ partitions }) =>
-      partitions.some(({ isr, replicas }) => isr.length < replicas.length),
-    )
+    .filter(isBehind)
     .map(({ name }) => ({ type: ConfigResourceType.topic, name }));
   if (resources.length === 0) return found;
   const options = { ...soon(cluster), names: ["min.insync.replicas"], includeSynonyms: false };

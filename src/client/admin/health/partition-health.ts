@@ -1,5 +1,5 @@
 import { countText } from "../../../core/quantity-text.ts";
-import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import type { PartitionDescription } from "../describe-topics.ts";
 import { isDown } from "./broker-health.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
@@ -30,15 +30,29 @@ export function partitionsHealth(facts: ClusterFacts): HealthCheck[] {
     })),
   );
   const down = new Set(facts.nodes.filter(isDown).map(({ id }) => id));
-  const behind = all.filter(
-    ({ leader, isr, replicas }) => leader !== null && isr.length < replicas.length,
-  );
+  const behind = withoutCopies(all, facts).filter(isBehind);
+  const moving = new Set(namesOf(facts.moves ?? []));
   return [
     leadersHealth(all, down),
     behind.length > 0 ? replicasBehind(behind, down) : replicasInSync(all, down, facts),
-    ...balanceHealth(all),
-    ...writesHealth(behind, facts),
+    ...balanceHealth(all.filter((partition) => !moving.has(nameOf(partition)))),
+    // A new replica counts for min.insync.replicas from the start of its copy.
+    ...writesHealth(all.filter(isBehind), facts),
   ];
+}
+
+/** Leaves out the replicas that moves are adding, because the partition is as safe without them as it was before. */
+function withoutCopies(all: readonly Partition[], { moves = [] }: ClusterFacts): Partition[] {
+  const adding = new Map(moves.map((move) => [nameOf(move), move.addingReplicas]));
+  return all.map((partition) => {
+    const added = adding.get(nameOf(partition));
+    if (added === undefined) return partition;
+    return { ...partition, replicas: partition.replicas.filter((id) => !added.includes(id)) };
+  });
+}
+
+function isBehind(partition: Partition): boolean {
+  return partition.leader !== null && outOfSync(partition).length > 0;
 }
 
 function leadersHealth(all: readonly Partition[], down: ReadonlySet<number>): HealthCheck {
@@ -93,16 +107,20 @@ function replicasBehind(behind: readonly Partition[], down: ReadonlySet<number>)
 function replicasInSync(
   all: readonly Partition[],
   down: ReadonlySet<number>,
-  { quorum }: ClusterFacts,
+  { quorum, moves = [] }: ClusterFacts,
 ): HealthCheck {
   if (quorum === "no controller")
     return plainCheck("replicas", "unknown", "not known without a controller");
   if (all.some(({ leader }) => leader === null))
     return plainCheck("replicas", "unknown", "not known for partitions without a leader");
   const silent = [...down].filter((id) => all.some(({ isr }) => isr.includes(id)));
+  const copies =
+    moves.length === 0
+      ? ""
+      : `, except for the new replicas of ${countText(moves.length, "running move")}`;
   return silent.length > 0
     ? plainCheck("replicas", "unknown", `not known for ${brokersText(silent)}`)
-    : plainCheck("replicas", "ok", "all in sync");
+    : plainCheck("replicas", "ok", `all in sync${copies}`);
 }
 
 function balanceHealth(all: readonly Partition[]): HealthCheck[] {
@@ -141,8 +159,12 @@ function outOfSync({ replicas, isr }: Partition): number[] {
   return replicas.filter((id) => !isr.includes(id));
 }
 
-function namesOf(partitions: readonly Partition[]): string[] {
-  return partitions.map(({ topic, partition }) => topicPartitionName(topic, partition));
+function nameOf({ topic, partition }: TopicPartition): string {
+  return topicPartitionName(topic, partition);
+}
+
+function namesOf(partitions: readonly TopicPartition[]): string[] {
+  return partitions.map(nameOf);
 }
 
 /** The topics of users come before internal ones. */
