@@ -6,6 +6,7 @@ import { ensureTopic } from "../../src/client/admin/ensure.ts";
 import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { topic } from "../../src/client/topics/topic.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
+import type { DescribeQuorumResponse } from "../../src/protocol/messages/describe-quorum.ts";
 import { DYNAMIC, Machines, STATIC } from "./machines.fixture.ts";
 
 test("a voter stays if another one has just died, and the dead one can be removed", async () => {
@@ -50,6 +51,33 @@ test("a broker is not called empty because the metadata lacks a topic", async ()
   assert.match(await machines.ok("cluster health"), /Broker 3 is cordoned/);
   await machines.ok("node add 3");
   assert.doesNotMatch(await machines.ok("cluster health"), /moves-left/);
+});
+
+test("nothing is planned until a broker has fetched the committed metadata", async () => {
+  using machines = new Machines();
+  let lag = 1_000_000;
+  machines.replaceRoute = (route) =>
+    route.key !== ApiKey.DESCRIBE_QUORUM
+      ? route
+      : {
+          ...route,
+          async handle(request, context, broker) {
+            const response = (await route.handle(
+              request,
+              context,
+              broker,
+            )) as DescribeQuorumResponse;
+            const state = response.topics[0]!.partitions[0]!;
+            Object.assign(state, { highWatermark: state.highWatermark + lag });
+            return response;
+          },
+        };
+  await machines.start(1, "controller.quorum.voters=1@one:9093");
+  assert.match((await machines.run("broker remove 1 --timeout 3s")).stderr, /broker 1 is behind/);
+  const balance = machines.ok("cluster balance");
+  await machines.pause(1000);
+  lag = 0;
+  await balance;
 });
 
 test("all readers count a moving partition by its target, and its throttle gives way to the operator's", async (t) => {

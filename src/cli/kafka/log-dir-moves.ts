@@ -1,5 +1,6 @@
 import {
   alterReplicaLogDirs,
+  describeLogDirs,
   describeReplicaLogDirs,
   type Replica,
   type ReplicaMove,
@@ -72,4 +73,40 @@ export async function logDirMoveLines(
       : `Partition ${name} on broker ${move.brokerId} is not being moved from log dir ${current.path} to ${move.path}.`;
   });
   return { lines, isUnderWay };
+}
+
+/** The requests that cancel those of the moves that are running, and the reason if the state of some is unknown. */
+export async function findLogDirReversals(
+  cluster: Cluster,
+  moves: readonly ReplicaMove[],
+): Promise<{ readonly reversals: readonly ReplicaMove[]; readonly unknown: string | undefined }> {
+  if (moves.length === 0) return { reversals: [], unknown: undefined };
+  if (cluster.isOfControllers)
+    return {
+      reversals: [],
+      unknown: "only brokers know them, so repeat the command with --bootstrap-server",
+    };
+  const outcomes = await describeReplicaLogDirs(cluster, moves);
+  const reversals = moves.flatMap((move, index) => {
+    const { current = null, future = null } = outcomes[index]?.value ?? {};
+    return current === null || future === null ? [] : { ...move, path: current.path };
+  });
+  return { reversals, unknown: outcomes.find(({ error }) => error !== undefined)?.error?.message };
+}
+
+/** The replicas that move between directories. A broker may still list those whose moves were just `cancelled`. */
+export async function movingReplicas(
+  cluster: Cluster,
+  cancelled: readonly Replica[],
+): Promise<Replica[]> {
+  if (cluster.isOfControllers) return [];
+  const ended = new Set(cancelled.map(nameOf));
+  return (await describeLogDirs(cluster, null))
+    .flatMap(({ value }) => value ?? [])
+    .flatMap(({ brokerId, logDirs }) =>
+      logDirs
+        .flatMap(({ replicas }) => replicas)
+        .flatMap((log) => (log.isFuture ? { ...log, brokerId } : [])),
+    )
+    .filter((replica) => !ended.has(nameOf(replica)));
 }

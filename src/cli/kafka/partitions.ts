@@ -26,7 +26,7 @@ import { entriesIn, partitionsIn } from "../files/partitions-json.ts";
 import { parseNumbers } from "../parsing/name-patterns.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { logDirMoveLines, moveLogDirs } from "./log-dir-moves.ts";
+import { findLogDirReversals, logDirMoveLines, moveLogDirs } from "./log-dir-moves.ts";
 import { needed, oneAction, withKafkaCluster } from "./options.ts";
 import { clearThrottles } from "./reassignment-throttles.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
@@ -378,19 +378,53 @@ async function cancel(
   wanted: readonly Wanted[],
 ): Promise<ExitCode> {
   const ongoing = await listPartitionReassignments(cluster, wanted);
-  if (ongoing.length === 0) {
+  // The cancellation deletes the new replicas, so their brokers need not answer.
+  const adding = new Map(ongoing.map((move) => [names([move]), move.addingReplicas]));
+  const places = logDirMovesOf(wanted).filter(
+    (move) => adding.get(names([move]))?.includes(move.brokerId) !== true,
+  );
+  const { reversals, unknown } = await findLogDirReversals(cluster, places);
+  // A move that may still be running must keep its limit.
+  const clears = !options["preserve-throttles"] && unknown === undefined;
+  if (ongoing.length === 0)
     await write(terminal.stdout, "None of the specified partition reassignments are active.\n");
-    return ExitCode.ok;
+  if (options["dry-run"]) {
+    return reportDryRun(terminal, [
+      ...(ongoing.length === 0 ? [] : [`cancel the reassignment of ${names(ongoing)}`]),
+      ...reversals.map(
+        (move) => `keep ${names([move])} in ${move.path} on broker ${move.brokerId}`,
+      ),
+      ...(clears ? ["clear the throttles"] : []),
+    ]);
   }
-  if (options["dry-run"])
-    return reportDryRun(terminal, [`cancel the reassignment of ${names(ongoing)}`]);
-  const none = ongoing.map(({ topic, partition }): Reassignment => ({
-    topic,
-    partition,
-    replicas: null,
-  }));
-  for (const outcome of await alterPartitionReassignments(cluster, none)) valueOf(outcome);
-  const noun = ongoing.length === 1 ? "reassignment" : "reassignments";
-  await write(terminal.stdout, `Successfully cancelled partition ${noun} for: ${names(ongoing)}\n`);
+  if (ongoing.length > 0) {
+    const none = ongoing.map(({ topic, partition }): Reassignment => ({
+      topic,
+      partition,
+      replicas: null,
+    }));
+    for (const outcome of await alterPartitionReassignments(cluster, none)) valueOf(outcome);
+    const noun = ongoing.length === 1 ? "reassignment" : "reassignments";
+    await write(
+      terminal.stdout,
+      `Successfully cancelled partition ${noun} for: ${names(ongoing)}\n`,
+    );
+  }
+  if (unknown !== undefined)
+    await write(
+      terminal.stderr,
+      `Error cancelling log directory moves: ${unknown}. The throttles stay in place.\n`,
+    );
+  else if (reversals.length === 0)
+    await write(terminal.stdout, "None of the specified partition moves are active.\n");
+  const isReversed = await moveLogDirs(
+    terminal,
+    cluster,
+    reversals,
+    options.timeout ?? MOVE_TIMEOUT_MS,
+  );
+  if (!isReversed || unknown !== undefined)
+    return ongoing.length > 0 ? ExitCode.partial : ExitCode.failed;
+  if (clears) await clearThrottles(terminal, cluster, [...wanted, ...ongoing], reversals);
   return ExitCode.ok;
 }

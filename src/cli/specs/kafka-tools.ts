@@ -223,7 +223,7 @@ export const kafkaReassignPartitions = tool({
       min: -1,
       about: "bytes per second between directories",
     }),
-    "preserve-throttles": flag({ about: "keep throttles with --verify" }),
+    "preserve-throttles": flag({ about: "keep throttles with --verify and --cancel" }),
     timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
     ...dryRunOption,
   },

@@ -5,12 +5,16 @@ import {
 } from "../../client/admin/health/cluster-facts.ts";
 import { nodesOf, type NodeDescription } from "../../client/admin/placement/nodes.ts";
 import {
-  cancelMoves,
   movesUnderWay,
   type MoveRequest,
   type MovingPartition,
 } from "../../client/admin/placement/partition-moves.ts";
-import { clearThrottle, throttleOf } from "../../client/admin/placement/replication-throttle.ts";
+import {
+  clearBrokerThrottles,
+  clearTopicThrottles,
+  throttleOf,
+} from "../../client/admin/placement/replication-throttle.ts";
+import { revertMoves } from "../../client/admin/placement/revert-moves.ts";
 import { JobRunner } from "../../client/admin/placement/loop/job-runner.ts";
 import { stepsOf } from "../../client/admin/placement/loop/job.ts";
 import { runningTransfers } from "../../client/admin/placement/loop/observation.ts";
@@ -181,7 +185,7 @@ export class Nodes {
   async cancel(dryRun: boolean): Promise<number> {
     const { cluster } = this.#kafka;
     if (dryRun) return (await movesUnderWay(cluster, null, bounds)).length;
-    const outcomes = await cancelMoves(cluster, null, bounds);
+    const { outcomes } = await revertMoves(cluster, null, bounds);
     this.#known = undefined;
     throwFirstError(outcomes);
     return outcomes.length;
@@ -195,8 +199,10 @@ export class Nodes {
     if (bytesPerSecond === null) {
       const released = await this.#throttles.release(observed, []);
       // If no move has a limit of its own, the user means the limit of another tool.
-      if (released.length === 0)
-        await clearThrottle(cluster, [...new Set(moving.map(({ topic }) => topic))], bounds);
+      if (released.length === 0) {
+        await clearBrokerThrottles(cluster, [], bounds);
+        await clearTopicThrottles(cluster, [...new Set(moving.map(({ topic }) => topic))], bounds);
+      }
     } else {
       await this.#throttles.hold(observed, moving, bytesPerSecond);
       this.#limited();

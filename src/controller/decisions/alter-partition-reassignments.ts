@@ -119,6 +119,12 @@ function refusalOf(
     const message = `The replication factor is changed from ${factor} to ${replicas.length}`;
     return apiError("INVALID_REPLICATION_FACTOR", message);
   }
+  // Unlike in Kafka, a new order may name a cordoned broker. It adds no replica, and a cancelled removal needs it.
+  const isReorder =
+    !isReassigning(partition) &&
+    replicas.length === factor &&
+    partition.replicas.every((id) => replicas.includes(id) && image.brokers.has(id));
+  if (isReorder) return undefined;
   const refused = refusedAssignment(image, replicas, undefined);
   return refused === undefined ? undefined : apiError("INVALID_REPLICA_ASSIGNMENT", refused);
 }

@@ -1,4 +1,5 @@
-import { cancelMoves, movesUnderWay } from "../../../client/admin/placement/partition-moves.ts";
+import { movesUnderWay } from "../../../client/admin/placement/partition-moves.ts";
+import { revertMoves } from "../../../client/admin/placement/revert-moves.ts";
 import { named } from "../../../client/admin/health/health-check.ts";
 import { listPartitionReassignments } from "../../../client/admin/reassignments.ts";
 import { alterReplicaLogDirs } from "../../../client/admin/log-dirs.ts";
@@ -120,7 +121,7 @@ export function runCancel(
     const code = await carryOut(terminal, options, {
       changes: changes.filter(({ topic }) => topics.length === 0 || topics.includes(topic)),
       empty: "No partition is moving.",
-      apply: (open) => cancel(cluster, open),
+      apply: (open) => cancel(terminal, cluster, open),
     });
     if (observer === undefined) return code;
     if (!options["dry-run"]) {
@@ -136,11 +137,20 @@ export function runCancel(
   });
 }
 
-async function cancel(cluster: Cluster, changes: readonly Cancellation[]): Promise<Outcome[]> {
+async function cancel(
+  terminal: Terminal,
+  cluster: Cluster,
+  changes: readonly Cancellation[],
+): Promise<Outcome[]> {
   const moves = changes.filter(({ place }) => place === undefined);
-  const cancelled = new Map(
-    (await cancelMoves(cluster, moves)).map((outcome) => [outcome.name, outcome]),
-  );
+  const { outcomes, reordered } = await revertMoves(cluster, moves);
+  const cancelled = new Map(outcomes.map((outcome) => [outcome.name, outcome]));
+  if (reordered.length > 0) {
+    await write(
+      terminal.stderr,
+      `note: The replicas of ${named(reordered)} are in another order now. When no broker is cordoned, even out the leaders: moldau cluster balance\n`,
+    );
+  }
   const places = changes.flatMap(({ topic, partition, place }) =>
     place === undefined ? [] : { topic, partition, ...place },
   );

@@ -2,12 +2,14 @@
 import { largest } from "../../../core/lists.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
+import { UnsupportedError } from "../../errors.ts";
 import { describeLogDirs } from "../log-dirs.ts";
 import type { PartitionOutcome } from "../outcome.ts";
 import {
   alterPartitionReassignments,
   listPartitionReassignments,
   type OngoingReassignment,
+  type Reassignment,
 } from "../reassignments.ts";
 import { nameOf } from "./loop/observation.ts";
 import type { MoveGoal } from "./plan/plan-types.ts";
@@ -73,4 +75,21 @@ export async function cancelMoves(
   if (ongoing.length === 0) return [];
   const none = ongoing.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
   return alterPartitionReassignments(cluster, none, options);
+}
+
+/** Lets the controller check that the replication factors stay the same, if it supports that (KIP-860). */
+export async function reassignKeepingFactor(
+  cluster: Cluster,
+  moves: readonly Reassignment[],
+  options: CallOptions = {},
+): Promise<readonly PartitionOutcome[]> {
+  try {
+    return await alterPartitionReassignments(cluster, moves, {
+      ...options,
+      allowReplicationFactorChange: false,
+    });
+  } catch (thrown) {
+    if (!(thrown instanceof UnsupportedError)) throw thrown;
+    return alterPartitionReassignments(cluster, moves, options);
+  }
 }

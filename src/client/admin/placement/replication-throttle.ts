@@ -35,16 +35,20 @@ export async function throttleMoves(
   const leaders = new Map<string, string[]>();
   const followers = new Map<string, string[]>();
   const brokers = new Set<number>();
-  for (const move of moves.wanted) {
+  const topics = new Set(moves.wanted.map(({ topic }) => topic));
+  // The new lists replace those of a topic, so they have to include its running moves.
+  const all = [...moves.ongoing.filter(({ topic }) => topics.has(topic)), ...moves.wanted];
+  for (const move of new Map(all.map((one) => [keyOf(one), one])).values()) {
     const adding = ongoing.get(keyOf(move))?.addingReplicas ?? [];
     const present = current.get(keyOf(move))?.replicas ?? [];
     const sources = present.filter((id) => !adding.includes(id));
-    const destinations = [...move.replicas, ...adding].filter((id) => !sources.includes(id));
+    const destinations = [...new Set([...move.replicas, ...adding])].filter(
+      (id) => !sources.includes(id),
+    );
     for (const id of [...sources, ...destinations]) brokers.add(id);
     add(leaders, move, sources);
     add(followers, move, destinations);
   }
-  const topics = new Set(moves.wanted.map(({ topic }) => topic));
   const rate = String(bytesPerSecond);
   await alterAll(
     cluster,
@@ -87,27 +91,46 @@ export async function throttleOf(
   return rates.length === 0 ? null : smallest(rates);
 }
 
-/** Removes the limits of all brokers and of some topics. Call it when no partition moves any more. */
-export async function clearThrottle(
+/**
+ * Removes the rates of all brokers in service, and returns their ids. Controllers list no brokers, so through them only
+ * the rates of the `involved` brokers and of the controllers are removed.
+ */
+export async function clearBrokerThrottles(
+  cluster: Cluster,
+  involved: readonly number[],
+  options: CallOptions = {},
+): Promise<number[]> {
+  const listed = (await describeCluster(cluster, options)).brokers.map(({ id }) => id);
+  const brokers = new Set(cluster.isOfControllers ? [...listed, ...involved] : listed);
+  const changes = { [LEADER_RATE]: null, [FOLLOWER_RATE]: null, [LOG_DIRS_RATE]: null };
+  await clearAll(cluster, ofBrokers(brokers, changes), options);
+  return [...brokers].sort((a, b) => a - b);
+}
+
+export function clearTopicThrottles(
   cluster: Cluster,
   topics: readonly string[],
   options: CallOptions = {},
-): Promise<{ readonly brokers: readonly number[] }> {
-  const described = await describeCluster(cluster, options);
-  const brokers = new Set(described.brokers.map(({ id }) => id));
-  const changes = { [LEADER_RATE]: null, [FOLLOWER_RATE]: null, [LOG_DIRS_RATE]: null };
-  await alterAll(
+): Promise<void> {
+  const changes = { [LEADER_REPLICAS]: null, [FOLLOWER_REPLICAS]: null };
+  return clearAll(
     cluster,
-    [
-      ...ofBrokers(brokers, changes),
-      ...topics.map((name) => ({
-        resource: { type: "topic" as const, name },
-        changes: { [LEADER_REPLICAS]: null, [FOLLOWER_REPLICAS]: null },
-      })),
-    ],
+    topics.map((name) => ({ resource: { type: "topic", name }, changes })),
     options,
   );
-  return { brokers: [...brokers].sort((a, b) => a - b) };
+}
+
+/** A topic or broker that does not exist any more has nothing to clear. */
+async function clearAll(
+  cluster: Cluster,
+  alterations: readonly ConfigAlteration[],
+  options: CallOptions,
+): Promise<void> {
+  for (const { error } of await alterConfigs(cluster, alterations, options)) {
+    const isAbsent =
+      error?.code === "UNKNOWN_TOPIC_OR_PARTITION" || error?.code === "BROKER_ID_NOT_REGISTERED";
+    if (error !== undefined && !isAbsent) throw error;
+  }
 }
 
 function keyOf({ topic, partition }: TopicPartition): string {

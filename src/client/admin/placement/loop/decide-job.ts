@@ -6,8 +6,16 @@ import { voterStateOf } from "../../health/quorum-health.ts";
 import { decideMoves } from "../plan/decide-moves.ts";
 import type { MoveGoal, ObservedPartition } from "../plan/plan-types.ts";
 import {
+  CORDONED_LOG_DIRS,
+  cordonedValue,
+  hasRemovalCordon,
+  uncordonedValue,
+  withoutRemovalCordon,
+} from "./cordon.ts";
+import {
   notReady,
   refused,
+  stepsOf,
   type Job,
   type JobPlan,
   type NodeStep,
@@ -15,8 +23,6 @@ import {
 } from "./job.ts";
 import {
   brokerOf,
-  CORDONED_LOG_DIRS,
-  isCordonedAtRunTime,
   isMoving,
   nameOf,
   runningLogDirMoves,
@@ -79,7 +85,10 @@ function decideNodes(observed: Observation, job: NodesJob): JobPlan {
         ? { kind: "remove", brokers: [leaving] }
         : { kind: "replace", broker: leaving, by: by.id };
     parts.push(decideBrokers(observed, goal));
-  } else if (voterOf(observed.quorum, leaving) === undefined && combined(parts).first.length > 0) {
+  } else if (
+    voterOf(observed.quorum, leaving) === undefined &&
+    stepsOf(combined(parts)).length > 0
+  ) {
     // A successor joins before the old node leaves, so this is no repetition of an interrupted command.
     throw refused(
       `the cluster has no node ${leaving} to replace`,
@@ -97,16 +106,18 @@ function decideVoters(observed: Observation, { joining, leaving }: NodesJob): Pa
       "Use moldau broker add and moldau broker remove.",
     );
   }
-  const first =
+  const joins =
     joining === undefined ? [] : joinSteps(quorum, joining, brokerOf(observed, joining.id));
   const joined = joining === undefined ? undefined : voterOf(quorum, joining.id);
   const isBehind = joined !== undefined && voterStateOf(quorum, joined) !== "in-sync";
   const waits = isBehind ? [`voter ${joined.replicaId} is copying the metadata log`] : [];
-  const voter =
-    leaving === undefined || leaving === joining?.id ? undefined : voterOf(quorum, leaving);
-  if (voter === undefined) return { first, waits };
+  if (leaving === undefined || leaving === joining?.id) return { first: joins, waits };
+  // A successor gets its vote after the moves, so that cancelling them leaves the quorum as it was.
+  const [first, last] = joined === undefined ? [[], joins] : [joins, []];
+  const voter = voterOf(quorum, leaving);
+  if (voter === undefined) return { first, waits, last };
   const { replicaId: id } = voter;
-  const added = first.flatMap((step) => (step.kind === "add-voter" ? [step.voter] : []));
+  const added = joins.flatMap((step) => (step.kind === "add-voter" ? [step.voter] : []));
   if (joining !== undefined && joined === undefined && added.length === 0) {
     throw refused(
       `node ${id} is a voter, but node ${joining.id} is not a controller`,
@@ -117,8 +128,15 @@ function decideVoters(observed: Observation, { joining, leaving }: NodesJob): Pa
   const removal = leaveStep(grown, voter);
   const warnings = quorumWarnings(grown, id);
   // A dead voter only raises the majority, so it goes before the moves, which can take hours.
-  if (!isFetching(quorum, id)) return { first: [...first, removal], waits, warnings };
-  return { first, waits, warnings, last: joinsByItself(brokerOf(observed, id)) ? [] : [removal] };
+  if (!isFetching(quorum, id)) {
+    const notes = added.map(
+      ({ replicaId }) =>
+        `Node ${id} is down, so node ${replicaId} takes over its vote first, and keeps it if you cancel the moves.`,
+    );
+    return { first: [...joins, removal], waits, warnings, notes };
+  }
+  const removals = joinsByItself(brokerOf(observed, id)) ? [] : [removal];
+  return { first, waits, warnings, last: [...last, ...removals] };
 }
 
 /** A broker that was unregistered can still have replicas. */
@@ -144,7 +162,7 @@ function decideRefill(observed: Observation, id: number): Partial<JobPlan> {
   const behind = own.filter(({ isr }) => !isr.includes(id)).length;
   const broker = brokerOf(observed, id);
   return {
-    first: broker !== undefined && isCordonedAtRunTime(broker) ? [{ kind: "uncordon", id }] : [],
+    first: broker !== undefined && hasRemovalCordon(broker) ? [uncordonStep(broker)] : [],
     waits: behind === 0 ? [] : [`broker ${id} is catching up in ${countText(behind, "partition")}`],
     notes:
       single.length === 0
@@ -171,10 +189,10 @@ function repairWaits(observed: Observation, id: number): string[] {
 function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
   const { joining, leaving } = brokersOfGoal(goal);
   const reopened = observed.brokers.filter(
-    (broker) => joining.includes(broker.id) && isCordonedAtRunTime(broker),
+    (broker) => joining.includes(broker.id) && hasRemovalCordon(broker),
   );
   const brokers = observed.brokers.map((broker) =>
-    reopened.includes(broker) ? withoutCordon(broker) : broker,
+    reopened.includes(broker) ? withoutRemovalCordon(broker) : broker,
   );
   // A broker that has been unregistered is at its goal.
   const open =
@@ -196,7 +214,7 @@ function decideBrokers(observed: Observation, goal: MoveGoal): JobPlan {
     };
   });
   const moves: Omit<JobPlan, "last"> = {
-    first: reopened.map(({ id }) => ({ kind: "uncordon", id })),
+    first: reopened.map(uncordonStep),
     requests: [
       ...plan.moves.map((move): PartitionStep => ({ kind: "move", ...move })),
       ...plan.logDirMoves.map((move): PartitionStep => ({ kind: "log-dir", ...move })),
@@ -226,9 +244,8 @@ function brokersOfGoal(goal: MoveGoal): Record<"joining" | "leaving", readonly n
   };
 }
 
-function withoutCordon(broker: BrokerState): BrokerState {
-  const logDirs = broker.logDirs?.map((dir) => ({ ...dir, isCordoned: false })) ?? null;
-  return { ...broker, isCordoned: false, logDirs };
+function uncordonStep(broker: BrokerState): NodeStep {
+  return { kind: "uncordon", id: broker.id, value: uncordonedValue(broker) };
 }
 
 function runningSteps(state: ObservedPartition): PartitionStep[] {
@@ -267,7 +284,8 @@ function decideDeparture(observed: Observation, id: number): Partial<JobPlan> {
   if (!broker.isAnswering)
     return { waits: [`broker ${id} does not answer, and is not fenced yet`] };
   const canCordon = broker.settings?.has(CORDONED_LOG_DIRS) === true;
-  const first: NodeStep[] = canCordon && !broker.isCordoned ? [{ kind: "cordon", id }] : [];
+  const first: NodeStep[] =
+    canCordon && !broker.isCordoned ? [{ kind: "cordon", id, value: cordonedValue(broker) }] : [];
   return {
     first,
     waits: stored.length === 0 ? [] : [`broker ${id} still stores ${named(stored.map(nameOf))}`],

@@ -2,11 +2,18 @@
 import { largest, smallest } from "../../../../core/lists.ts";
 import { bytesText } from "../../../../core/quantity-text.ts";
 import { brokersText } from "../../health/health-check.ts";
+import { writableBytes } from "../plan/draft.ts";
 import type { ObservedPartition } from "../plan/plan-types.ts";
 import { FOLLOWER_RATE, LOG_DIRS_RATE } from "../throttles/throttle-list.ts";
 import { replicasOn } from "./decide-job.ts";
 import type { Job, PartitionStep } from "./job.ts";
-import { brokerOf, nameOf, unrepairableOn, type Observation } from "./observation.ts";
+import {
+  brokerOf,
+  nameOf,
+  unrepairableOn,
+  type BrokerState,
+  type Observation,
+} from "./observation.ts";
 import type { StepResult } from "./step-ledger.ts";
 
 /** The progress of one partition. */
@@ -71,6 +78,8 @@ export function waitReason(observed: Observation, running: readonly PartitionSte
       const broker = brokerOf(observed, id);
       if (broker?.isAnswering !== true)
         return `${name} needs broker ${id}, which is down; start it, or run moldau cluster cancel`;
+      if (lacksSpace(broker, partition))
+        return `${name} does not fit on the disk of broker ${id}; free some space, or run moldau cluster cancel`;
       copying.add(id);
       const rate = broker.settings?.get(step.kind === "move" ? FOLLOWER_RATE : LOG_DIRS_RATE);
       if (rate?.isDefault === false && rate.value !== null) rates.add(Number(rate.value));
@@ -79,4 +88,19 @@ export function waitReason(observed: Observation, running: readonly PartitionSte
   if (copying.size === 0) return "the controller is completing the moves";
   const limit = rates.size === 0 ? "" : `, with a throttle of ${bytesText(smallest(rates))}/s`;
   return `copying to ${brokersText([...copying])}${limit}`;
+}
+
+/** Whether the rest of a copy is larger than the free space of its directory. */
+function lacksSpace({ id, logDirs }: BrokerState, { logs }: ObservedPartition): boolean {
+  const own = logs.filter(({ brokerId }) => brokerId === id);
+  const copy = own.find(({ isFuture }) => isFuture) ?? own[0];
+  const missingBytes =
+    largest(
+      logs.map(({ sizeBytes }) => sizeBytes),
+      0,
+    ) - (copy?.sizeBytes ?? 0);
+  const candidates = logDirs?.filter(({ path }) => path === (copy?.logDir ?? path)) ?? [];
+  return (
+    candidates.length > 0 && candidates.every((logDir) => missingBytes > writableBytes(logDir))
+  );
 }

@@ -239,7 +239,10 @@ export class JobRunner {
     }
   }
 
-  async #startMoves(observed: Observation, { requests, running }: JobPlan): Promise<undefined> {
+  async #startMoves(observed: Observation, plan: JobPlan): Promise<undefined> {
+    const { requests, running } = plan;
+    // A later plan can have consequences that the first one had not, such as for a new topic.
+    for (const note of plan.notes) this.#options.onNote?.(note);
     this.#beginRound();
     await this.#hold(observed, [...running, ...requests]);
     const errors = await takePartitionSteps(this.#cluster, observed, requests);

@@ -16,7 +16,9 @@ export type Job =
   | { readonly kind: "nodes"; readonly joining?: JoiningNode; readonly leaving?: number };
 
 export type NodeStep =
-  | { readonly kind: "cordon" | "uncordon" | "unregister"; readonly id: number }
+  | { readonly kind: "unregister"; readonly id: number }
+  /** `value` is the new `cordoned.log.dirs`. */
+  | { readonly kind: "cordon" | "uncordon"; readonly id: number; readonly value: string | null }
   | {
       readonly kind: "add-voter" | "remove-voter";
       readonly id: number;

@@ -13,8 +13,6 @@ import type {
 } from "../plan/plan-types.ts";
 import type { Transfer } from "../throttles/decide-throttles.ts";
 
-export const CORDONED_LOG_DIRS = "cordoned.log.dirs";
-
 export interface BrokerState extends ObservedBroker {
   readonly host: string;
   /** Whether the broker is in service and has answered. */
@@ -61,10 +59,17 @@ export function targetOf({ replicas, removing }: ObservedPartition): number[] {
   return replicas.filter((id) => !removing.includes(id));
 }
 
-/** Whether the whole broker has the cordon that a removal sets. */
-export function isCordonedAtRunTime({ settings }: BrokerState): boolean {
-  const entry = settings?.get(CORDONED_LOG_DIRS);
-  return entry?.source === "broker" && entry.value === "*";
+/** The dynamic value of one broker. Only the synonym shows it exactly as it was written. */
+export function storedValueOf(entry: ConfigEntry | undefined): string | null {
+  return entry?.source === "broker" ? (entry.synonyms[0]?.value ?? entry.value) : null;
+}
+
+/** The items of a setting that is a list. */
+export function listOf(value: string | null | undefined): string[] {
+  return (value ?? "")
+    .split(",")
+    .map((item) => item.trim())
+    .filter((item) => item !== "");
 }
 
 /** Whether the partitions that both observations know have the same targets. */

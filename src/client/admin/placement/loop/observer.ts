@@ -11,7 +11,8 @@ import { listReassignmentsAt, type OngoingReassignment } from "../../reassignmen
 import { expectedError } from "../../requests/settle.ts";
 import type { ObservedLog, ObservedPartition } from "../plan/plan-types.ts";
 import { FOLLOWER_REPLICAS, LEADER_REPLICAS, RATES } from "../throttles/throttle-list.ts";
-import { CORDONED_LOG_DIRS, nameOf, type BrokerState, type Observation } from "./observation.ts";
+import { CORDON_SETTINGS, isWhollyCordoned } from "./cordon.ts";
+import { nameOf, type BrokerState, type Observation } from "./observation.ts";
 import { ROLE_SETTINGS } from "./voter-steps.ts";
 
 /** One node gets this share of the request timeout, so that there is time to ask others. */
@@ -152,8 +153,7 @@ export class Observer {
     const logDirs = storage instanceof KafkaError ? [] : storage.logDirs;
     const options = {
       ...this.#bounds,
-      names: [CORDONED_LOG_DIRS, ...RATES, ...ROLE_SETTINGS],
-      includeSynonyms: false,
+      names: [...CORDON_SETTINGS, ...RATES, ...ROLE_SETTINGS],
     };
     const entries = await describeConfigs(
       this.#cluster,
@@ -169,7 +169,7 @@ export class Observer {
     const broker: BrokerState = {
       ...silent,
       isAnswering: true,
-      isCordoned: settings?.get(CORDONED_LOG_DIRS)?.value === "*",
+      isCordoned: isWhollyCordoned({ settings }),
       logDirs:
         logDirs.length === 0
           ? null

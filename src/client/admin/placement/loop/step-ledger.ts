@@ -1,13 +1,7 @@
 import type { MoldauError } from "../../../../core/errors.ts";
+import { hasRemovalCordon } from "./cordon.ts";
 import { incomplete, type NodeStep, type PartitionStep, type Step } from "./job.ts";
-import {
-  brokerOf,
-  isCordonedAtRunTime,
-  isMoving,
-  nameOf,
-  targetOf,
-  type Observation,
-} from "./observation.ts";
+import { brokerOf, isMoving, nameOf, targetOf, type Observation } from "./observation.ts";
 import { voterOf } from "./voter-steps.ts";
 
 /** A step is `dropped` if its topic was deleted, or if the next plan decides about it again. */
@@ -66,7 +60,7 @@ function isNodeStepDone(observed: Observation, step: NodeStep): boolean {
     case "cordon":
       return broker?.isCordoned === true;
     case "uncordon":
-      return broker?.isAnswering === true && !isCordonedAtRunTime(broker);
+      return broker?.isAnswering === true && !hasRemovalCordon(broker);
     case "unregister":
       return broker === undefined;
     case "add-voter":

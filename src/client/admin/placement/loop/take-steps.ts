@@ -9,11 +9,12 @@ import { addRaftVoter } from "../../quorum.ts";
 import { alterPartitionReassignments, electLeaders } from "../../reassignments.ts";
 import { chunksOf } from "../../requests/routes.ts";
 import { expectedError } from "../../requests/settle.ts";
-import { cancelMoves } from "../partition-moves.ts";
+import { cancelMoves, reassignKeepingFactor } from "../partition-moves.ts";
 import type { PlannedMove } from "../plan/plan-types.ts";
 import type { Transfer } from "../throttles/decide-throttles.ts";
+import { CORDONED_LOG_DIRS } from "./cordon.ts";
 import type { NodeStep, PartitionStep } from "./job.ts";
-import { CORDONED_LOG_DIRS, nameOf, transferOf, type Observation } from "./observation.ts";
+import { nameOf, transferOf, type Observation } from "./observation.ts";
 import { removeVoterSafely, voterKeyOf } from "./remove-voter.ts";
 
 /** A controller limits the records that one request may write. */
@@ -37,7 +38,7 @@ async function sendNodeStep(cluster: Cluster, step: NodeStep): Promise<void> {
   switch (step.kind) {
     case "cordon":
     case "uncordon": {
-      const changes = { [CORDONED_LOG_DIRS]: step.kind === "cordon" ? "*" : null };
+      const changes = { [CORDONED_LOG_DIRS]: step.value };
       only(
         await alterConfigs(cluster, [
           { resource: { type: "broker", name: String(step.id) }, changes },
@@ -120,15 +121,11 @@ async function reassign(
     logDirs.map((dir) => ({ topic, partition, ...dir })),
   );
   if (places.length > 0) await alterReplicaLogDirs(cluster, places);
-  // The controller is a second witness of the replication factor, if it supports that (KIP-860).
-  const allowReplicationFactorChange =
+  const mayChangeFactor =
     abandoned.length > 0 || moves.some(({ before, replicas }) => before.length !== replicas.length);
-  try {
-    return await alterPartitionReassignments(cluster, moves, { allowReplicationFactorChange });
-  } catch (thrown) {
-    if (!(thrown instanceof UnsupportedError)) throw thrown;
-    return alterPartitionReassignments(cluster, moves);
-  }
+  return mayChangeFactor
+    ? alterPartitionReassignments(cluster, moves)
+    : reassignKeepingFactor(cluster, moves);
 }
 
 /** The copying that these steps cause. */

@@ -9,7 +9,7 @@ import {
   type QuorumReplica,
 } from "../../quorum.ts";
 import { notReady, refused, type JoiningNode, type NodeStep } from "./job.ts";
-import type { BrokerState } from "./observation.ts";
+import { listOf, type BrokerState } from "./observation.ts";
 
 const ROLES = "process.roles";
 const LISTENER_NAMES = "controller.listener.names";
@@ -137,12 +137,7 @@ function requireDynamic({ voters }: QuorumDescription): void {
 }
 
 function settingOf(broker: BrokerState | undefined, name: string): string[] {
-  return (
-    broker?.settings
-      ?.get(name)
-      ?.value?.split(",")
-      .map((item) => item.trim()) ?? []
-  );
+  return listOf(broker?.settings?.get(name)?.value);
 }
 
 function endpointsOf(broker: BrokerState): QuorumEndpoint[] {

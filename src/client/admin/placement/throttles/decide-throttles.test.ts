@@ -33,6 +33,7 @@ function stateOf(
       setting: FOLLOWER_REPLICAS,
       ...parseThrottleList(value),
     })),
+    hasAllLists: true,
     rates: new Map([
       [1, new Map()],
       [2, new Map([[FOLLOWER_RATE, rate]])],
@@ -49,7 +50,10 @@ function ratesOf({ rates }: ThrottleDecision): (string | null)[] {
 
 test("a move stores the operator's entries and rates, and another process restores them", () => {
   const held = decideHold(stateOf({ a: "7:1" }, [], "900"), [moveOf("a")], 50);
-  assert.deepEqual([held.lists.map(formatThrottleList), ratesOf(held)], [[STORED], ["50", "50"]]);
+  assert.deepEqual(
+    [held.lists.map(formatThrottleList), ratesOf(held)],
+    [[STORED], ["0050", "00050"]],
+  );
   const released = decideRelease(stateOf({ a: `${STORED},8:1` }));
   assert.deepEqual(
     [released.lists.map(formatThrottleList), ratesOf(released)],
@@ -60,9 +64,9 @@ test("a move stores the operator's entries and rates, and another process restor
 test("only a repetition of the same move raises its rate", () => {
   const state = stateOf({ a: STORED, b: "" }, [moveOf("a")]);
   assert.deepEqual(ratesOf(decideRelease(state)), []);
-  assert.deepEqual(ratesOf(decideHold(state, [moveOf("b")], 70)), ["50", "50"]);
-  assert.deepEqual(ratesOf(decideHold(state, [moveOf("a", 1)], 70)), ["50", "50"]);
-  assert.deepEqual(ratesOf(decideHold(state, [moveOf("a")], 70)), ["70", "70"]);
+  assert.deepEqual(ratesOf(decideHold(state, [moveOf("b")], 70)), ["0050", "00050"]);
+  assert.deepEqual(ratesOf(decideHold(state, [moveOf("a", 1)], 70)), ["0050", "00050"]);
+  assert.deepEqual(ratesOf(decideHold(state, [moveOf("a")], 70)), ["0070", "00070"]);
 });
 
 test("an operator's rate survives a broker that is down, a deleted topic and a list of all replicas", () => {
@@ -77,4 +81,17 @@ test("an operator's rate survives a broker that is down, a deleted topic and a l
     [held.lists.map(formatThrottleList), held.rates.map(({ brokerId }) => brokerId)],
     [["*"], [1]],
   );
+});
+
+test("a stored rate without a claim is removed only if it is certainly left from a move", () => {
+  const orphaned = stateOf({ a: "" }, [], "0050");
+  assert.deepEqual(ratesOf(decideRelease(orphaned)), [null]);
+  assert.deepEqual(ratesOf(decideHold(orphaned, [moveOf("a")], 70)), ["0070", "0070"]);
+  for (const state of [
+    { ...orphaned, hasAllLists: false },
+    stateOf({ a: "*" }, [moveOf("a")], "0050"),
+    stateOf({}, [], "00050"),
+    stateOf({}, [], "50"),
+  ])
+    assert.deepEqual(ratesOf(decideRelease(state)), []);
 });

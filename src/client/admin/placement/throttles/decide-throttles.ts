@@ -1,6 +1,7 @@
 /** Derives the throttles (KIP-73) from the moves that need them. */
 import { smallest } from "../../../../core/lists.ts";
 import { topicPartitionName, type TopicPartition } from "../../../../core/topic-partition.ts";
+import { formatMoveRate, originOf, type RateOrigin } from "./move-rate.ts";
 import {
   FOLLOWER_RATE,
   LEADER_RATE,
@@ -25,6 +26,8 @@ export interface TopicThrottle extends ThrottleList {
 
 export interface ThrottleState {
   readonly lists: readonly TopicThrottle[];
+  /** False if the user may not read the settings of some topic, which may hold claims. */
+  readonly hasAllLists: boolean;
   /** The dynamic rates of each broker that answers, by setting. */
   readonly rates: ReadonlyMap<number, ReadonlyMap<string, string>>;
   readonly registered: ReadonlySet<number>;
@@ -67,7 +70,7 @@ export function decideHold(
     for (const [key, { brokerId, setting }] of needs.rates) {
       const rates = state.rates.get(brokerId);
       if (rates === undefined) continue;
-      const { previous } = earlier.get(key) ?? { previous: rates.get(setting) ?? null };
+      const { previous } = earlier.get(key) ?? { previous: rateToRestore(rates.get(setting)) };
       // This list cannot store the operator's rate, so an interruption would lose it.
       if (list.foreign.includes("*") && previous !== null) continue;
       const limit = shared.has(key) ? claims.get(key)?.bytesPerSecond : undefined;
@@ -100,7 +103,31 @@ export function decideRelease(state: ThrottleState): ThrottleDecision {
     claims: list.claims.filter((claim) => kept.has(claim) || isDown(claim)),
   }));
   const ended = allClaims(state).filter((claim) => !kept.has(claim));
-  return { lists, rates: ratesFor(state, ended, needed) };
+  const orphans = unclaimedRates(state, "move").map((rate) => ({ ...rate, value: null }));
+  return { lists, rates: [...ratesFor(state, ended, needed), ...orphans] };
+}
+
+/** The rates of this origin that no topic claims, on the brokers that no running move uses. */
+export function unclaimedRates(
+  state: ThrottleState,
+  origin: RateOrigin,
+): Omit<RateChange, "value">[] {
+  if (!state.hasAllLists) return [];
+  const claimed = new Set(allClaims(state).map(claimKey));
+  const busy = new Set(
+    state.running.flatMap(({ sources, destinations }) => [...sources, ...destinations]),
+  );
+  return [...state.rates]
+    .flatMap(([brokerId, rates]) =>
+      [...rates].flatMap(([setting, rate]) =>
+        originOf(rate) === origin ? { brokerId, setting } : [],
+      ),
+    )
+    .filter((rate) => !busy.has(rate.brokerId) && !claimed.has(claimKey(rate)));
+}
+
+function rateToRestore(rate: string | undefined): string | null {
+  return rate === undefined || originOf(rate) === "move" ? null : rate;
 }
 
 function allClaims({ remembered, lists }: ThrottleState): RateClaim[] {
@@ -135,7 +162,11 @@ function ratesFor(
   return [...distinct].flatMap(([key, { brokerId, setting, previous }]) => {
     if (!state.rates.has(brokerId)) return [];
     const limits = remaining.get(key)?.map(({ bytesPerSecond }) => bytesPerSecond);
-    return { brokerId, setting, value: limits === undefined ? previous : String(smallest(limits)) };
+    return {
+      brokerId,
+      setting,
+      value: limits === undefined ? previous : formatMoveRate(smallest(limits), previous),
+    };
   });
 }
 

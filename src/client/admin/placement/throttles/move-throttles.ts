@@ -1,6 +1,6 @@
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { alterConfigs, type ConfigAlteration } from "../../configs.ts";
-import { runningTransfers, type Observation } from "../loop/observation.ts";
+import { runningTransfers, storedValueOf, type Observation } from "../loop/observation.ts";
 import {
   claimKey,
   decideHold,
@@ -104,8 +104,10 @@ export function throttleStateOf(
   for (const { id, settings } of observed.brokers) {
     if (settings === null) continue;
     const own = new Map<string, string>();
-    for (const { name, value, source } of settings.values()) {
-      if (RATES.includes(name) && source === "broker" && value !== null) own.set(name, value);
+    for (const name of RATES) {
+      const rate = storedValueOf(settings.get(name));
+      // A claim can store only digits, and brokers also accept a sign and spaces.
+      if (rate !== null) own.set(name, rate.replaceAll(/\D/g, ""));
     }
     rates.set(id, own);
   }
@@ -115,7 +117,10 @@ export function throttleStateOf(
       .map(({ name, value }) => ({ topic, setting: name, ...parseThrottleList(value) })),
   );
   const registered = new Set(observed.brokers.map(({ id }) => id));
-  return { lists, rates, registered, running: runningTransfers(observed), remembered };
+  const hasAllLists = observed.brokers.every(({ stored }) =>
+    stored.every(({ topic }) => observed.topicSettings.get(topic)?.value !== undefined),
+  );
+  return { lists, hasAllLists, rates, registered, running: runningTransfers(observed), remembered };
 }
 
 function listChanges(state: ThrottleState, { lists }: ThrottleDecision): ConfigAlteration[] {
