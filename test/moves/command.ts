@@ -6,6 +6,7 @@ import type { SimHost } from "../../src/platform/simulated/platform.ts";
 import { WAIT_MS_MAX, type Site } from "./site.ts";
 import { check } from "./violation.ts";
 
+const PATIENCE_MS = 40_000;
 const KILLED = 137;
 const SHOWN_CHARACTERS_MAX = 1500;
 const API_KEY_AT = 4;
@@ -19,6 +20,8 @@ export class Command {
   readonly ended: Promise<number>;
   stdout = "";
   stderr = "";
+  /** The number of requests that were to change something. */
+  changes = 0;
   /** Called just after the process has sent a request. */
   onRequest: (isChange: boolean) => void = () => undefined;
   readonly #host: SimHost;
@@ -90,8 +93,11 @@ export class Command {
         connection.write = (chunks, done) => {
           const bytes = Buffer.concat(chunks.filter((chunk) => chunk instanceof Uint8Array));
           write(chunks, done);
-          for (let at = 0; at < bytes.length; at += API_KEY_AT + bytes.readInt32BE(at))
-            this.onRequest(CHANGING_APIS.has(bytes.readInt16BE(at + API_KEY_AT)));
+          for (let at = 0; at < bytes.length; at += API_KEY_AT + bytes.readInt32BE(at)) {
+            const isChange = CHANGING_APIS.has(bytes.readInt16BE(at + API_KEY_AT));
+            if (isChange) this.changes++;
+            this.onRequest(isChange);
+          }
         };
         return connection;
       },
@@ -102,4 +108,20 @@ export class Command {
 /** Runs a command that has to succeed. */
 export function run(site: Site, line: string): Promise<Command> {
   return new Command(site, line).succeeded();
+}
+
+/** Runs a command that cannot succeed. It has to give the reason, whether it fails or waits. */
+export async function runInVain(site: Site, line: string, reason: RegExp): Promise<void> {
+  const command = new Command(site, line);
+  await Promise.race([command.ended, site.sleep(PATIENCE_MS)]);
+  command.kill();
+  check("true-report", (await command.ended) !== 0, `moldau ${line} reports a success`);
+  check("liveness", reason.test(command.text), `moldau ${line} does not say ${reason}`);
+}
+
+/** Starts a command, and resolves when a replica moves. */
+export async function startMoving(site: Site, line: string): Promise<Command> {
+  const command = new Command(site, line);
+  await site.until(() => (site.isMoving ? undefined : "nothing moves"));
+  return command;
 }

@@ -1,10 +1,16 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
-import { Command, run } from "./command.ts";
+import { checkBalanced } from "./balance-checks.ts";
+import { Command, run, startMoving } from "./command.ts";
 import { checkDisks, checkFactors, checkRecords } from "./data-checks.ts";
+import {
+  cancelReplacement,
+  cancelWithKafkaTool,
+  deleteMovingTopic,
+  moveToFullDisk,
+  reuseId,
+} from "./incidents.ts";
+import { reassign } from "./kafka-tool.ts";
 import { checkThrottleIsReported } from "./operator.ts";
 import { bytesOn, checkEmpty, countRacks } from "./placement-checks.ts";
 import { playScene, type Scene } from "./scene.ts";
@@ -12,6 +18,7 @@ import type { Layout, Site } from "./site.ts";
 import { checkNoThrottle, throttlesOf } from "./throttles.ts";
 
 const SLOW_REMOVAL = "broker remove 3 --yes --throttle 4KiB";
+const TWO_DIRECTORIES = { directories: ["/data", "/more"] };
 const EVERYWHERE = {
   records: [1, 1, 1],
   replicas: [
@@ -31,12 +38,6 @@ function story(name: string, play: (scene: Scene) => Promise<void>, layout: Layo
     });
     assert.equal(failure, undefined, [failure, ...trace.milestones()].join("\n"));
   });
-}
-
-async function startMoving(site: Site, line: string): Promise<Command> {
-  const command = new Command(site, line);
-  await site.until(() => (site.isMoving ? undefined : "nothing moves"));
-  return command;
 }
 
 async function killBroker(site: Site, id: number): Promise<void> {
@@ -135,22 +136,15 @@ story(
 );
 
 story(
-  "verifying a finished reassignment keeps the throttle of another move",
+  "verifying or cancelling a finished reassignment keeps the throttle of another move",
   async ({ site, model }) => {
     await model.create("large", { records: [12], replicas: [[1]] });
     await model.create("done", { records: [0], replicas: [[3]] });
     await run(site, "topic move large --to 2 --throttle 4KiB --no-wait");
     await site.until(() => (site.isMoving ? undefined : "nothing moves"));
     const before = throttlesOf(site);
-    const scratch = scratchFolder();
-    const file = join(scratch.path, "done.json");
-    writeFileSync(
-      file,
-      JSON.stringify({ partitions: [{ topic: "done", partition: 0, replicas: [3] }] }),
-    );
-    await run(site, `kafka-reassign-partitions --verify --reassignment-json-file ${file}`).finally(
-      () => scratch.remove(),
-    );
+    for (const action of ["--verify", "--cancel"])
+      await reassign(site, action, [{ topic: "done", partition: 0, replicas: [3] }]).succeeded();
     assert.deepEqual(throttlesOf(site), before);
     await site.untilWhole();
   },
@@ -200,5 +194,127 @@ story(
       [24, 24, 24],
     );
     assert.match(plan.text, /\d ki?B/i);
+  },
+);
+
+story(
+  "Kafka's tool cancels both kinds of moves and clears their throttles, also through a controller",
+  async (scene) => {
+    const { site, throttles } = scene;
+    await cancelWithKafkaTool(scene, 1, 2);
+    const broker = await site.startNew("broker");
+    const moves = site
+      .partitions()
+      .map(({ topic, index }) => ({ topic, partition: index, replicas: [broker] }));
+    throttles.isRequired = true;
+    for (const move of moves)
+      await reassign(site, "--execute --additional --throttle 1024", [move]).succeeded();
+    const cancel = "--cancel --bootstrap-controller node-1:9093";
+    const local = reassign(site, cancel, [{ ...moves[0]!, replicas: [1], log_dirs: ["/more"] }]);
+    assert.notEqual(await local.ended, 0);
+    assert.match(local.stderr, /with --bootstrap-server/);
+    await reassign(site, cancel, [
+      ...moves,
+      { topic: "gone", partition: 0, replicas: [9] },
+    ]).succeeded();
+    await site.untilInService(broker);
+    assert.equal(site.isMoving, false);
+    checkNoThrottle(site);
+  },
+  TWO_DIRECTORIES,
+);
+
+story("the rate of a move outlives neither its topic nor its broker", async (scene) => {
+  const { site, model } = scene;
+  await deleteMovingTopic(scene, 1, 2);
+  await run(site, `node add ${await reuseId(scene, 1)}`);
+  checkNoThrottle(site);
+
+  const ownRate = "config set broker 2 follower.replication.throttled.rate=";
+  await run(site, `${ownRate}900000`);
+  await model.create("orders", { records: [12], replicas: [[1]] });
+  await run(site, "topic move orders --to 2 --throttle 1KiB --no-wait");
+  await model.delete("orders");
+  assert.ok((await run(site, "cluster cancel")).text.includes(ownRate));
+  await run(site, `${ownRate}900000`);
+  assert.doesNotMatch((await run(site, "cluster health")).text, /moves-left/);
+});
+
+story(
+  "the operator's cordon outlasts that of a removal, and a balance empties its directory",
+  async ({ site, model }) => {
+    await model.create("orders", { records: [1, 1, 1, 1], replicas: [[2], [2], [3], [3]] });
+    for (const [id, paths] of [
+      [3, "/more"],
+      [3, "/data"],
+      [2, "/more,/data"],
+    ] as const) {
+      await run(site, `config set broker ${id} cordoned.log.dirs=${paths}`);
+      if (paths === "/data") {
+        await run(site, "cluster balance");
+        checkBalanced(site);
+      }
+      await run(site, `broker remove ${id}`);
+      await assert.rejects(model.create("late", { records: [0], replicas: [[id]] }), /cordoned/);
+      await new Command(site, `broker add ${id}`).ended;
+      assert.equal(site.settingOf(id, "cordoned.log.dirs"), paths);
+    }
+  },
+  TWO_DIRECTORIES,
+);
+
+story(
+  "a cancelled replacement leaves the voters and the order of replicas as they were",
+  async (scene) => {
+    await cancelReplacement(scene, 3);
+    const growth = reassign(scene.site, "--execute", [
+      { topic: "t0", partition: 0, replicas: [3, 2, 1, 4] },
+    ]);
+    await growth.ended;
+    assert.match(growth.stderr, /cordoned/);
+  },
+  { isDynamic: true },
+);
+
+story("a move names a disk that is full before or during the copy", (scene) =>
+  moveToFullDisk(scene, 2, 1),
+);
+
+story(
+  "cancelling a redirected move keeps no replica of the abandoned one",
+  async ({ site, model }) => {
+    await model.create("orders", { records: [12], replicas: [[1]] });
+    for (const id of [2, 3])
+      await run(site, `topic move orders --to ${id} --throttle 1KiB --no-wait`);
+    await run(site, "cluster cancel");
+    assert.deepEqual(site.partitions("orders")[0]?.replicas, [1]);
+  },
+);
+
+story(
+  "a node with a new disk is replaced only when it has caught up, and health fails until then",
+  async ({ site, model }) => {
+    await model.create("orders", { records: [12], replicas: [[1, 3]] });
+    await run(site, "topic alter orders -c leader.replication.throttled.replicas=*");
+    await run(site, "config set broker 1 leader.replication.throttled.rate=4096");
+    site.erase(3);
+    await site.start(3);
+    await run(site, "topic alter orders --replicas 3 --no-wait");
+    model.topics.get("orders")!.factors = [3];
+    const health = new Command(site, "cluster health");
+    assert.match((await run(site, "node replace 3")).text, /broker 3 is catching up/);
+    assert.ok(site.partitions("orders")[0]?.isr.includes(3));
+    assert.match(health.text, /out of sync, on broker 3"/);
+  },
+);
+
+story(
+  "a removal warns about the writes to a topic that has changed since its first plan",
+  async ({ site, model }) => {
+    await model.create("late", { records: [1], replicas: [[3]] });
+    const removal = new Command(site, SLOW_REMOVAL);
+    await site.until(() => (removal.text.includes("Plan:") ? undefined : "there is no plan"));
+    await run(site, "topic alter late -c min.insync.replicas=2");
+    assert.match((await removal.succeeded()).text, /acks=all to late are refused/);
   },
 );

@@ -60,12 +60,12 @@ export async function checkRecords(
 }
 
 /** The voters are the controllers of the operator, and each votes with its present disk. */
-export async function checkVoters({ site }: Scene): Promise<void> {
+export async function checkVoters({ site }: Scene, expected = site.controllers): Promise<void> {
   await using kafka = await site.connect();
   const { voters } = await kafka.admin.describeMetadataQuorum();
   const ids = voters.map(({ replicaId }) => replicaId).sort((a, b) => a - b);
-  const finding = `the voters are ${ids.join()} instead of ${site.controllers.join()}`;
-  check("true-report", ids.join() === site.controllers.join(), finding);
+  const finding = `the voters are ${ids.join()} instead of ${expected.join()}`;
+  check("true-report", ids.join() === expected.join(), finding);
   if (!site.layout.isDynamic) return;
   for (const { replicaId: id, directoryId } of voters) {
     const stored = site.host(id).disk.readWritten(`${site.layout.directories[0]}/meta.properties`);
@@ -73,13 +73,15 @@ export async function checkVoters({ site }: Scene): Promise<void> {
   }
 }
 
-/** Without any one node, the controllers still decide, and replicated topics can be written and read. */
+/** Without any one node, the controllers still decide, and topics with a spare replica can be written and read. */
 export async function checkOneFailure(scene: Scene): Promise<void> {
   const { site, model, random } = scene;
   const id = random.pick([...site.members.keys()]);
   site.note("trial failures");
   site.kill(id);
-  const replicated = [...model.topics].filter(([, { factors }]) => !factors.includes(1));
+  const replicated = [...model.topics].filter(([, { factors }]) =>
+    factors.every((factor) => factor > site.layout.minInsync),
+  );
   const use = async (): Promise<void> => {
     await site.untilFenced(id);
     await using kafka = await site.connect();

@@ -1,3 +1,4 @@
+import { ANY_HOST } from "../../src/platform/simulated/network.ts";
 import { Command } from "./command.ts";
 import type { Scene } from "./scene.ts";
 
@@ -27,9 +28,38 @@ export const DISTURBANCES = {
     await site.sleep(random.below(DOWN_MS_MAX));
     await site.start(id);
   },
+  "network partitions": async ({ site, random }) => {
+    const { network } = site.world;
+    const id = random.pick([...site.members.keys()]);
+    const others = [...site.members.keys()].filter((other) => other !== id);
+    // A node that clients still reach answers them from outdated metadata.
+    const peers = random.chance(0.6) ? others.map((other) => site.host(other).name) : [ANY_HOST];
+    const { name } = site.host(id);
+    site.world.trace.milestone("cut off", name, `from ${peers.join()}`);
+    site.isolated.add(id);
+    for (const peer of peers) {
+      network.block(name, peer);
+      network.block(peer, name);
+    }
+    await site.sleep(random.below(2 * DOWN_MS_MAX));
+    network.clearLinks();
+    await site.untilInService(id);
+    site.isolated.delete(id);
+  },
+  "full disks": async ({ site, random }) => {
+    const id = random.pick(site.brokers);
+    {
+      using _full = site.fillDisk(id);
+      await site.sleep(random.below(DOWN_MS_MAX));
+    }
+    await site.untilInService(id);
+  },
 } satisfies Record<string, Disturbance>;
 
 export type DisturbanceKind = keyof typeof DISTURBANCES;
+
+/** These take a node out of service, and a cluster has to survive only one of them at a time. */
+export const FAILURES: readonly DisturbanceKind[] = ["crashes", "network partitions", "full disks"];
 
 export function createTopic({ model, random }: Scene, replicas: number): Promise<void> {
   const records = Array.from({ length: random.between(1, 5) }, () => random.pick(RECORD_COUNTS));

@@ -1,9 +1,11 @@
 import { largest } from "../../src/core/lists.ts";
-import { Command, run } from "./command.ts";
+import { checkBalanced, checkEven } from "./balance-checks.ts";
+import { run, runInVain } from "./command.ts";
 import { checkDisks } from "./data-checks.ts";
 import { createTopic } from "./disturbances.ts";
+import { checkAnnounced } from "./message-checks.ts";
 import { abandon, checkNoChange, pursue } from "./operator.ts";
-import { checkArrived, checkEmpty, checkEven } from "./placement-checks.ts";
+import { checkArrived, checkEmpty } from "./placement-checks.ts";
 import type { Scene } from "./scene.ts";
 import type { Roles, Site } from "./site.ts";
 import { check } from "./violation.ts";
@@ -11,7 +13,6 @@ import { check } from "./violation.ts";
 const FACTOR_MAX = 3;
 const VOTERS_MIN = 3;
 const NODES_MAX = 6;
-const PATIENCE_MS = 40_000;
 
 export const JOBS: Readonly<Record<string, (scene: Scene) => Promise<unknown>>> = {
   "broker add": (scene) => (isFull(scene) ? remove(scene, "node") : add(scene, "broker", "broker")),
@@ -44,7 +45,7 @@ async function add(scene: Scene, noun: "broker" | "node", roles: Roles): Promise
   return id;
 }
 
-async function giveShare(scene: Scene, noun: "broker" | "node", id: number): Promise<void> {
+export async function giveShare(scene: Scene, noun: "broker" | "node", id: number): Promise<void> {
   const { site } = scene;
   await pursue(scene, {
     line: `${noun} add ${argumentOf(site, id)}`,
@@ -82,7 +83,7 @@ async function replaceNode(scene: Scene): Promise<void> {
 }
 
 /** Takes a live or dead node out of the cluster, and erases its disk as soon as the command has succeeded. */
-async function retire(
+export async function retire(
   scene: Scene,
   id: number,
   line: string,
@@ -116,25 +117,23 @@ async function killBefore({ site, throttles }: Scene, id: number, line: string):
   if (site.partitions().every(({ leader }) => leader >= 0)) return;
   site.note("dead nodes with the only copy");
   throttles.isRequired = false;
-  const command = new Command(site, `${line} --yes`);
-  await Promise.race([command.ended, site.sleep(PATIENCE_MS)]);
-  command.kill();
-  check(
-    "true-report",
-    (await command.ended) !== 0,
-    `broker ${id} has the only copy of a partition`,
-  );
-  const isNamed = new RegExp(`(broker|node) ${id}\\b`, "i").test(command.text);
-  check("liveness", isNamed, `moldau ${line} does not say that it needs broker ${id}`);
+  await runInVain(site, `${line} --yes`, new RegExp(`(broker|node) ${id}\\b`, "i"));
   await site.start(id);
 }
 
+/** Gives each partition a second replica. */
+export async function replicateAll(scene: Scene): Promise<void> {
+  const { site, model } = scene;
+  do {
+    for (const [name, { factors }] of model.topics)
+      if (factors.includes(1)) await resize(scene, name, 2);
+    await site.untilWhole();
+  } while (site.partitions().some(({ replicas }) => replicas.length === 1));
+}
+
 async function replaceDisk(scene: Scene): Promise<void> {
-  const { site, model, random } = scene;
-  for (const [name, { factors }] of model.topics)
-    if (factors.includes(1)) await resize(scene, name, 2);
-  await site.untilWhole();
-  if (site.partitions().some(({ replicas }) => replicas.length === 1)) return replaceDisk(scene);
+  const { site, random } = scene;
+  await replicateAll(scene);
   const id = random.pick([...site.members.keys()]);
   site.erase(id);
   await site.start(id);
@@ -152,8 +151,15 @@ async function replaceDisk(scene: Scene): Promise<void> {
 async function resize(scene: Scene, name: string, factor: number): Promise<void> {
   const { site, model } = scene;
   allowFactor(scene, name, factor);
+  const line = `topic alter ${name} --replicas ${factor}`;
+  const { minInsync } = site.layout;
+  const shrinks = site
+    .partitions(name)
+    .some(({ replicas, isMoving }) => !isMoving && replicas.length > factor);
+  if (shrinks && minInsync > 1 && factor <= minInsync)
+    checkAnnounced(site, await run(site, `${line} --dry-run`), name);
   await pursue(scene, {
-    line: `topic alter ${name} --replicas ${factor}`,
+    line,
     usable: site.brokers.filter((id) => site.isUp(id)),
     checkClaim: () => {
       model.topics.get(name)!.factors = [factor];
@@ -185,30 +191,41 @@ async function moveTopic(scene: Scene): Promise<void> {
   });
 }
 
-async function balance(scene: Scene): Promise<void> {
+export async function balance(scene: Scene): Promise<void> {
   const { site, random } = scene;
   if (!isFull(scene) && random.chance(0.5)) await site.startNew("broker");
-  await pursue(scene, {
+  let isJudged = false;
+  const judge = async (): Promise<void> => {
+    isJudged = true;
+    checkBalanced(site);
+    await checkNoChange(site, "cluster balance --yes");
+  };
+  const { line } = await pursue(scene, {
     line: "cluster balance",
     usable: site.brokers,
     checkClaim: () => undefined,
-    checkQuiet: async () => {
-      check("true-report", !site.isMoving, "a replica still moves");
-      checkEven(site, site.brokers);
-      await checkNoChange(site, "cluster balance --yes");
-    },
+    checkQuiet: judge,
   });
+  if (isJudged) return;
+  // Disturbances and writes change the loads, so the judgement needs a run without them.
+  await site.untilWhole();
+  await run(site, line);
+  await judge();
 }
 
 /** A broker whose removal was given up takes replicas again. */
 async function keepBroker(scene: Scene): Promise<void> {
   const { site, model, random } = scene;
-  if (site.brokers.length <= FACTOR_MAX) await site.startNew("broker");
+  await ensureSpareBroker(site);
   const id = random.pick(site.brokers);
   await abandon(scene, `broker remove ${id}`);
   if (random.chance(0.5)) await run(site, "cluster cancel --yes");
   await giveShare(scene, "broker", id);
   await model.create(model.newName(), { records: [1], replicas: [[id]] });
+}
+
+export async function ensureSpareBroker(site: Site): Promise<void> {
+  if (site.brokers.length <= FACTOR_MAX) await site.startNew("broker");
 }
 
 function checkOnlyOn(site: Site, topic: string, brokers: readonly number[]): void {
@@ -240,7 +257,7 @@ function pickRoles({ site, random }: Scene): Roles {
   return random.pick(["broker", "controller", "broker,controller", "broker,controller"] as const);
 }
 
-function pickTopic({ model, random }: Scene): string {
+export function pickTopic({ model, random }: Scene): string {
   return random.pick([...model.topics.keys()]);
 }
 
@@ -251,6 +268,6 @@ function pickTargets({ site, model, random }: Scene, topic: string): number[] {
   return targets;
 }
 
-function without(ids: readonly number[], id: number): number[] {
+export function without(ids: readonly number[], id: number): number[] {
   return ids.filter((other) => other !== id);
 }

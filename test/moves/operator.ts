@@ -1,6 +1,7 @@
 import { Command, run } from "./command.ts";
 import { checkDisks, checkFactors } from "./data-checks.ts";
-import { disturb, type DisturbanceKind } from "./disturbances.ts";
+import { disturb, FAILURES, type DisturbanceKind } from "./disturbances.ts";
+import { checkAnnounced, checkHealthDuringMoves, watchPausedWrites } from "./message-checks.ts";
 import { checkRacks } from "./placement-checks.ts";
 import type { Scene } from "./scene.ts";
 import type { Site } from "./site.ts";
@@ -20,14 +21,15 @@ const KINDS: readonly DisturbanceKind[] = [
   "new topics",
   "deleted topics",
   "crashes",
-  "crashes",
+  "network partitions",
+  ...FAILURES,
 ];
 
 export interface Goal {
   readonly line: string;
   /** The brokers that may get replicas. */
   readonly usable: readonly number[];
-  /** The cluster has had the one failure that it survives, so no further node crashes. */
+  /** The cluster has had the one failure that it survives, so no further node fails. */
   readonly isAfterFailure?: boolean;
   /** Whether an earlier run has removed the subject of the command, so that "not found" counts as a success. */
   readonly isGone?: () => boolean;
@@ -46,30 +48,33 @@ export async function pursue(scene: Scene, goal: Goal): Promise<Command> {
   const line = withOptions(scene, goal.line);
   using writer = random.chance(0.6) ? await model.keepWriting() : undefined;
   if (random.chance(0.15)) await runWithoutWaiting(scene, line);
-  const mayCrash = site.isAllUp && goal.isAfterFailure !== true;
-  let hasCrashed = false;
+  const mayFail = site.isAllUp && goal.isAfterFailure !== true;
+  let hasFailed = false;
   for (let left = random.between(0, DISTURBED_RUNS_MAX); ; left--) {
-    const kind = random.pick(KINDS.filter((one) => one !== "crashes" || mayCrash));
+    const kind = random.pick(KINDS.filter((one) => !FAILURES.includes(one) || mayFail));
     const command = new Command(site, line);
-    const [isDisturbed, isSuccess] = await Promise.all([
+    const [isDisturbed, isSuccess, paused] = await Promise.all([
       left > 0 && disturb(scene, command, kind),
       command.ended.then((exitCode) => {
         const isDone = exitCode === 0 || (exitCode === NOT_FOUND && goal.isGone?.() === true);
         if (isDone) goal.checkClaim();
         return isDone;
       }),
+      watchPausedWrites(site, command),
     ]);
-    const isCrash = isDisturbed && kind === "crashes";
-    hasCrashed ||= isCrash;
+    const isFailure = isDisturbed && FAILURES.includes(kind);
+    hasFailed ||= isFailure;
     if (!isDisturbed && !isSuccess) await command.succeeded();
     checkFactors(scene);
     if (isSuccess) {
       site.note("successes");
       checkDisks(scene);
+      if (!isDisturbed || kind !== "second terminals")
+        for (const topic of paused) checkAnnounced(site, command, topic);
       // The rate of a broker that was down, and that of another move, are checked after the job.
-      if (!isCrash && !wasMoving && !site.isMoving) checkNoThrottle(site);
-      if (!hasCrashed) checkRacks(site, before, goal.usable);
-      if (!isDisturbed && !hasCrashed && writer === undefined) await goal.checkQuiet?.();
+      if (!isFailure && !wasMoving && !site.isMoving) checkNoThrottle(site);
+      if (!hasFailed) checkRacks(site, before, goal.usable);
+      if (!isDisturbed && !hasFailed && writer === undefined) await goal.checkQuiet?.();
       return command;
     }
     await site.sleep(random.pick(PAUSES_MS));
@@ -94,7 +99,8 @@ export async function checkNoChange(site: Site, line: string): Promise<void> {
       Array.from(site.image.configs.values(), ({ values }) => [...values]),
     ]);
   const before = describe();
-  await run(site, line);
+  const { changes } = await run(site, line);
+  check("no-change", changes === 0, `moldau ${line} has requested a change`);
   check("no-change", describe() === before, `moldau ${line} has changed the cluster`);
 }
 
@@ -115,6 +121,7 @@ function withOptions({ random, throttles }: Scene, line: string): string {
 async function runWithoutWaiting({ site, random }: Scene, line: string): Promise<void> {
   site.note("runs without waiting");
   await run(site, `${line} --no-wait`);
+  await checkHealthDuringMoves(site);
   if (random.chance(0.5) || !site.isAllUp) return;
   await site.untilWhole();
   await checkThrottleIsReported(site);

@@ -1,9 +1,6 @@
 import { storedBytes } from "./data-checks.ts";
-import { RECORD_BYTES } from "./model.ts";
 import type { Partition, Site } from "./site.ts";
 import { check } from "./violation.ts";
-
-const TOLERANCE = 0.1;
 
 export function countRacks(site: Site, brokers: readonly number[]): number {
   return new Set(brokers.map((id) => site.rackOf(id))).size;
@@ -42,36 +39,5 @@ export function checkRacks(
     const possible = Math.min(wanted, replicas.length, countRacks(site, usable));
     const finding = `${name} went from ${old.replicas.join()} to ${replicas.join()}, but can have ${possible} racks`;
     check("racks", countRacks(site, replicas) >= possible, finding);
-  }
-}
-
-/**
- * Tries every single move to one of the receivers. None may help a broker that is over 10 % from the mean, unless it
- * costs a rack or takes one of its two brokers across the mean.
- */
-export function checkEven(site: Site, receivers: readonly number[]): void {
-  const loads = new Map(site.brokers.map((id) => [id, bytesOn(site, id)]));
-  const mean = [...loads.values()].reduce((sum, bytes) => sum + bytes, 0) / loads.size;
-  const shown = Array.from(loads, ([id, bytes]) => `${id}: ${bytes}`).join(", ");
-  site.note("checks of evenness", shown);
-  for (const { name, replicas } of site.partitions()) {
-    for (const from of replicas) {
-      const bytes = storedBytes(site, from, name).length;
-      for (const to of receivers.filter((id) => !replicas.includes(id))) {
-        const [excess, lack] = [loads.get(from)! - mean, mean - loads.get(to)!];
-        const distance = receivers.includes(from) ? Math.max(excess, lack) : lack;
-        const moved = replicas.map((id) => (id === from ? to : id));
-        const helps =
-          distance > TOLERANCE * mean &&
-          bytes >= RECORD_BYTES &&
-          bytes <= Math.min(excess, lack) &&
-          countRacks(site, moved) >= countRacks(site, replicas);
-        check(
-          "even",
-          !helps,
-          `${name} (${bytes} bytes) could move from ${from} to ${to}: ${shown}`,
-        );
-      }
-    }
   }
 }

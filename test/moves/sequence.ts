@@ -7,10 +7,13 @@ import {
   checkVoters,
 } from "./data-checks.ts";
 import { createTopic } from "./disturbances.ts";
+import { INCIDENTS } from "./incidents.ts";
 import { JOBS, leaveUnfinished } from "./jobs.ts";
 import { checkThrottleIsReported } from "./operator.ts";
 import { playScene, type SceneOptions, type SceneResult } from "./scene.ts";
 import type { Layout } from "./site.ts";
+
+export const ALL_JOBS = { ...JOBS, ...INCIDENTS };
 
 export interface SequenceOptions extends Omit<SceneOptions, "layout"> {
   readonly jobs: number;
@@ -27,7 +30,7 @@ export function runSequence(options: SequenceOptions): Promise<SceneResult> {
       if (random.chance(0.3)) await leaveUnfinished(scene);
       const kind = random.pick(options.kinds);
       site.note(kind);
-      await JOBS[kind]!(scene);
+      await ALL_JOBS[kind]!(scene);
       await checkVoters(scene);
       await site.untilWhole();
       await checkThrottleIsReported(site);
@@ -45,5 +48,6 @@ function layoutOf(seed: number): Layout {
     racks: random.pick([[], [], ["a", "b", "c"], ["a", "a", "b"], ["a", "b"]]),
     directories: random.pick([["/data"], ["/data"], ["/data", "/more"]]),
     isDynamic: random.chance(0.7),
+    minInsync: random.between(1, 2),
   };
 }

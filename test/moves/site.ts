@@ -1,7 +1,11 @@
 import { Kafka } from "../../src/client/kafka.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import type { Logger } from "../../src/logging/logger.ts";
-import { MetadataImage, type PartitionImage } from "../../src/metadata/image.ts";
+import {
+  ConfigResourceType,
+  MetadataImage,
+  type PartitionImage,
+} from "../../src/metadata/image.ts";
 import type { SimHost, SimWorld } from "../../src/platform/simulated/platform.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { startNode, type RunningNode } from "../../src/server/node.ts";
@@ -33,6 +37,8 @@ export interface Layout {
   readonly racks?: readonly string[];
   readonly directories?: readonly string[];
   readonly isDynamic?: boolean;
+  /** The default of `min.insync.replicas`. */
+  readonly minInsync?: number;
 }
 
 export interface Partition extends PartitionImage {
@@ -50,6 +56,8 @@ export class Site {
   readonly fail: (thrown: unknown) => void;
   /** The nodes that the operator has not given up, including those that are down. */
   readonly members = new Map<number, Roles>();
+  /** The nodes that run, but are cut off by a network partition. */
+  readonly isolated = new Set<number>();
   readonly #logger: Logger;
   readonly #running = new Map<number, RunningNode>();
   #image = MetadataImage.empty;
@@ -58,7 +66,7 @@ export class Site {
 
   constructor(world: SimWorld, layout: Layout, logger: Logger, fail: Site["fail"]) {
     this.world = world;
-    this.layout = { racks: [], directories: ["/data"], isDynamic: false, ...layout };
+    this.layout = { racks: [], directories: ["/data"], isDynamic: false, minInsync: 1, ...layout };
     this.#logger = logger;
     this.fail = fail;
   }
@@ -122,6 +130,24 @@ export class Site {
 
   isUp(id: number): boolean {
     return this.#running.has(id);
+  }
+
+  isReachable(id: number): boolean {
+    return this.isUp(id) && !this.isolated.has(id);
+  }
+
+  /** The dynamic setting of one broker. */
+  settingOf(id: number, name: string): string | undefined {
+    return this.image.configsOf(ConfigResourceType.BROKER, String(id)).get(name);
+  }
+
+  /** Another program takes all free space of a node until the result is disposed. */
+  fillDisk(id: number): Disposable {
+    this.world.trace.milestone("fill the disk of node", id);
+    const { disk } = this.host(id);
+    const { capacityBytes } = disk;
+    disk.capacityBytes = disk.usedBytes;
+    return { [Symbol.dispose]: () => void (disk.capacityBytes = capacityBytes) };
   }
 
   rackOf(id: number): string | undefined {
@@ -200,6 +226,17 @@ export class Site {
     );
   }
 
+  /** Waits until a node has the metadata of this moment, and is not fenced. */
+  untilInService(id: number): Promise<void> {
+    const { offset } = this.image.provenance;
+    return this.until(() =>
+      this.#running.get(id)!.broker.image.provenance.offset <= offset ||
+      this.image.brokers.get(id)?.fenced === true
+        ? `node ${id} is not back in service`
+        : undefined,
+    );
+  }
+
   /** Waits until there is no obstacle. */
   async until(findObstacle: () => string | undefined): Promise<void> {
     for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
@@ -237,6 +274,7 @@ export class Site {
       : `voters=${FIRST_VOTERS.map((voter) => `${voter}@node-${voter}:9093`).join()}`;
     return [
       ...SETTINGS,
+      `min.insync.replicas=${this.layout.minInsync}`,
       `node.id=${id}`,
       `process.roles=${this.members.get(id)!}`,
       `listeners=${listeners.join()}`,

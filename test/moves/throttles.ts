@@ -38,7 +38,7 @@ export class ThrottleWatch {
         const needsLimit = this.#copies.get(copy) ?? this.isRequired;
         copies.set(copy, isLimited || needsLimit);
         if (isLimited && !this.#copies.has(copy)) site.world.trace.reached("throttled copies");
-        if (needsLimit && !isLimited && site.isUp(id) && site.isUp(leader))
+        if (needsLimit && !isLimited && site.isReachable(id) && site.isReachable(leader))
           site.fail(new Violation("throttle-kept", `${copy} runs without its throttle`));
       }
     }

@@ -6,6 +6,9 @@ export type Checker =
   | "even"
   | "throttle-kept"
   | "throttle-removed"
+  | "announced"
+  | "undone"
+  | "true-health"
   | "no-change"
   | "one-failure"
   | "liveness";
