@@ -110,7 +110,7 @@ export class MixedNodes {
     const quorum = this.#quorumOf(node);
     const isCurrentKafka = product === "kafka" && this.#options.olderKafka === undefined;
     // Moldau formats an empty directory itself, but only as a voter.
-    if (isCurrentKafka || quorum.kind !== "static") format(node, quorum);
+    if (isCurrentKafka || quorum.kind !== "static") format(node, quorum, settings);
     const common = { dataDir: node.dataDir, port: node.port, logPath, settings };
     const command =
       product === "kafka"
@@ -194,10 +194,14 @@ export class MixedNodes {
 }
 
 /** Formats the directory of a node as `kafka-storage format` does, without a JVM. */
-function format({ id, roles, dataDir }: MixedNode, quorum: InitialQuorum): void {
+function format(
+  { id, roles, dataDir }: MixedNode,
+  quorum: InitialQuorum,
+  settings: Settings,
+): void {
   formatStorage({
     platform: nodePlatform,
-    logDirs: [dataDir],
+    logDirs: settings["log.dirs"]?.split(",") ?? [dataDir],
     metadataLogDir: dataDir,
     nodeId: id,
     clusterId: KAFKA_CLUSTER_ID,

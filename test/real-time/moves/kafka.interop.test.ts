@@ -14,7 +14,7 @@ test("a cluster of Apache Kafka grows, replaces a dead node and shrinks with int
 
 test("Apache Kafka stores the marks in cordons and rates, so that a later command undoes them", async (context) => {
   const folder = scratchFolder();
-  const [first, second] = [`${folder.path}/first`, `${folder.path}/second`];
+  const [first, second] = [`${folder.path}/node-1`, `${folder.path}/second`];
   const nodes = new MixedNodes(folder.path, { "log.dirs": `${first},${second}` });
   context.after(() => nodes.stopAll().then(() => folder.remove()));
   await nodes.add(1, "broker,controller");
