@@ -43,7 +43,8 @@ export async function revertMoves(
 
 /**
  * The cluster does not store the order from before a move. The planner gives new replicas the positions of those that
- * leave, so this reverses that, unless the leader shows that another replica was the first.
+ * leave, so this reverses that, unless the leader shows that another replica was the first. So a leader that only stands
+ * in for a restarted broker can become the preferred one.
  */
 export function orderBefore(move: OngoingReassignment, state: Leadership | undefined): number[] {
   const leaving = [...move.removingReplicas];
@@ -55,9 +56,8 @@ export function orderBefore(move: OngoingReassignment, state: Leadership | undef
   const leader = state?.leader ?? first;
   if (leader === first || state?.isr.includes(first) !== true) return order;
   const plain = orderAfterCancel(move);
-  return move.removingReplicas.includes(leader)
-    ? [leader, ...plain.filter((id) => id !== leader)]
-    : plain;
+  const mayHaveBeenFirst = leader === plain[0] || move.removingReplicas.includes(leader);
+  return mayHaveBeenFirst ? [leader, ...plain.filter((id) => id !== leader)] : order;
 }
 
 /** The controller lists the replicas that were to leave last. */
