@@ -259,6 +259,9 @@ story(
       await new Command(site, `broker add ${id}`).ended;
       assert.equal(site.settingOf(id, "cordoned.log.dirs"), paths);
     }
+    // Clusters store this value, so later versions must read it.
+    await run(site, "broker remove 3");
+    assert.equal(site.settingOf(3, "cordoned.log.dirs"), "/data  ,  /more");
   },
   TWO_DIRECTORIES,
 );

@@ -1,12 +1,13 @@
 /**
  * The cordon of a broker that is being emptied. It is `*`, unless the operator has cordoned single directories at run
- * time. Then it lists those, followed by all directories: brokers ignore the duplicates, and a later command can
- * restore the operator's list from them.
+ * time. Then the other directories follow those after a separator, so that a later command can restore the operator's list.
  */
 import { listOf, storedValueOf, type BrokerState } from "./observation.ts";
 
 export const CORDONED_LOG_DIRS = "cordoned.log.dirs";
 export const CORDON_SETTINGS: readonly string[] = [CORDONED_LOG_DIRS, "log.dirs", "log.dir"];
+/** Brokers ignore the spaces around an item, but store them. */
+const SEPARATOR = "  ,  ";
 
 type Settings = Pick<BrokerState, "settings">;
 
@@ -20,21 +21,20 @@ export function isWhollyCordoned(broker: Settings): boolean {
 
 /** Whether the broker has the cordon that a removal sets. */
 export function hasRemovalCordon(broker: Settings): boolean {
-  return storedEntries(broker).includes("*") || uncordonedValue(broker) !== null;
+  return listOf(storedCordon(broker)).includes("*") || uncordonedValue(broker) !== null;
 }
 
 /** The value that cordons the whole broker. */
 export function cordonedValue(broker: Settings): string {
-  const own = storedEntries(broker);
-  return own.length === 0 ? "*" : [...own, ...pathsOf(broker)].join();
+  const own = listOf(storedCordon(broker));
+  const others = pathsOf(broker).filter((path) => !own.includes(path));
+  return own.length === 0 ? "*" : own.join() + SEPARATOR + others.join();
 }
 
 /** The value from before the removal; null if the broker had none. */
 export function uncordonedValue(broker: Settings): string | null {
-  const entries = storedEntries(broker);
-  const paths = pathsOf(broker);
-  const own = entries.slice(0, -paths.length);
-  return own.length > 0 && entries.slice(own.length).join() === paths.join() ? own.join() : null;
+  const [own = null, others] = storedCordon(broker)?.split(SEPARATOR) ?? [];
+  return others === undefined ? null : own;
 }
 
 /** The broker after the cordon of its removal is lifted. */
@@ -47,8 +47,8 @@ export function withoutRemovalCordon(broker: BrokerState): BrokerState {
   return { ...broker, isCordoned: kept.includes("*"), logDirs: logDirs ?? null };
 }
 
-function storedEntries({ settings }: Settings): string[] {
-  return listOf(storedValueOf(settings?.get(CORDONED_LOG_DIRS)));
+function storedCordon({ settings }: Settings): string | null {
+  return storedValueOf(settings?.get(CORDONED_LOG_DIRS));
 }
 
 function pathsOf({ settings }: Settings): string[] {
