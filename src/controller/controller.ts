@@ -1,15 +1,17 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
+import { MoldauError } from "../core/errors.ts";
 import type { ClusterRecord } from "../metadata/cluster-record.ts";
 import { supports } from "../metadata/features.ts";
 import { MetadataImage, type BrokerImage } from "../metadata/image.ts";
 import type { MetadataState } from "../metadata/metadata-state.ts";
 import { NO_LEADER } from "../metadata/partition-image.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
+import { diskProblemOf } from "../platform/disk-problem.ts";
 import type { Random } from "../platform/random.ts";
 import { yieldToEventLoop } from "../platform/waiting.ts";
 import type { ControllerRegistrationRequest } from "../protocol/messages/controller-registration.ts";
 import type { RecoveryReport } from "../protocol/recovery-report.ts";
-import { NotLeaderError } from "../raft/errors.ts";
+import { MetadataLogError, MetadataLogFullError, NotLeaderError } from "../raft/errors.ts";
 import type { RaftBatch } from "../raft/state-machine.ts";
 import type { QuorumDescription } from "../raft/quorum-description.ts";
 import type { VoterChanges } from "../raft/voters/voter-changes.ts";
@@ -27,11 +29,12 @@ import type { QuorumListener } from "./quorum-member.ts";
 import { MutationQuotas } from "./mutation-quotas.ts";
 import { PartitionRecoveries, type AskBroker, type OwnBroker } from "./partition-recoveries.ts";
 import { PeriodicDecisions } from "./periodic-decisions.ts";
-import { refusalOf } from "./refusal.ts";
 import type { ControllerApi, DecidingController, SubmitOptions } from "./rules/controller-api.ts";
 import type { ClientConnection, Heartbeat, RequestingClient } from "./rules/controller-api.ts";
 import {
+  apiError,
   metadataVersionOf,
+  type ApiError,
   type ControllerState,
   type Decide,
   type Decision,
@@ -558,4 +561,31 @@ function concernsRecoveries(record: ClusterRecord): boolean {
 
 function decideNoOp(): Decision<void> {
   return { records: [{ kind: "NoOpRecord", version: 0, value: {} }], reply: undefined };
+}
+
+/**
+ * The error code for a change that the controller could not append to the metadata log, or `undefined`
+ * when the error is a defect.
+ */
+function refusalOf(thrown: unknown): ApiError | undefined {
+  // A controller whose log has failed stops; the next one may know whether the change was committed.
+  if (thrown instanceof NotLeaderError || thrown instanceof MetadataLogError) {
+    return apiError("NOT_CONTROLLER", thrown.message);
+  }
+  if (thrown instanceof MetadataLogFullError) {
+    const problem = diskProblemOf(thrown);
+    const message =
+      problem === undefined
+        ? sentenceOf(thrown)
+        : `${problem.reason}, so the metadata log cannot take the change. ${problem.remedy}`;
+    return apiError("KAFKA_STORAGE_ERROR", message);
+  }
+  if (thrown instanceof MoldauError && thrown.code === "METADATA_BATCH_TOO_LARGE") {
+    return apiError("POLICY_VIOLATION", sentenceOf(thrown));
+  }
+  return undefined;
+}
+
+function sentenceOf({ message, remedy }: MoldauError): string {
+  return remedy === undefined ? message : `${message}. ${remedy}`;
 }

@@ -3,9 +3,8 @@ import { MoldauError } from "../core/errors.ts";
 import { decodeText } from "../core/text-encoding.ts";
 import type { UserFiles } from "../platform/disk.ts";
 import { withoutComments } from "./json-text.ts";
-import type { SchemaText, SchemaType } from "./schema-format.ts";
+import { withinLimits, type SchemaText, type SchemaType } from "./schema-format.ts";
 import { SchemaProblem } from "./schema-problem.ts";
-import { declaredAvroNames, usedNames } from "./schema-uses.ts";
 
 const TYPES: ReadonlyMap<string, SchemaType | undefined> = new Map([
   [".avsc", "AVRO"],
@@ -194,4 +193,26 @@ async function avroFilesIn(files: UserFiles, folder: string): Promise<ReadonlyMa
     for (const name of names) if (!index.has(name)) index.set(name, path);
   }
   return index;
+}
+
+/** The names for which a schema needs references: files of Protobuf, named types of Avro, and documents of JSON Schema. */
+function usedNames(schemaType: SchemaType, schema: string): Promise<readonly string[]> {
+  return withinLimits(schema, async () => {
+    switch (schemaType) {
+      case "AVRO":
+        return (await import("./avro/avro-parser.ts")).avroNames(schema).missing;
+      case "PROTOBUF":
+        return (await import("./protobuf/proto-files.ts")).importsOf(schema);
+      case "JSON":
+        return (await import("./json/json-parser.ts")).missingDocuments(schema);
+    }
+  });
+}
+
+/** The full names of the types that an Avro schema declares. */
+function declaredAvroNames(schema: string): Promise<readonly string[]> {
+  return withinLimits(
+    schema,
+    async () => (await import("./avro/avro-parser.ts")).avroNames(schema).declared,
+  );
 }

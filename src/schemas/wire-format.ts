@@ -1,5 +1,6 @@
-import { readVarint } from "./varints.ts";
 import { SchemaProblem } from "./schema-problem.ts";
+
+const VARINT_BYTES_MAX = 5;
 
 /** How a message names its schema: by an id in the registry, or by a GUID that is the same in all registries. */
 export type SchemaName = { readonly id: number } | { readonly guid: string };
@@ -115,4 +116,21 @@ export function writeMessageIndexes(indexes: readonly number[]): Buffer {
     bytes.push(rest);
   }
   return Buffer.from(bytes);
+}
+
+/** Reads a zigzag varint of up to 32 bits. */
+function readVarint(
+  bytes: Buffer,
+  start: number,
+): { readonly value: number; readonly end: number } {
+  let raw = 0;
+  let factor = 1;
+  for (let at = start; at < start + VARINT_BYTES_MAX; at++) {
+    const byte = bytes[at];
+    if (byte === undefined) throw new SchemaProblem("SCHEMA_MISMATCH", "it ends too early");
+    raw += (byte & 0x7f) * factor;
+    factor *= 0x80;
+    if (byte < 0x80) return { value: raw % 2 === 0 ? raw / 2 : -(raw + 1) / 2, end: at + 1 };
+  }
+  throw new SchemaProblem("SCHEMA_MISMATCH", "its message indexes are not valid");
 }

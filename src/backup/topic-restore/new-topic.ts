@@ -10,6 +10,7 @@ import {
   formatSuspended,
   resumeCleanupCommand,
   sourceNotes,
+  type TopicSource,
 } from "../../core/restored-topic.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
@@ -18,7 +19,7 @@ import {
   RESTORE_SETTING,
   type RestoreOrder,
 } from "../../metadata/restore-order.ts";
-import { wantedSettings } from "../../metadata/topic-notes.ts";
+import { sourcesOf, wantedSettings } from "../../metadata/topic-notes.ts";
 import { differenceOf } from "../../protocol/restore-difference.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../protocol/topic-restore.ts";
 import { unlessLost } from "../format/framing.ts";
@@ -28,7 +29,9 @@ import { restoredSettings } from "./restored-settings.ts";
 import type { BucketReader, SavedPoint } from "./saved-point.ts";
 import { readSavedSchemas } from "./saved-schemas.ts";
 import { settingDifferences } from "./setting-differences.ts";
-import { restoredSources } from "./topic-sources.ts";
+
+/** More distant sources keep only their names and ids, which erasures and ACLs need. */
+const SOURCES_WITH_OFFSETS_MAX = 16;
 
 const UNKNOWN_SCHEMAS = differenceOf("schema-missing", {
   subject: SCHEMAS_TOPIC,
@@ -143,4 +146,23 @@ function planReplicas({
 function wasCompacted(partitions: readonly PartitionBackup[]): boolean | undefined {
   const known = partitions.find(({ cleanup }) => cleanup.expiryOffset >= 0);
   return known && known.cleanup.compactionLagMs >= 0;
+}
+
+/** The sources of a topic that is restored from `topic` in the metadata `saved`, up to these offsets. */
+function restoredSources(
+  saved: MetadataImage,
+  { id: topicId, name }: TopicImage,
+  endOffsets: readonly number[],
+): TopicSource[] {
+  const earlier = sourcesOf(saved, topicId).map((source) => ({
+    ...source,
+    endOffsets: source.endOffsets.map((end, index) => Math.min(end, endOffsets[index] ?? 0)),
+  }));
+  const names = new Set<string>();
+  return [{ topicId, name, endOffsets }, ...earlier].flatMap((source, index) => {
+    const isRepeated = names.has(source.name);
+    names.add(source.name);
+    if (index < SOURCES_WITH_OFFSETS_MAX) return source;
+    return isRepeated ? [] : { ...source, endOffsets: [] };
+  });
 }

@@ -1,3 +1,4 @@
+import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { UNDEFINED_EPOCH } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -14,7 +15,6 @@ import type { ReplicationQuota } from "../partition/replication-quota.ts";
 import { awaited, type Steps } from "../turns/turns.ts";
 import { BucketReads } from "./bucket-reads.ts";
 import { refusesForDamage } from "./damaged-leader.ts";
-import { preferredReadReplica } from "./preferred-replica.ts";
 import type { FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan, type Follower } from "./plan.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
@@ -459,4 +459,26 @@ function divergence(
   if (end === undefined) return "unknown";
   if (end.epoch < wanted.lastFetchedEpoch || end.endOffset < wanted.fetchOffset) return end;
   return undefined;
+}
+
+/**
+ * The follower from which a client should read, `undefined` for the leader (KIP-392). This is the in-sync replica in the
+ * client's rack that has the offset and lags behind least, unless the leader is there too.
+ */
+function preferredReadReplica(
+  image: MetadataImage,
+  partition: Partition,
+  fetchOffset: number,
+  rack: string,
+): number | undefined {
+  if (rack === "" || image.brokers.get(partition.state.leader)?.rack === rack) return undefined;
+  let preferred: number | undefined;
+  let mostOffset = -1;
+  for (const { brokerId, endOffset } of partition.followersWith(fetchOffset)) {
+    const broker = image.brokers.get(brokerId);
+    if (broker?.rack !== rack || broker.fenced || endOffset <= mostOffset) continue;
+    preferred = brokerId;
+    mostOffset = endOffset;
+  }
+  return preferred;
 }

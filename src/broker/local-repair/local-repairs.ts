@@ -1,7 +1,7 @@
 import { MoldauError } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Clock } from "../../platform/clock.ts";
-import { DiskError } from "../../platform/disk.ts";
+import { DiskError, type Disk } from "../../platform/disk.ts";
 import { loadModule, sleep } from "../../platform/waiting.ts";
 import { buildBatch } from "../../records/build.ts";
 import { magicAt, RecordBatchView } from "../../records/record-batch.ts";
@@ -16,8 +16,6 @@ import { REMOTE_LOG_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from "../metadata/
 import type { Partition } from "../partition/partition.ts";
 import type { BrokerTiering } from "../tiering/broker-tiering.ts";
 import { TaskLimit } from "../turns/task-limit.ts";
-import { adviseOnLoss } from "./loss-advice.ts";
-import { uploadWaitMs } from "./upload-wait.ts";
 
 /** The pause after a failure doubles from the minimum to the maximum. */
 const RETRY_MS_MIN = 500;
@@ -34,6 +32,10 @@ const REFRESH_ATTEMPTS = 2;
 const REPAIRS_MAX = 2;
 const SCHEMAS_TOPIC = "_schemas";
 const TOPICS_WITHOUT_COPIES = [REMOTE_LOG_METADATA_TOPIC, TRANSACTION_STATE_TOPIC];
+/** In this time the segment is read again several times, so a transient error ends by itself. */
+const DAMAGED_FILE_WAIT_MS = 15 * 60_000;
+/** A missing file may only have been moved, so its operator gets the time to put it back. */
+const MISSING_FILE_WAIT_MS = 24 * 3_600_000;
 
 export interface LocalRepairsOptions {
   readonly clock: Clock;
@@ -352,4 +354,25 @@ function bucketMaySupply(partition: Partition, reason: string): MoldauError {
 
 function refused(message: string, remedy: string): MoldauError {
   return new MoldauError(message, { code: "LOSS_NOT_ACCEPTED", remedy });
+}
+
+/** What an operator should know before the loss of a log's records is accepted, which cannot be undone. */
+function adviseOnLoss(
+  logManager: Pick<LogManager, "directories">,
+  { name, folder, damage }: Log,
+): string {
+  const strays = logManager.directories().map(({ path }) => `${path}/${name}.*-stray`);
+  const advice = `If the files exist elsewhere, for example in ${strays.join(" or ")}, stop the node and put them directly into ${folder}.`;
+  return damage.hidesTransactions
+    ? `Consumers with read_committed can read none of this partition, because the outcomes of transactions are lost. ${advice}`
+    : advice;
+}
+
+/** How long uploads wait for records that the bucket lacks, before they continue without them. */
+function uploadWaitMs({ log, state }: Partition, disk: Disk): number {
+  const uploads = log.config.tiered && !log.config.remoteLogCopyDisable;
+  // Another replica may have the records, and a full disk has no space for a new segment.
+  if (!uploads || state.replicas.length > 1 || log.directory.isFull) return Infinity;
+  const isMissing = log.damage.holes.some(({ path }) => (disk.status(path)?.sizeBytes ?? 0) === 0);
+  return isMissing ? MISSING_FILE_WAIT_MS : DAMAGED_FILE_WAIT_MS;
 }

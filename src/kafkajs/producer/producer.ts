@@ -1,3 +1,5 @@
+import { codecId, type CompressionCodec } from "../../records/compression.ts";
+import { isRegistered } from "../codecs.ts";
 import type { ClientContext } from "../connection/client-context.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
 import { environmentVariable } from "../environment.ts";
@@ -6,13 +8,14 @@ import { connectionEvents } from "../instrumentation.ts";
 import type { Logger } from "../logger.ts";
 import { warnOfNumbers } from "../number-option.ts";
 import { Partitioners } from "./partitioners.ts";
-import { checkRegisteredCodec } from "./registered-codecs.ts";
 import { batchOf, readCall, type Batch, type SendCall } from "./send-call.ts";
 import { Session } from "./session.ts";
 import { Transactions } from "./transactions.ts";
 import type { PartitionerArgs, Producer, ProducerConfig, RecordMetadata } from "./types.ts";
 
 const events = connectionEvents("producer");
+/** The codecs that were checked, by the root logger of a `Kafka`. */
+const checkedCodecs = new WeakMap<Logger, Set<CompressionCodec>>();
 
 /** Creates the result of `kafka.producer`: own properties that need no `this`, because tracing libraries replace them. */
 export function createProducer(context: ClientContext, given: ProducerConfig = {}): Producer {
@@ -140,5 +143,15 @@ function warnOfPartitioner(logger: Logger): void {
   hasWarned = true;
   logger.warn(
     "This producer hashes keys like kafkajs 2 and Java. If your topics were written by kafkajs 1, keep the partitions of their keys with createPartitioner: Partitioners.LegacyPartitioner. KAFKAJS_NO_PARTITIONER_WARNING=1 turns this warning off.",
+  );
+}
+
+/** Warns once if instances of this program that still run kafkajs could not read what the built-in codec writes. */
+function checkRegisteredCodec(codec: CompressionCodec, logger: Logger): void {
+  if (codec === "none" || checkedCodecs.get(logger)?.has(codec) === true) return;
+  checkedCodecs.set(logger, (checkedCodecs.get(logger) ?? new Set<CompressionCodec>()).add(codec));
+  if (codec === "gzip" || isRegistered(codecId(codec))) return;
+  logger.warn(
+    `Messages are compressed with the built-in ${codec}, but CompressionCodecs has no codec of this format; consumers that run kafkajs need one to read them`,
   );
 }

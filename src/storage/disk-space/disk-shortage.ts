@@ -3,7 +3,7 @@ import { DiskError, type Disk } from "../../platform/disk.ts";
 import { diskProblemOf, isDiskFull, isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
-import { hasSpace, neededBytes } from "./space-probe.ts";
+import { SPACE_RESERVE_BYTES } from "./space-reserve.ts";
 
 /** Pause between attempts to free space on a full disk. */
 const MAKE_SPACE_PAUSE_MS = 1000;
@@ -15,6 +15,12 @@ const FULL_MS = 10_000;
 const RELAPSE_MS = 600_000;
 /** … up to this time, so that its replicas do not leave and join the in-sync replicas every second. */
 const STAY_FULL_MS_MAX = 16_000;
+const PROBE_FILE = ".space-probe";
+/** A batch of the largest size that is allowed by default. */
+const PROBE_BYTES = 1024 * 1024;
+const NEEDED_BYTES_MAX = 64 * 1024 * 1024;
+/** A small volume needs this part of its size. */
+const NEEDED_PART = 20;
 
 export interface DiskShortageOptions {
   readonly clock: Clock;
@@ -136,5 +142,35 @@ export class DiskShortage {
       `log directory ${directory.path} refuses writes for now: ${problem.reason}. ${problem.remedy}`,
       { error },
     );
+  }
+}
+
+/** The free space with which a full volume of this size is used again. With less it would be full again at once. */
+function neededBytes(totalBytes: number): number {
+  const wanted = Math.min(NEEDED_BYTES_MAX, totalBytes / NEEDED_PART);
+  return Math.max(wanted, SPACE_RESERVE_BYTES + PROBE_BYTES);
+}
+
+/**
+ * Whether a directory has {@link neededBytes} free, and takes a new file. The free bytes alone say nothing about quotas
+ * and inodes.
+ * @throws DiskError for any other cause than a full disk
+ */
+function hasSpace(disk: Disk, directory: string): boolean {
+  const { freeBytes, totalBytes } = disk.space(directory);
+  if (freeBytes < neededBytes(totalBytes)) return false;
+  const path = `${directory}/${PROBE_FILE}`;
+  try {
+    const file = disk.open(path, "write");
+    try {
+      file.write(Buffer.alloc(PROBE_BYTES), 0, PROBE_BYTES, 0);
+    } finally {
+      file.close();
+      disk.remove(path);
+    }
+    return true;
+  } catch (error) {
+    if (isDiskFull(error)) return false;
+    throw error;
   }
 }

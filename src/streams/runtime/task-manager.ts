@@ -15,6 +15,7 @@ import { Layout, type TaskSpec } from "./layout.ts";
 import { MisplacedKeys } from "./offsets/misplaced-keys.ts";
 import { OffsetCopies } from "./offsets/offset-copies.ts";
 import { Purger } from "./offsets/purger.ts";
+import { highWatermarks } from "./reading/log-bounds.ts";
 import { Reader } from "./reading/reader.ts";
 import { every, inBackground, retry } from "./retries.ts";
 import type { ActiveTask, TaskCommit } from "./tasks/active-task.ts";
@@ -22,7 +23,6 @@ import type { Duty, TaskServices } from "./tasks/local-task.ts";
 import type { Processors } from "./tasks/processors.ts";
 import type { TaskInput } from "./tasks/task-input.ts";
 import { TaskSet } from "./tasks/task-set.ts";
-import { advanceIdleTasks } from "./time/idle-time.ts";
 import { TimeWatch } from "./time/time-watch.ts";
 import type { WriteGate } from "./write-gate.ts";
 
@@ -364,4 +364,25 @@ function totalOutputBytes(tasks: readonly ActiveTask[]): number {
 
 function repartitionInputs(tasks: readonly ActiveTask[]): TaskInput[] {
   return tasks.flatMap(({ inputs }) => inputs.filter(({ start }) => start.kind === "repartition"));
+}
+
+/**
+ * Lets the time of idle tasks follow the wall clock. It lists the offsets each time, so that an outage closes
+ * no window.
+ */
+async function advanceIdleTasks(
+  { cluster, stopped, wake }: RuntimeContext,
+  tasks: readonly ActiveTask[],
+  idleMs: number,
+): Promise<void> {
+  const quiet = tasks.filter((task) => task.quietSources(idleMs).length > 0);
+  if (quiet.length === 0) return;
+  const wallMs = cluster.platform.clock.nowMs();
+  const endOf = await highWatermarks(
+    cluster,
+    quiet.flatMap((task) => task.quietSources(idleMs)),
+    stopped,
+  );
+  for (const task of quiet) task.idle(idleMs, wallMs, endOf);
+  wake();
 }

@@ -12,6 +12,7 @@ import { resetOfCopies } from "../rebuild/rebuilt-plan.ts";
 import { rebuildEndOf } from "../rebuild/skipped-input.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { Store, WorkingState } from "../state/state.ts";
+import { reachable, type Step } from "../topology/graph.ts";
 import { findKeptEffect } from "../topology/joint-effects.ts";
 import { FUTURE_MS_MAX } from "../topology/options.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
@@ -35,7 +36,6 @@ import {
   type Failure,
 } from "./failure.ts";
 import { Outputs } from "./outputs.ts";
-import { carriesCommittedChanges, stepsThatDeriveTables } from "./table-changes.ts";
 
 /** This many characters of a topic id distinguish it from the earlier ids of its topic. */
 const ID_SUFFIX_LENGTH = 8;
@@ -396,4 +396,21 @@ export class JobRunner implements TaskContext {
       this.run(job, unwrapSettled(item)),
     );
   }
+}
+
+/**
+ * Whether the jobs that begin at this step carry a change that a table has already committed. If such a job
+ * were undone, the tables that are derived from that table would stay wrong permanently.
+ */
+function carriesCommittedChanges({ traits, remote }: Step): boolean {
+  const isSent = remote !== undefined && remote.traits.committed !== "none";
+  return isSent || traits.committed === "applies" || traits.committed === "both";
+}
+
+/** The steps that must see each such change. Other steps only lose a result if they miss one. */
+function stepsThatDeriveTables(steps: readonly Step[]): Set<Step> {
+  return reachable(
+    steps.filter((step) => carriesCommittedChanges(step) || step.traits.committed === "sends"),
+    ({ inputs }) => inputs.filter(({ traits }) => traits.output === "view"),
+  );
 }

@@ -13,7 +13,6 @@ import { clientError, type KafkaError } from "../../errors.ts";
 import type { Named, TypeOf } from "../../options/kind.ts";
 import { flag } from "../../options/kinds.ts";
 import { declareOptions } from "../../options/options.ts";
-import { groupByLeader } from "../../partitions.ts";
 import { lookupError } from "./lookup-error.ts";
 
 const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
@@ -149,4 +148,18 @@ function checkSpecs(queries: readonly OffsetQuery[], version: number, broker: st
     const message = `${broker} does not support this offset spec: it needs version ${needed} of ListOffsets`;
     throw clientError("UNSUPPORTED_API", message, { context: { api: "ListOffsets", broker } });
   }
+}
+
+/** Groups partitions by the node id of their leader. Throws a retriable error if one has no leader. */
+async function groupByLeader<T extends TopicPartition>(
+  cluster: Cluster,
+  partitions: readonly T[],
+  deadline: Deadline,
+): Promise<Map<number, T[]>> {
+  const options = { timeoutMs: deadline.remainingMs(), signal: deadline.signal };
+  const leaders = new Map<T, number>();
+  for (const partition of partitions) {
+    leaders.set(partition, await cluster.leaderOf(partition, options));
+  }
+  return Map.groupBy(partitions, (partition) => leaders.get(partition) ?? -1);
 }

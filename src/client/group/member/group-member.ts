@@ -1,7 +1,8 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import type { KafkaError } from "../../errors.ts";
+import { brokerError, clientError, type KafkaError } from "../../errors.ts";
 import { forgetCoordinator } from "../coordinator.ts";
 import { fetchOffsets } from "../group-offsets.ts";
 import type {
@@ -15,7 +16,6 @@ import type {
 import { Departure } from "./departure.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { commitAsMember, type CommittingMember } from "./member-commit.ts";
-import { absenceError, leftError, warnOfStall } from "./member-errors.ts";
 import type { MemberEffect, MemberEvents } from "./member-events.ts";
 import { MemberListener } from "./member-listener.ts";
 import { MemberWaiters } from "./member-waiters.ts";
@@ -205,4 +205,27 @@ export abstract class GroupMember<
     this.released();
     this.waiters.closed(leftError(this.options.group));
   }
+}
+
+/** The error of calls after the member has left. */
+function leftError(group: string): KafkaError {
+  return clientError("CLOSED", `group ${group}: the member has left`);
+}
+
+/** The error of calls that need a generation while the member has none. */
+function absenceError(group: string, isStalled: boolean): KafkaError {
+  return isStalled
+    ? clientError("MAX_POLL_EXCEEDED", `group ${group}: the consumer did not poll in time`, {
+        context: { group },
+      })
+    : brokerError(ErrorCode.UNKNOWN_MEMBER_ID, { group });
+}
+
+/** Logs that a member left because the consumer did not poll in time. */
+function warnOfStall({ logger }: Cluster, { group, maxPollIntervalMs }: MembershipOptions): void {
+  logger.warn("a member left its group because the consumer did not poll in time", {
+    group,
+    maxPollIntervalMs,
+    remedy: "Process fewer records at a time, or give it longer (maxPollIntervalMs).",
+  });
 }

@@ -8,7 +8,6 @@ import { BufferPool } from "./buffer-pool.ts";
 import type { Delivery } from "../records/delivery.ts";
 import { bytesOf, FailedParkedRecord, type FailedRecords } from "./failed-records.ts";
 import type { ProducerIdentity } from "./identity.ts";
-import { Flush } from "./flush.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { partitionOfKey } from "./partitioner.ts";
 import { ProducerBatch, type BatchFormat } from "./producer-batch.ts";
@@ -541,4 +540,28 @@ function noSuchPartition(topic: ProducerTopic, record: ParkedRecord): Error {
   const detail = `the topic has ${count} ${count === 1 ? "partition" : "partitions"}`;
   const context = { topic: topic.name, partition };
   return brokerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, context, detail, { retriable: false });
+}
+
+/** A call of `flush`, which ends once all its batches are acknowledged or have failed. */
+class Flush {
+  readonly promise: Promise<void>;
+  #left = 1;
+  #resolve: () => void = () => undefined;
+
+  constructor() {
+    this.promise = new Promise((resolve) => {
+      this.#resolve = resolve;
+    });
+  }
+
+  /** Adds something to wait for. */
+  add(): void {
+    this.#left++;
+  }
+
+  /** Call this once for everything that was added, and once when all is added. */
+  done(): void {
+    this.#left--;
+    if (this.#left === 0) this.#resolve();
+  }
 }

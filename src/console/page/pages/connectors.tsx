@@ -8,8 +8,9 @@ import type {
 } from "../../shared/connect-api.ts";
 import { overallState } from "../../shared/connector-state.ts";
 import { Code } from "../parts/code/code.tsx";
+import { ConfirmName } from "../parts/common/confirm-name.tsx";
+import { Dialog } from "../parts/common/dialog.tsx";
 import { ConnectorConfigDialog } from "../parts/connectors/connector-config-dialog.tsx";
-import { DeleteConnectorDialog } from "../parts/connectors/connector-dialogs.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { showProblem, showToast } from "../parts/common/toast.tsx";
@@ -345,5 +346,41 @@ function Configuration({
         </table>
       </div>
     </Card>
+  );
+}
+
+/** Deletes a connector, after a confirmation. */
+function DeleteConnectorDialog({
+  name,
+  onClose,
+}: {
+  name: string;
+  onClose: () => void;
+}): JSX.Element {
+  const [typed, setTyped] = useState("");
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    try {
+      await call("DELETE", apiPath(["connectors", name]));
+      showToast(`Connector ${name} deleted`);
+      go("#/connectors");
+    } catch (thrown) {
+      showProblem(thrown);
+    }
+  };
+  return (
+    <Dialog title="Delete the connector" onClose={onClose}>
+      <form class="page" onSubmit={(event) => void submit(event)}>
+        <p>
+          This stops <strong>{name}</strong> and deletes its configuration. Its topics stay.
+        </p>
+        <ConfirmName noun="connector" typed={typed} onInput={setTyped} autofocus />
+        <div class="row">
+          <button type="submit" class="button danger" disabled={typed !== name}>
+            Delete
+          </button>
+        </div>
+      </form>
+    </Dialog>
   );
 }

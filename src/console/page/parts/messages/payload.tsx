@@ -1,10 +1,10 @@
-import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import type { ComponentChildren, JSX } from "preact";
+import { useMemo, useState } from "preact/hooks";
 import * as format from "../../state/format.ts";
 import type { Payload } from "../../../shared/message-api.ts";
 import { parseJson } from "../../state/json.ts";
+import { tokensOf, type Token } from "../../state/schema-tokens.ts";
 import { copy } from "../code/code.tsx";
-import { JsonLine } from "./json-line.tsx";
 import { JsonTree } from "./json-tree.tsx";
 import { exactText } from "../../../shared/message-line.ts";
 import { longLabel, shortLabel } from "../../../shared/schema-label.ts";
@@ -14,6 +14,8 @@ import { linkTo } from "../../state/router.ts";
 const HEX_ROW = 16;
 /** Characters of a key or value in the list. */
 const LINE_MAX = 400;
+/** A longer string may wrap at its spaces, because it might not fit a line on a phone. */
+const UNBROKEN_MAX = 38;
 
 /** A key or a value in one line. */
 export function PayloadLine({
@@ -209,4 +211,18 @@ function hexDump(bytes: Uint8Array): string {
     );
   }
   return lines.join("\n");
+}
+
+/** JSON or its beginning, in colours and with its original text. It wraps between its tokens. */
+function JsonLine({ text }: { text: string }): JSX.Element {
+  // The live list renders hundreds of unchanged rows several times a second.
+  return useMemo(() => <>{tokensOf(text).map(renderToken)}</>, [text]);
+}
+
+function renderToken({ kind, text }: Token): ComponentChildren {
+  if (text === "," || text === ":") return <span class="separator">{text}</span>;
+  if (kind === "plain") return text;
+  return (
+    <span class={`syntax-${kind}${text.length > UNBROKEN_MAX ? "" : " unbroken"}`}>{text}</span>
+  );
 }
