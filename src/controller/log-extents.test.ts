@@ -10,7 +10,7 @@ const diverging = (endOffset: number, errorCode: number = ErrorCode.NONE) => [
   { partitionIndex: 0, errorCode, highWatermark: 2, divergingEpoch: { epoch: 0, endOffset } },
 ];
 
-// The log has the offsets 2 to 8. test/replication/crashes.test.ts asks whole brokers.
+// The log has the offsets 2 to 8. test/replication/crashes.ci.test.ts asks whole brokers.
 // prettier-ignore
 const rows: readonly [string, failing: number | undefined, fetched: readonly object[], epochStarts: Record<number, number> | undefined][] = [
   ["an epoch that ends with the log is the last", undefined, diverging(9), { 0: 2 }],

@@ -34,7 +34,7 @@ interface Seeds {
   readonly last: number;
 }
 
-/** Declares a test for each seed. The seeds are spread over several files, so that these run side by side. */
+/** Declares a test for each seed. */
 export function testSeeds({
   nodes,
   streams = false,

@@ -9,8 +9,8 @@ const name = "cli";
 /** Those that have a cluster to work on; the others are about nodes, or about no cluster at all. */
 const files = [
   "cli/topics",
-  "cli/records",
-  "cli/groups",
+  "cli/records.ci",
+  "cli/groups.ci",
   "cli/configs",
   "cli/cluster",
   "cli/transactions",

@@ -12,7 +12,7 @@ import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { reservePort } from "../../real-time/ports.fixture.ts";
 
 const name = "client-cluster";
-const files = ["test/client/admin-brokers.test.ts"];
+const files = ["test/client/admin-brokers.ci.test.ts"];
 const IDS = [1, 2, 3] as const;
 const LOG_DIRS = 2;
 

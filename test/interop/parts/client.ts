@@ -9,29 +9,29 @@ const name = "client";
 const folder = join("test", "client");
 /** They have a part of their own, with an Apache Kafka of its own. */
 const elsewhere: ReadonlySet<string> = new Set([
-  "admin-brokers.test.ts",
+  "admin-brokers.ci.test.ts",
   "admin-methods.interop.test.ts",
   "restarts.test.ts",
   "telemetry.interop.test.ts",
 ]);
-/** They use Moldau or no broker whatever the target is, so `npm test` has run them already. */
+/** They use Moldau or no broker whatever the target is, so they need no second run. */
 const withoutKafka: ReadonlySet<string> = new Set([
   "client.test.ts",
   "documented-recipes.ci.test.ts",
-  "group-failover.test.ts",
-  "group-sim.ci.test.ts",
+  "group-failover.ci.test.ts",
+  "group-sim.release.test.ts",
   "group-sim.test.ts",
-  "job-queue.test.ts",
+  "job-queue.ci.test.ts",
   "memory-trend.test.ts",
   "nodes.test.ts",
-  "options.test.ts",
+  "options.ci.test.ts",
   "rebootstrap.test.ts",
   "registry-outages.test.ts",
   "regressions.test.ts",
-  "schema-codecs.test.ts",
+  "schema-codecs.ci.test.ts",
   "share-leaders.test.ts",
-  "share-state.test.ts",
-  "transaction-reads.test.ts",
+  "share-state.ci.test.ts",
+  "transaction-reads.ci.test.ts",
   "types.test.ts",
 ]);
 
@@ -58,7 +58,7 @@ export const ownClientPart: PartWithOwnBrokers = {
   ownBrokers: true,
   files,
   about:
-    "the tests of Moldau's client and registry, which `npm test` runs against Moldau, against Apache Kafka",
+    "the tests of Moldau's client and registry, which otherwise run against Moldau, against Apache Kafka",
   async run({ report, scratch }) {
     const broker = await startKafkaForTest({
       dataDir: join(scratch, "kafka"),

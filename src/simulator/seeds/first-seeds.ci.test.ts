@@ -1,0 +1,8 @@
+/** A few seeds of each kind of run. The part `seeds` of the release check runs hundreds of new ones. */
+import { testSeeds } from "./seed-tests.fixture.ts";
+
+testSeeds({ nodes: 1, first: 1, last: 5 });
+testSeeds({ nodes: 3, first: 1, last: 8 });
+testSeeds({ nodes: 3, streams: true, first: 1, last: 1 });
+testSeeds({ nodes: 3, tiering: true, first: 1, last: 2 });
+testSeeds({ nodes: 1, damage: true, first: 10_007, last: 10_009 });
