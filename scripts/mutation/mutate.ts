@@ -84,7 +84,8 @@ const isNear = (test: string): boolean =>
   Object.keys(sources).some((source) => distanceOf(test, source) < 2);
 const tests = testFiles().filter(
   (test) =>
-    suiteOf(test) === "quick" &&
+    (suiteOf(test) === "quick" ||
+      (suiteOf(test) === "ci" && !isAtOrBelow(test, "test/real-time"))) &&
     testPaths.some((path) => isAtOrBelow(test, path)) &&
     (!values.near || isNear(test)),
 );
