@@ -223,6 +223,8 @@ test("a disk that is too small for its share gives up replicas once, even if the
     summaryOf(clusterOf([withFree(1, 1)], times(9, partitionOn([1]))), BALANCE),
     "low-space",
   );
+  const compressed = clusterOf([withFree(1, 5)], times(12, partitionOn([1])));
+  assert.equal(summaryOf(compressed, BALANCE), "");
 });
 
 for (const [behaviour, check, seeds] of [

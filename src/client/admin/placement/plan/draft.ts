@@ -90,6 +90,11 @@ export function writableBytes(logDir: ObservedLogDir): number {
   return (logDir.usableBytes ?? Infinity) - marginBytes(logDir);
 }
 
+/** A file system that compresses can hold logs that are larger than its volume, and still have space. */
+function isTight({ totalBytes, usableBytes }: ObservedLogDir): boolean {
+  return (usableBytes ?? Infinity) < RESERVE * (totalBytes ?? 0);
+}
+
 function marginBytes({ totalBytes }: ObservedLogDir): number {
   return Math.min(FULL_BELOW_BYTES, FULL_BELOW_SHARE * (totalBytes ?? 0));
 }
@@ -117,7 +122,7 @@ function draftBroker(broker: ObservedBroker, allBytes: number): DraftBroker {
         count: 0,
         singles: 0,
         roomBytes: freeBytes - reserveBytes,
-        volumeBytes: totalBytes ?? Infinity,
+        volumeBytes: isTight(logDir) ? (totalBytes ?? Infinity) : Infinity,
         path,
         reserveBytes,
       };

@@ -20,7 +20,7 @@ export interface Location {
   singles: number;
   /** The bytes that may still be copied here. A replica that leaves frees nothing, because all moves run at once. */
   roomBytes: number;
-  /** The size of the volumes that take replicas; infinite if unknown. */
+  /** The size of the volumes that take replicas; infinite unless they are known to be short of space. */
   readonly volumeBytes: number;
 }
 
