@@ -33,7 +33,7 @@ import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/message-reader.ts";
 import { subjectsOf } from "../../client/admin/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
-import { targetFactorOf } from "../../client/admin/placement/target-replicas.ts";
+import { replicationOf, withTargets } from "../../client/admin/placement/target-replicas.ts";
 import { morePartitionsRisk } from "../../client/admin/risks/setting-risks.ts";
 import { warned } from "../shared/warned.ts";
 
@@ -204,12 +204,13 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     .filter((group) => topicsOf(group).has(name))
     .map((group) => groupRowOf(group, name, logs))
     .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1) || (a.name < b.name ? -1 : 1));
+  const [targeted] = await withTargets(cluster, [described]);
   const row = topicRowOf({
     name,
     topicId: described.topicId ?? "",
     isInternal: described.isInternal,
     program: live === undefined ? (await topicOwners(cluster, [name])).get(name) : live.program,
-    replicationFactor: await targetFactorOf(cluster, described),
+    ...(targeted && replicationOf(targeted)),
     partitions: partitionRows.map(({ partition, replicas, isr }) => ({
       replicas,
       isr,

@@ -23,6 +23,8 @@ export interface TopicSample {
   readonly isInternal: boolean;
   /** The number of replicas after the running moves. */
   readonly replicationFactor?: number;
+  /** The number of partitions with a replica out of sync that no move is adding. */
+  readonly underReplicated?: number;
   readonly partitions: readonly PartitionSample[];
 }
 

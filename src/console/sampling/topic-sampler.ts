@@ -3,7 +3,11 @@ import type { TopicDescription } from "../../client/admin/describe-topics.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { PartitionSample, TopicSample } from "./cluster-sample.ts";
 import type { RecentChanges } from "./recent-changes.ts";
-import { withTargets } from "../../client/admin/placement/target-replicas.ts";
+import {
+  replicationOf,
+  withTargets,
+  type TargetedTopic,
+} from "../../client/admin/placement/target-replicas.ts";
 
 /** Partitions per request for offsets, so that no response blocks the event loop for long. */
 const OFFSETS_CHUNK = 1000;
@@ -18,7 +22,7 @@ const LIST_EVERY_MS = 30_000;
 const CALL_MAX_MS = 5000;
 
 interface Known {
-  readonly described: TopicDescription;
+  readonly described: TargetedTopic;
   /** Offsets in the order of `described.partitions`; `undefined` until a leader has told them. */
   readonly starts: (number | undefined)[];
   readonly ends: (number | undefined)[];
@@ -156,7 +160,7 @@ function sampleOf({ described, starts, ends }: Known): TopicSample {
     name: described.name,
     topicId: described.topicId ?? described.name,
     isInternal: described.isInternal,
-    replicationFactor: described.replicationFactor,
+    ...replicationOf(described),
     partitions: described.partitions.map((one, index): PartitionSample => ({
       partition: one.partition,
       leader: one.leader ?? -1,

@@ -14,6 +14,8 @@ export interface TopicFacts {
   readonly program?: string | undefined;
   /** Given if a move may add to the listed replicas. */
   readonly replicationFactor?: number;
+  /** The number of partitions with a replica out of sync that no move is adding. */
+  readonly underReplicated?: number;
   readonly partitions: readonly Pick<
     PartitionSample,
     "replicas" | "isr" | "startOffset" | "endOffset" | "counts" | "isUnknown"
@@ -37,9 +39,9 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
   const { partitions, retention, sizeBytes, inBytes, lag, program } = facts;
   const counts = partitions.map((log) => countRecords(log));
   const records = counts.reduce((sum, count) => sum + count.records, 0);
-  const underReplicated = partitions.filter(
-    ({ isr, replicas }) => isr.length < replicas.length,
-  ).length;
+  const underReplicated =
+    facts.underReplicated ??
+    partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length;
   return {
     name: facts.name,
     topicId: facts.topicId,

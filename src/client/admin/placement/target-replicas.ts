@@ -64,6 +64,14 @@ export async function targetFactorOf(
   return targeted.replicationFactor;
 }
 
+export function replicationOf({
+  replicationFactor,
+  partitions,
+}: TargetedTopic): Record<"replicationFactor" | "underReplicated", number> {
+  const underReplicated = partitions.filter(({ isUnderReplicated }) => isUnderReplicated).length;
+  return { replicationFactor, underReplicated };
+}
+
 function mayMove({ isr, replicas }: PartitionDescription): boolean {
   return replicas.length > 1 && isr.length < replicas.length;
 }
