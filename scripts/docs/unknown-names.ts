@@ -24,7 +24,7 @@ const productCode = ["src", "docker", "deploy", "examples"]
   .map((file) => read(file).replaceAll(/^\s*(?:\/\/|\/?\*|#\s).*/gm, ""))
   .join("\n");
 
-/** The list of public names lacks nested options, so the generated API reference adds them. */
+/** The list of public names lacks some nested options, so the generated API reference adds them. */
 const apiNames = new Set([
   ...namesOwnedBy(/^(?:import|members of) /).map((name) => name.replaceAll('"', "")),
   ...filesBelow("docs/reference/api", ".md").flatMap((file) => camelCaseNames(read(file))),

@@ -5,7 +5,7 @@ import { currentNames, listedNames } from "./public-names.ts";
 
 const current = await currentNames();
 
-test("no public name, method, option, flag, route, metric or setting has disappeared", () => {
+test("no public name, method, option, flag, output field, route, metric or setting has disappeared", () => {
   assert.deepEqual(missingIn(current, listedNames()), []);
 });
 

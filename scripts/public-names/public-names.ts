@@ -4,14 +4,21 @@ import type { Hono } from "hono";
 import { catalog } from "../../src/cli/command-line/catalog.ts";
 import { foreignFlagsOf } from "../../src/cli/command-line/foreign-flags.ts";
 import { parseFlags } from "../../src/cli/specs/command-spec.ts";
+import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { brokerSettingsByName } from "../../src/config/settings/broker-settings.ts";
+import * as clientSettings from "../../src/config/settings/client-settings.ts";
+import { groupSettingsByName } from "../../src/config/settings/group-settings.ts";
+import { scrubIntervalSetting } from "../../src/config/settings/own-settings.ts";
+import { topicSettingsByName } from "../../src/config/settings/topic-settings.ts";
+import { metadataSettings, storageSettings } from "../../src/config/tiering/plugin-settings.ts";
 import { consoleApp, stateRoutes } from "../../src/console/console-app.ts";
 import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metrics.ts";
 import { nodeFamilies } from "../../src/host/monitor/metrics/node-metrics.ts";
 import { registryApp } from "../../src/registry/registry-app.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
-import { KAFKAJS_ENTRY, packageExports } from "../docs/exported-names.ts";
+import { isSchema, KAFKAJS_ENTRY, packageExports } from "../docs/exported-names.ts";
 import { root } from "../lib.ts";
+import { fieldLines, itemKindsOf } from "./command-output.ts";
 import { addNames, LIST_FILE, listText, parseList, type NameList } from "./name-list.ts";
 
 /** Adds the names of each entry point, and the members of each of these: methods, options, fields and constants. */
@@ -23,11 +30,21 @@ function addExports(list: NameList): void {
       exported.map(({ name }) => name),
     );
     if (entry === KAFKAJS_ENTRY) continue;
-    for (const { name, parts } of exported) {
+    for (const { name, parts, signature, members, file } of exported) {
       // The type of `version` is its value, which each release changes.
       if (name !== "version" && parts.size > 0) addNames(list, `members of ${name}`, parts.keys());
+      if (isSchema({ file })) continue;
+      const code = [signature, ...members.map((member) => member.signature)].join("\n");
+      const nested = propertiesIn(code).filter((property) => !parts.has(property));
+      if (nested.length > 0) addNames(list, `nested members of ${name}`, nested);
     }
   }
+}
+
+/** The properties of the object types in a declaration, such as the options of a method that have no type name. */
+function propertiesIn(code: string): string[] {
+  const bare = code.replaceAll(/\/\*.*?\*\//gs, "");
+  return Array.from(bare.matchAll(/[{;]\s*(?:readonly )?(\w+)\??:/g), (match) => match[1]!);
 }
 
 async function addCommands(list: NameList): Promise<void> {
@@ -42,8 +59,27 @@ async function addCommands(list: NameList): Promise<void> {
         ];
       });
       addNames(list, `moldau ${command.name}`, flags);
+      for (const fields of await itemKindsOf(command))
+        addNames(list, `output of moldau ${command.name}`, fieldLines(fields));
     }
   }
+}
+
+function addSettings(list: NameList): void {
+  const { config } = loadNodeConfig({ dataDirectory: "/data", flags: {} });
+  const ofPlugins = [storageSettings(config), metadataSettings(config)].flatMap(
+    ({ prefix, types }) => Object.keys(types).map((name) => prefix + name),
+  );
+  const settings = {
+    brokers: [...brokerSettingsByName.keys(), scrubIntervalSetting.name, ...ofPlugins],
+    topics: topicSettingsByName.keys(),
+    groups: groupSettingsByName.keys(),
+    "client metrics": clientSettings.clientMetricsSettingsByName.keys(),
+    "client quotas": clientSettings.clientQuotaSettingsByName.keys(),
+    "IP quotas": clientSettings.ipQuotaSettingsByName.keys(),
+  };
+  for (const [owner, names] of Object.entries(settings))
+    addNames(list, `settings of ${owner}`, names);
 }
 
 /** Stands for every part of an app. Routes use their parts only when they get a request. */
@@ -90,7 +126,15 @@ export async function currentNames(): Promise<NameList> {
     "metrics",
     metrics.map(({ name }) => name),
   );
-  addNames(list, "settings of brokers", brokerSettingsByName.keys());
+  addNames(
+    list,
+    "types and labels of metrics",
+    metrics.flatMap(({ name, kind, labels }) => [
+      `${name}: ${kind}`,
+      ...labels.map((label) => `${name}{${label}}`),
+    ]),
+  );
+  addSettings(list);
   return list;
 }
 

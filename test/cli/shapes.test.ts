@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { itemKindsOf } from "../../scripts/public-names/command-output.ts";
+import { allCommands } from "../../src/cli/command-line/catalog.ts";
 import { onKafka } from "../client/target.fixture.ts";
-import { jsonLines } from "./moldau.fixture.ts";
+import { ON_ONE_BROKER, ON_THREE_NODES, WITH_A_BACKUP } from "../dry-run/commands.fixture.ts";
+import { checkListing, commandOf } from "./output.fixture.ts";
 import { Session } from "./session.fixture.ts";
 
 let moldau: Session;
@@ -9,64 +12,6 @@ before(async () => {
   moldau = await Session.open();
 });
 after(() => moldau.close());
-
-interface Schema {
-  readonly type?: string | readonly string[];
-  readonly enum?: readonly unknown[];
-  readonly properties?: Readonly<Record<string, Schema>>;
-  readonly required?: readonly string[];
-  readonly additionalProperties?: boolean | Schema;
-  readonly items?: Schema;
-}
-
-/** Compares a value with a schema; supports the part of JSON Schema that `--schema` uses. */
-function mistakes(schema: Schema, value: unknown, path: string): string[] {
-  const types = schema.type === undefined ? [] : [schema.type].flat();
-  if (
-    types.length > 0 &&
-    !types.includes(typeOf(value)) &&
-    !(types.includes("number") && typeOf(value) === "integer")
-  ) {
-    return [`${path} is ${typeOf(value)}, not ${types.join(" or ")}`];
-  }
-  if (schema.enum !== undefined && !schema.enum.includes(value))
-    return [`${path} is ${String(value)}`];
-  if (Array.isArray(value)) {
-    const { items } = schema;
-    return items === undefined
-      ? []
-      : value.flatMap((item, index) => mistakes(items, item, `${path}[${index}]`));
-  }
-  if (typeof value !== "object" || value === null) return [];
-  const fields = new Map<string, unknown>(Object.entries(value));
-  const missing = (schema.required ?? [])
-    .filter((name) => !fields.has(name))
-    .map((name) => `${path}.${name} is missing`);
-  const inner = [...fields].flatMap(([name, field]) => {
-    const known = schema.properties?.[name];
-    if (known !== undefined) return mistakes(known, field, `${path}.${name}`);
-    const rest = schema.additionalProperties;
-    if (typeof rest === "object") return mistakes(rest, field, `${path}.${name}`);
-    return rest === false ? [`${path}.${name} is not in the schema`] : [];
-  });
-  return [...missing, ...inner];
-}
-
-/** Fields of the items that have a value of their own, and not a list or an object. */
-function scalarsIn(items: readonly Readonly<Record<string, unknown>>[]): string[] {
-  const names = items.flatMap((item) =>
-    Object.entries(item).flatMap(([name, value]) =>
-      value === null || typeof value === "object" ? [] : name,
-    ),
-  );
-  return [...new Set(names)];
-}
-
-function typeOf(value: unknown): string {
-  if (value === null) return "null";
-  if (Array.isArray(value)) return "array";
-  return typeof value === "number" && Number.isInteger(value) ? "integer" : typeof value;
-}
 
 test("the output of commands matches --schema, and CSV has a column for each field", async () => {
   const topic = await moldau.topic(2, ["a", "b"]);
@@ -90,7 +35,7 @@ test("the output of commands matches --schema, and CSV has a column for each fie
     ["group reset", [group, "--to", "earliest", "--dry-run"]],
     ["lag", [group, "--by", "partition"]],
     ["lag", [group, "--by", "group"]],
-    ["produce", [topic, "c"]],
+    ["produce", [topic, "c", "d"]],
     ["consume", [topic, "-e"]],
     ["consume", [topic, "-e", "-d", "int64"]],
     ["config describe", ["topic", topic]],
@@ -116,27 +61,23 @@ test("the output of commands matches --schema, and CSV has a column for each fie
     ["quota list", []],
   ];
   for (const [words, args, exitCode = 0] of commands) {
-    const command = `moldau ${words} ${args.join(" ")}`;
-    const print = async (format: string): Promise<string> => {
-      const { code, stdout } = await moldau.run([...words.split(" "), ...args, "-o", format]);
-      assert.equal(code, exitCode, command);
+    await checkListing([words, ...args].join(" "), async (line) => {
+      const { code, stdout } = await moldau.run(line.split(" "));
+      assert.equal(code, exitCode, line);
       return stdout;
-    };
-    const schema = JSON.parse(
-      await moldau.ok([...words.split(" "), "--schema", "-o", "json"]),
-    ) as Schema;
-    const items = jsonLines(await print("ndjson"));
-    assert.ok(items.length > 0, `${command} prints something`);
-    assert.deepEqual(
-      items.flatMap((item) => mistakes(schema, item, words)),
-      [],
-      command,
-    );
-    const columns = /.*/.exec(await print("csv"))?.[0].split(",") ?? [];
-    // In CSV, key and value have one column each, also for binary ones.
-    const missing = scalarsIn(items).filter(
-      (name) => !columns.includes(name.replace(/(?:Base64|Error)$/, "")),
-    );
-    assert.deepEqual(missing, [], `columns of ${command} -o csv`);
+    });
+  }
+});
+
+test("every command that prints JSON has its fields pinned, and a line in which they are checked", async () => {
+  const checked = new Set<string>();
+  for (const step of [...ON_ONE_BROKER, ...ON_THREE_NODES, ...WITH_A_BACKUP])
+    if (typeof step === "string") checked.add((await commandOf(step)).name);
+  for (const command of await allCommands()) {
+    const { name, options, shape } = command;
+    if (shape === undefined && !options.some(({ flags }) => flags.startsWith("-o, --output")))
+      continue;
+    assert.notDeepEqual(await itemKindsOf(command), [], `${name} must declare a shape`);
+    assert.ok(checked.has(name), `${name} must have a line in test/dry-run/commands.fixture.ts`);
   }
 });

@@ -1,21 +1,19 @@
 /**
- * Every command is in one of these tables. The lines run in their order, first with `--dry-run`
- * and then without it. `@/` stands for a temporary folder, and a function prepares the next lines.
+ * Every command is in one of these tables. The lines run in their order, and their output is compared with its shape.
+ * A command that has `--dry-run` runs first with it and then without it. `@/` stands for a temporary folder, and a
+ * function prepares the next lines.
  */
+import { buildBatch } from "../../src/records/build.ts";
+import { ApiKey } from "../../src/protocol/apis.ts";
+import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
+import { apiCall } from "../../src/wire/api-call.ts";
 import type { Machines } from "../cli/machines.fixture.ts";
 import type { Features } from "../console/pairs/features.fixture.ts";
 import { Shop } from "../streams/programs/shop.fixture.ts";
 
-/** Commands that only read, and the servers. */
-export const WITHOUT_DRY_RUN: readonly string[] = `
-  start, dev, console, doctor, completion, log dump, tail, record tail, lag, log-dirs,
-  schema list, schema show, schema check, schema types, topic list, topic describe, topic offsets,
-  group list, group describe, streams list, streams describe, config describe,
-  cluster, cluster describe, cluster health, cluster moves, cluster features, cluster api-versions,
-  broker list, broker describe, broker configs, quorum describe, quorum replication,
-  txn list, txn describe, txn producers, txn hanging, acl list, user list, quota list, token list,
-  profile list, profile show,
-  backup list,
+/** The servers, and the commands that only read and print no JSON. */
+export const WITHOUT_A_LINE: readonly string[] = `
+  start, dev, console, completion, schema types,
   kafka-get-offsets, kafka-log-dirs, kafka-groups, kafka-dump-log, kafka-broker-api-versions,
   kafka-features describe, kafka-features version-mapping, kafka-metadata-quorum describe,
   kafka-cluster cluster-id, kafka-cluster api-versions, kafka-cluster list-endpoints,
@@ -26,6 +24,7 @@ export const WITHOUT_DRY_RUN: readonly string[] = `
 
 export const FILES: Readonly<Record<string, string>> = {
   "long.avsc": '"long"',
+  "text.avsc": '"string"',
   "kafka.yaml": "topics: { applied: { schemas: { value: long.avsc, compatibility: FULL } } }",
   "offsets.json": '{"version":1,"partitions":[{"topic":"copy","partition":0,"offset":2}]}',
   "move.json": '{"version":1,"partitions":[{"topic":"moved","partition":0,"replicas":[2,1]}]}',
@@ -37,13 +36,38 @@ export const FILES: Readonly<Record<string, string>> = {
 
 export type Step<Cluster> = string | ((cluster: Cluster) => unknown);
 
-async function runStreamProgram({ cluster }: Features): Promise<void> {
+let instance: AsyncDisposable | undefined;
+
+async function startStreamProgram({ cluster }: Features): Promise<void> {
   const sasl = { mechanism: "PLAIN", username: "ada", password: "secret" } as const;
   const shop = new Shop(cluster, "shop", { sasl });
-  const instance = await shop.start("shop");
+  const running = await shop.start("shop");
+  instance = running;
   await shop.sell(["a"]);
-  await shop.until("a record is processed", () => (instance.status().figures.records ?? 0) > 0);
-  await instance.close();
+  await shop.until("a record is processed", () => (running.status().figures.records ?? 0) > 0);
+}
+
+/** Writes a transactional batch of which the coordinator knows nothing. */
+async function leaveHangingTransaction({ kafka }: Features): Promise<void> {
+  const { admin, cluster } = kafka;
+  const unverified = { "transaction.partition.verification.enable": "false" };
+  await admin.alterConfigs({ type: "broker", name: "1" }, unverified);
+  await admin.createTopic({ name: "hanging", partitions: 1 });
+  const records = buildBatch(
+    [{ timestamp: cluster.platform.clock.nowMs(), key: null, value: null }],
+    {
+      producerId: 999,
+      producerEpoch: 0,
+      baseSequence: 0,
+      isTransactional: true,
+    },
+  );
+  const topicData = [{ name: "hanging", partitionData: [{ index: 0, records }] }];
+  await cluster.ask(
+    apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11),
+    { transactionalId: "unknown", acks: -1, timeoutMs: 5_000, topicData },
+    cluster.deadline(),
+  );
 }
 
 /** These lines run against one broker with logins, a schema registry and the topic `orders`. */
@@ -52,11 +76,24 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "kafka-transactions abort --topic orders --partition 0 --start-offset 0",
   "kafka-transactions forceTerminateTransaction --transactional-id first",
   (features) => features.begin(["open"], "second"),
+  "txn list",
+  "txn describe second",
+  "txn producers orders",
   "txn abort second -y",
-  "produce orders a b c",
-  "produce created a --create",
-  "record produce orders d --transactional-id import",
-  "produce created 1 --value-schema @/long.avsc",
+  leaveHangingTransaction,
+  "txn hanging --older-than 0s",
+  "txn abort hanging:0@0 -y",
+  "produce orders a b c -o ndjson",
+  "produce created a --create -o ndjson",
+  "record produce orders d --transactional-id import -o ndjson",
+  "produce created 1 --value-schema @/long.avsc -o ndjson",
+  "produce created 2 --key 3 --key-schema @/long.avsc -H trace=1 -o ndjson",
+  "tail created -e",
+  "record tail orders -e",
+  "topic list",
+  "topic describe orders",
+  "topic offsets orders",
+  "config describe topic orders",
   "kafka-console-producer --topic typed",
   "kafka-producer-perf-test --topic orders --num-records 1 --throughput -1 --record-size 1",
   "replay orders copy --create",
@@ -69,6 +106,8 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "kafka-console-consumer --topic orders --group c --from-beginning --max-messages 1",
   "kafka-consumer-perf-test --topic orders --num-records 1",
   "group reset a --to earliest -y",
+  "group list",
+  "lag",
   "group seek a orders:0=1 -y",
   "group delete-offsets a copy -y",
   "group delete a -y",
@@ -78,7 +117,11 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "kafka-streams-groups --group c --reset-offsets --input-topic copy --to-latest",
   "kafka-streams-groups --group c --delete-offsets --input-topic copy",
   "kafka-streams-groups --group c --delete",
-  runStreamProgram,
+  startStreamProgram,
+  "streams list",
+  "streams describe shop",
+  "group describe shop",
+  () => instance?.[Symbol.asyncDispose](),
   "streams reset shop --to earliest -y",
   "streams delete shop -y",
   "record delete copy:0 --before 1 -y",
@@ -98,23 +141,32 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "schema register numbers @/long.avsc",
   "schema compatibility - NONE",
   "schema compatibility numbers FULL",
+  "schema list",
+  "schema show numbers",
+  "schema check numbers @/text.avsc",
   "schema delete numbers -y",
   "acl create joe read topic:orders",
+  "acl list",
   "acl delete topic:orders --principal joe -y",
   "kafka-acls --add --allow-principal User:joe --topic copy",
   "kafka-acls --remove --topic copy --force",
   "user set joe --new-password-file -",
+  "user list",
   "user delete joe -y",
   "quota set user=joe producer_byte_rate=1MiB",
+  "quota list",
   "quota unset user=joe",
   "kafka-configs --alter --user joe --add-config producer_byte_rate=9,SCRAM-SHA-256=[password=p]",
   "token create",
+  "token list",
   "token renew TOKEN --for 1h",
   "token delete TOKEN -y",
   "kafka-features disable --feature share.version",
   "kafka-features upgrade --feature share.version=1",
   "kafka-features downgrade --feature share.version=0",
   "format --data @/formatted",
+  "log dump @/formatted/__cluster_metadata-0 --records",
+  "doctor",
   "kafka-storage format -c @/node.properties -t MkU3OEVBNTcwNTJENDM2Qg",
   "secure --data @/one",
   "secure shop --data @/one",
@@ -123,6 +175,8 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "profile create first -b first:9092",
   "profile create second -b second:9092",
   "profile use second",
+  "profile list",
+  "profile show",
   "profile edit second",
   "profile rename second third",
   "profile delete third -y",
@@ -135,6 +189,17 @@ export const ON_THREE_NODES: readonly Step<Machines>[] = [
   "kafka-metadata-quorum add-controller --command-config @/two.properties",
   "quorum add 3@three:9093",
   (machines) => machines.ok("topic create spread -p 3 --replicas 2"),
+  "cluster",
+  "cluster describe",
+  "cluster health",
+  "cluster features",
+  "cluster api-versions",
+  "broker list",
+  "broker describe 1",
+  "broker configs 1",
+  "quorum describe",
+  "quorum replication",
+  "log-dirs",
   "broker remove 3 --no-wait -y",
   "broker add 3 -y",
   "node remove 3 -y",
@@ -150,6 +215,7 @@ export const ON_THREE_NODES: readonly Step<Machines>[] = [
   "kafka-leader-election --election-type preferred --all-topic-partitions",
   (machines) => machines.kill(3),
   "kafka-reassign-partitions --execute --reassignment-json-file @/stuck.json",
+  "cluster moves",
   "kafka-reassign-partitions --cancel --reassignment-json-file @/stuck.json",
   "kafka-reassign-partitions --execute --reassignment-json-file @/stuck.json",
   "cluster cancel -y",
@@ -170,6 +236,7 @@ export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   "group seek a orders:0=0 -y",
   "group restore a --point POINT -y",
   "backup hold POINT --name audit -y",
+  "backup list",
   "backup release POINT --name audit -y",
   "backup forget --topic orders -y",
   "cluster scrub",
@@ -189,7 +256,7 @@ export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   },
   `backup verify ${BUCKET} --read-data 100% --mark`,
   `backup copy s3://vault ${BUCKET} --repair`,
-  `restore ${BUCKET} --data /copy --read-only`,
+  `restore ${BUCKET} --data /copy --read-only --differences`,
   `restore ${BUCKET} --data /restored --brokers 3`,
   (machines) =>
     machines.start(1, "controller.quorum.voters=1@one:9093", `rsm.config.tier=${BUCKET}`),

@@ -1,10 +1,11 @@
-/** Runs the dry run of every route and command, and compares the state before and after it. */
+/** Runs the dry run of every route and command, and compares the state before and after it. Checks all output of commands too. */
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join, sep } from "node:path";
 import { test, type TestContext } from "node:test";
 import { crc32 } from "node:zlib";
 import { allCommands } from "../../src/cli/command-line/catalog.ts";
+import type { CommandSpec } from "../../src/cli/specs/command-spec.ts";
 import { ConnectClient } from "../../src/console/connect/connect-client.ts";
 import { stateRoutes } from "../../src/console/console-app.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";
@@ -15,7 +16,8 @@ import type { HttpAnswer, HttpCall } from "../../src/platform/http.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import type { RunningNode } from "../../src/server/node.ts";
 import { DYNAMIC, Machines } from "../cli/machines.fixture.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
+import { scratchFolder, type CommandOutcome } from "../cli/moldau.fixture.ts";
+import { checkItems, checkListing, commandOf } from "../cli/output.fixture.ts";
 import { commandsOf } from "../cli/pairs/commands.fixture.ts";
 import { jsonRequest } from "../console/console-client.fixture.ts";
 import { Features, PASSWORD, REGISTRY } from "../console/pairs/features.fixture.ts";
@@ -25,7 +27,7 @@ import {
   ON_ONE_BROKER,
   ON_THREE_NODES,
   WITH_A_BACKUP,
-  WITHOUT_DRY_RUN,
+  WITHOUT_A_LINE,
   type Step,
 } from "./commands.fixture.ts";
 import { ROUTES, ROUTES_WITHOUT_CHANGE } from "./routes.fixture.ts";
@@ -34,14 +36,21 @@ import { checkDryRun, folderState, nodeState, type Observed } from "./state.fixt
 /** The virtual time in which a cluster comes to rest after a preparation, such as a node's crash. */
 const REST_MS = 3000;
 
+/** These lines find a problem, and exit with 1. */
+const FINDS_PROBLEM = /^schema check |--mark/;
+
+function hasDryRun({ options }: CommandSpec): boolean {
+  return options.some(({ flags }) => flags === "--dry-run");
+}
+
 test("every command has a line in the tables, or is known to change nothing", async () => {
   const lines = [...ON_ONE_BROKER, ...ON_THREE_NODES, ...WITH_A_BACKUP].filter(
     (step) => typeof step === "string",
   );
-  const missing = (await allCommands()).filter(({ name, options }) =>
-    options.some(({ flags }) => flags === "--dry-run")
-      ? !lines.some((line) => `${line} `.startsWith(`${name} `))
-      : !WITHOUT_DRY_RUN.includes(name),
+  const names = new Set((await Promise.all(lines.map(commandOf))).map(({ name }) => name));
+  const missing = (await allCommands()).filter(
+    (command) =>
+      !names.has(command.name) && (hasDryRun(command) || !WITHOUT_A_LINE.includes(command.name)),
   );
   assert.deepEqual(
     missing.map(({ name }) => name),
@@ -138,16 +147,32 @@ async function walk<Cluster>(
   cluster: Cluster,
   steps: readonly Step<Cluster>[],
   observed: Observed,
-  run: (line: string) => Promise<unknown>,
+  run: (line: string) => Promise<CommandOutcome>,
 ): Promise<void> {
+  const print = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await run(line);
+    assert.equal(code, FINDS_PROBLEM.test(line) ? 1 : 0, `${line}\n${stdout}${stderr}`);
+    return stdout;
+  };
   for (const step of steps) {
     if (typeof step === "function") {
       await step(cluster);
       await sleep(observed.clock, REST_MS);
       continue;
     }
+    if (!hasDryRun(await commandOf(step))) {
+      const before = await observed.state();
+      await checkListing(step, print);
+      assert.deepEqual(await observed.state(), before, `"${step}" must change nothing`);
+      continue;
+    }
     const real = step.includes("--reset-offsets") ? `${step} --execute` : step;
-    await checkDryRun(observed, step, (isDryRun) => run(isDryRun ? `${step} --dry-run` : real));
+    await checkDryRun(observed, step, async (isDryRun) => {
+      const stdout = await print(isDryRun ? `${step} --dry-run` : real);
+      // Some dry runs, and a replay to a file, report only in words.
+      const needsItems = !isDryRun && !step.includes("--to-file");
+      if (needsItems || stdout.startsWith("{")) await checkItems(step, stdout);
+    });
   }
 }
 
@@ -162,11 +187,11 @@ test("dry runs change nothing in a broker, its registry and the user's files", a
     XDG_CONFIG_HOME: folder,
     VISUAL: "echo client.id=edited >>",
   };
-  const { ok } = commandsOf(features, { user: "ada", env });
+  const { ok, run } = commandsOf(features, { user: "ada", env });
   const state = (): string[] => [...nodeState(node), ...folderState(folder)];
   await walk(features, ON_ONE_BROKER, { clock, state }, async (line) => {
     const token = line.includes("TOKEN") ? await ok("token list -o id") : "";
-    await ok(line.replaceAll("@/", folder).replace("TOKEN", token.trim()), "a line\n");
+    return run(line.replaceAll("@/", folder).replace("TOKEN", token.trim()), "a line\n");
   });
 });
 
@@ -199,7 +224,7 @@ test("dry runs change nothing in the quorum and the placement of replicas", asyn
     .map((setting) => `--set ${setting}`)
     .join(" ");
   await walk(machines, ON_THREE_NODES, observe(machines), (line) =>
-    machines.ok(
+    machines.run(
       line.replace("@/", folder).replace("DIRECTORY", directory).replace("SETTINGS", settings),
       { on: 2 },
     ),
@@ -228,7 +253,6 @@ test("dry runs change nothing in a backup", async () => {
   await machines.pause(10 * REST_MS);
   const [point = ""] = (await machines.ok("backup list -o id")).split("\n");
   await walk(machines, WITH_A_BACKUP, observe(machines), (line) =>
-    // A verification that finds something to mark exits with 1.
-    machines[line.includes("--mark") ? "run" : "ok"](line.replace("POINT", point), { on: 2 }),
+    machines.run(line.replace("POINT", point), { on: 2 }),
   );
 });

@@ -20,6 +20,8 @@ export interface Listing<T> {
   readonly patterns?: readonly string[];
   /** There is always exactly one item, so JSON and YAML print it without a list. */
   readonly single?: boolean;
+  /** Earlier items were printed already, so CSV has no header. */
+  readonly isContinued?: boolean;
 }
 
 /** The format of `-o`; by default a table on a terminal and ndjson in a pipe. */
@@ -116,7 +118,10 @@ export async function printListing<T>(
     case "spreadsheet":
       await write(
         terminal.stdout,
-        Buffer.from(BYTE_ORDER_MARK + renderCsv(listing, spreadsheetField)),
+        Buffer.from(
+          (listing.isContinued === true ? "" : BYTE_ORDER_MARK) +
+            renderCsv(listing, spreadsheetField),
+        ),
       );
       return;
     case "id":

@@ -128,12 +128,14 @@ export function renderCsv<T>(
   listing: {
     readonly items: readonly T[];
     readonly columns: readonly Column<T>[];
+    readonly isContinued?: boolean;
   },
   formatCell: typeof csvField = csvField,
 ): string {
   const columns = listing.columns.filter((column) => column.peopleOnly !== true);
+  const header = columns.map(({ title, field }) => csvField(field ?? title));
   const lines = [
-    columns.map(({ title, field }) => csvField(field ?? title)),
+    ...(listing.isContinued === true ? [] : [header]),
     ...listing.items.map((item) => columns.map((column) => formatCell(column.of(item)))),
   ];
   return lines.map((line) => `${line.join(",")}\r\n`).join("");

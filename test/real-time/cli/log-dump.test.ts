@@ -6,6 +6,7 @@ import { after, before, test } from "node:test";
 import { unpackSamples } from "../../../src/storage/sample-archive.fixture.ts";
 import { batchOf } from "../../../src/storage/storage.fixture.ts";
 import { jsonLines, moldauHere, scratchFolder } from "../../cli/moldau.fixture.ts";
+import { checkItems } from "../../cli/output.fixture.ts";
 
 /** A data folder written by Apache Kafka 4.4, with its contents. */
 const fixture = fileURLToPath(new URL("../../fixtures/data-directory/", import.meta.url));
@@ -53,6 +54,9 @@ async function dump(path: string): Promise<Record<string, unknown>[]> {
     "ndjson",
   ]);
   assert.equal(code, 0, stderr);
+  // The entries of properties and of state have the names of their files.
+  const fixed = stdout.replaceAll(/^.*"kind":"(?:properties|state)".*\n/gm, "");
+  if (fixed !== "") await checkItems("log dump", fixed);
   return jsonLines(stdout);
 }
 

@@ -267,6 +267,10 @@ export function runHanging(
           text: ({ lastTimestamp }) => durationText(Math.max(0, nowMs - lastTimestamp)),
         },
         { title: "why", field: "reason", of: ({ reason }) => reason },
+        { title: "topic", of: ({ topic }) => topic, programsOnly: true },
+        { title: "partition", of: ({ partition }) => partition, programsOnly: true },
+        { title: "startOffset", of: ({ startOffset }) => startOffset, programsOnly: true },
+        { title: "coordinatorEpoch", of: (row) => row.coordinatorEpoch, programsOnly: true },
       ],
     });
     const [first] = items;

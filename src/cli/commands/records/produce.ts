@@ -278,9 +278,11 @@ function makeReport(
   if (format === "ndjson" || format === "json") {
     return (metadata) => terminal.stdout.write(`${stringifyJson(metadata)}\n`);
   }
+  let printedCount = 0;
   return (metadata) =>
     void printListing(terminal, format, {
       items: [metadata],
+      isContinued: printedCount++ > 0,
       id: ({ topic, partition, offset }) => `${topic}-${partition}@${offset}`,
       empty: "",
       columns: [
