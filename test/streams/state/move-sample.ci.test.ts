@@ -6,6 +6,7 @@ import { runGateSample } from "./gate-sample.fixture.ts";
 import { click, KEYS, MARK_SAMPLES, orders, prices, program } from "./mark-sample.fixture.ts";
 import { MOVE_SAMPLES, runMoveSample } from "./move-sample.fixture.ts";
 import { openBroker, START_MS, unpack } from "./sample-files.fixture.ts";
+import { held, holding, levels, rebuilding, WAIT_SAMPLES } from "./wait-sample.fixture.ts";
 
 test("a program with a moved source and calendar windows continues with the topics of format-1", async (t) => {
   const folder = temporaryFolder(t);
@@ -46,3 +47,24 @@ for (const format of ["format-2", "format-3"]) {
     ]);
   });
 }
+
+test("programs continue with a second held update, and with records that were sent again, of format-1", async (t) => {
+  const folder = temporaryFolder(t);
+  unpack(join(WAIT_SAMPLES, "format-1"), folder, /./);
+  await using broker = await openBroker(folder, START_MS + 60_000);
+  const kafka = await broker.connect();
+  // The first of these replaces the stored update, whose wait ends at 250.
+  await kafka.producer().sendAll(
+    levels,
+    [240, 260, 400].map((value) => ({ key: "k", value, timestamp: START_MS + value })),
+  );
+  await using _holding = await holding().start(kafka);
+  const { app, sum } = rebuilding();
+  await using running = await app.start(kafka);
+  await broker.clock.advance(3_000);
+  assert.deepEqual(
+    (await broker.topic(held).records()).map(({ value }) => value),
+    [100, 240, 260],
+  );
+  assert.equal(await running.get(sum, "k"), 3);
+});
