@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
+import { SimRegion, type SentPiece } from "../../platform/simulated/file-regions.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { repeated } from "../reading/reading-scene.fixture.ts";
 import { batchOf, NOW_MS } from "../storage.fixture.ts";
@@ -232,3 +233,72 @@ for (const ending of ["kill", "losePower"] as const) {
     assert.deepEqual(ends, new Set([12, 5]));
   });
 }
+
+const SEQUENCES = 20;
+const SEQUENCE_STEPS = 60;
+
+/** Runs a random sequence, and returns the number of regions that it has sent. */
+async function runSequence(seed: number): Promise<number> {
+  const scene = await RegionsScene.open(
+    { preallocate: seed % 3 === 0, segmentBytes: 20_000 },
+    seed,
+  );
+  const { random } = scene.world;
+  const pieces: SentPiece[] = [];
+  /** Responses that wait for their socket. They end with their process. */
+  const waiting: (() => void)[] = [];
+  let endOffset = 0;
+  let epoch = 0;
+  const nearEnd = (): number => Math.max(0, endOffset - random.below(random.pick([2, 3, 10])));
+  const newEnd = (): number => (endOffset = nearEnd());
+  const append = (): void => {
+    const sizes = repeated(random.pick([1, 1, 3]), random.between(600, 2500));
+    scene.append(sizes, { epoch: epoch++, isCommitted: random.chance(0.7) });
+    endOffset += sizes.length;
+  };
+  const fetch = async (): Promise<void> => {
+    const offset = nearEnd();
+    const upToOffset = Math.max(offset, random.pick([scene.log.highWatermark, endOffset]));
+    const expected = Buffer.concat(scene.stored.slice(offset, upToOffset));
+    const { region, release } = await scene.fetch(offset, {
+      upToOffset,
+      maxBytes: random.pick([3000, 1e7]),
+    });
+    if (!(region instanceof SimRegion)) return release?.();
+    waiting.push(() => {
+      const piece = region.send(0, region.length)!;
+      assert.ok(
+        piece.bytes.equals(expected.subarray(0, region.length)),
+        "a region has other records",
+      );
+      pieces.push(piece);
+      release?.();
+    });
+    if (random.chance(0.8)) waiting.pop()!();
+  };
+  const restart = async (): Promise<void> => {
+    waiting.length = 0;
+    await scene.start();
+    if (random.chance(0.7)) scene.log.advanceHighWatermark(nearEnd());
+  };
+  const steps: (() => unknown)[] = [
+    ...Array.from({ length: 3 }, () => [append, fetch, fetch]).flat(),
+    restart,
+    () => restart().then(() => scene.truncate(newEnd())),
+    () => waiting.shift()?.(),
+    () => scene.truncate(newEnd()),
+    () => scene.log.truncateTo(newEnd()),
+  ];
+  for (let step = 0; step < SEQUENCE_STEPS; step++) {
+    await random.pick(steps)();
+    scene.assertEndsAt(endOffset);
+    for (const piece of pieces) piece.checkUnchanged();
+  }
+  return pieces.length;
+}
+
+test("sent bytes never change in generated sequences of appends, sends, restarts and truncations", async () => {
+  let regions = 0;
+  for (let seed = 1; seed <= SEQUENCES; seed++) regions += await runSequence(seed);
+  assert.ok(regions > 3 * SEQUENCES, `only ${regions} regions were sent`);
+});

@@ -14,6 +14,7 @@ import { makeAuthority } from "../../../src/platform/node/certificates.fixture.t
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeNetworkThreads } from "../../../src/platform/node/network-threads/thread-pool.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { SimRandom } from "../../../src/platform/simulated/random.ts";
 import { frameOf } from "../../../src/server/raw-client.fixture.ts";
 
 const HOST = "127.0.0.1";
@@ -290,6 +291,26 @@ test("all threads use renewed certificates and trust for new connections", async
   for (const _ of old) assert.equal((await connect(ada)).server.connection.peerName, "CN=ada");
   assert.deepEqual(pool.connectionCounts, [2, 2]);
   for (const _ of old) await assert.rejects(connect({ ca: authority.cert }));
+});
+
+test("each client is served with the current certificates, in a generated order of renewals and resizes", async (t) => {
+  const { connect, listener, pool, failures } = await listen(t, true);
+  const random = new SimRandom(1);
+  let current = authority;
+  for (let step = 0; step < 12; step++) {
+    if (random.chance(0.25)) pool.resize(random.below(3));
+    if (random.chance(0.4)) {
+      current = makeAuthority(`Authority ${step}`);
+      listener.setTls!({
+        clientAuth: "none",
+        ...current.issue({ commonName: "node", names: [HOST] }),
+      });
+    }
+    const { client, server } = await connect({ ca: current.cert });
+    client.end("hello");
+    await until("the bytes arrive", () => server.receivedBytes === 5);
+  }
+  assert.deepEqual(failures, []);
 });
 
 test("a thread refuses an untrusted certificate and a client without TLS, and the main thread learns why", async (t) => {

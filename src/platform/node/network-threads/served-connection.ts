@@ -7,7 +7,7 @@ import type { FromThread, Piece } from "./messages.ts";
 import { bytesOfSpan, type Span } from "./shared-pages.ts";
 
 /** Reading pauses while this much weight waits for the main thread. The weight of ordinary bytes is their number. */
-const WINDOW_WEIGHT = 128 * 1024;
+export const WINDOW_WEIGHT = 128 * 1024;
 /** A message takes memory of its own, however few bytes it has. */
 const MESSAGE_WEIGHT_MIN = 1024;
 /** A byte of a frame weighs less, because the shared memory has a bound of its own. */
