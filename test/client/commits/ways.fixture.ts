@@ -187,4 +187,17 @@ export const ways: Readonly<Record<string, Way>> = {
       }
     },
   })),
+  "resolveOffset of the drop-in": throughDropIn(({ work }) => ({
+    autoCommitThreshold: 2,
+    eachBatchAutoResolve: false,
+    async eachBatch(payload) {
+      // The rest of a batch must be delivered again.
+      for (const message of payload.batch.messages.slice(0, 4)) {
+        if (!payload.isRunning() || payload.isStale()) return;
+        await work([message]);
+        payload.resolveOffset(message.offset);
+        await payload.commitOffsetsIfNecessary();
+      }
+    },
+  })),
 };
