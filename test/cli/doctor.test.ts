@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NetworkError, type Network } from "../../src/platform/network.ts";
 import { jsonLines, moldauHere } from "./moldau.fixture.ts";
-import { MACHINE, startMachine } from "../../src/server/simulated-node.fixture.ts";
+import { MACHINE, startMachine } from "./simulated-node.fixture.ts";
 
 const PORT = 9092;
 const BOOTSTRAP = `127.0.0.1:${PORT}`;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { jsonLines, moldauHere } from "./moldau.fixture.ts";
-import { startMachine } from "../../src/server/simulated-node.fixture.ts";
+import { startMachine } from "./simulated-node.fixture.ts";
 
 const PASSWORD = "ada's secret";
 let machine: Awaited<ReturnType<typeof startMachine>>;

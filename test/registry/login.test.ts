@@ -4,7 +4,7 @@ import { consoleAccess } from "../../src/host/console/console-access.ts";
 import { addressesOfNode } from "../../src/host/console/node-addresses.ts";
 import { hostRegistry } from "../../src/host/registry-host.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
-import { startMachine } from "../../src/server/simulated-node.fixture.ts";
+import { startMachine } from "../cli/simulated-node.fixture.ts";
 
 const module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const settings = [
