@@ -35,6 +35,9 @@ if (positionals.length > 0) refuseUsage("the checks take no paths", USAGE);
 // The type checker and the linter are Go programs, which are faster with fewer garbage collections.
 process.env.GOGC ??= "400";
 
+// Each of the four default checkers computes the shared types again, which pays off only with spare cores.
+const checkers = availableParallelism() > 2 ? [] : ["--checkers", "1"];
+
 const ownStep = (name: string, findProblems: () => string[]): Step => ({
   name,
   run: () => Promise.resolve(findProblems().join("\n")),
@@ -42,13 +45,14 @@ const ownStep = (name: string, findProblems: () => string[]): Step => ({
 
 const groups = {
   types: [
-    programStep("types", binary("tsc"), ["-p", "."]),
+    programStep("types", binary("tsc"), ["-p", ".", ...checkers]),
     programStep("types of the page", binary("tsc"), ["-p", "src/console/page"]),
     programStep("types of the shop's page", binary("tsc"), ["-p", "examples/stream-store/page"]),
     // A type that is valid but cannot be named in a declaration file would fail only in `npm pack`.
     programStep("declarations", binary("tsc"), [
       "-p",
       "tsconfig.build.json",
+      ...checkers,
       "--noCheck",
       "--emitDeclarationOnly",
       "--outDir",
