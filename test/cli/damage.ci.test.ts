@@ -63,6 +63,30 @@ test("a broker gives up only confirmed offsets, and putting the file back loses 
   assert.equal(await values(machines), "0:first 1:second 2:third 3:fourth");
 });
 
+test("a loss of several ranges is accepted only if each of its offsets is confirmed", async () => {
+  using machines = new Machines();
+  await machines.start(1, ...ALONE);
+  await fill(machines);
+  await machines.ok("produce orders fifth");
+  for (const value of ["first", "second", "fourth"]) flip(machines, 1, value);
+  await machines.run("cluster scrub");
+  await using kafka = await connect("one:9092", { platform: machines.platformOf(0) });
+  const accept = (...ranges: [number, number][]) =>
+    acceptLoss(kafka.cluster, 1, {
+      topic: "orders",
+      partition: 0,
+      isDryRun: false,
+      withoutBucket: false,
+      confirmed: ranges.map(([fromOffset, toOffset]) => ({ fromOffset, toOffset })),
+    });
+  await assert.rejects(accept([0, 2]), /more offsets than/);
+  await assert.rejects(accept([3, 4]), /more offsets than/);
+  await assert.rejects(accept([0, 1], [3, 4]), /more offsets than/);
+  await assert.rejects(accept([1, 2], [3, 4]), /more offsets than/);
+  await accept([0, 2], [3, 4]);
+  assert.equal(await values(machines), "2:third 4:fifth");
+});
+
 test("a broker that ignores the tagged fields is unknown, and never sound", async () => {
   using machines = new Machines();
   machines.replaceRoute = (route) =>

@@ -14,6 +14,7 @@ import {
 import { encodeObject } from "../format/framing.ts";
 import { timesSchema } from "../format/schemas.ts";
 import { listHistory } from "../history/history.ts";
+import { holdPoint, listHolds, releaseHold } from "../history/holds.ts";
 import { SmallBackup } from "../verification/small-backup.fixture.ts";
 import { copyBackup } from "./backup-copy.ts";
 import { repairFromCopy } from "./repair-from-copy.ts";
@@ -43,6 +44,24 @@ test("the timeline is copied, repaired from the copy, and pruned", () =>
     await copyBackup({ from, to, prunes: true });
     assert.ok(!to.keys().includes(key));
   }));
+
+for (const lostPoints of [1, 2]) {
+  test(`a repair of ${lostPoints} of 2 points brings back their lost holds, but no released one`, () =>
+    SmallBackup.run(async (live, copy) => {
+      const oldest = live.kept.at(-1)!;
+      for (const name of ["audit", "court", "released"])
+        await holdPoint(live.store, oldest, { name });
+      await copyBackup({ from: live, to: copy });
+      await releaseHold(live.store, { pointKey: oldest, name: "released" });
+      const holds = await listHolds(live.store);
+      for (const key of [...live.keys(HOLDS_PREFIX), ...live.kept.slice(-lostPoints)])
+        await live.store.delete(key);
+      await repairFromCopy({ from: copy, to: live, isDryRun: true });
+      assert.deepEqual(await listHolds(live.store), []);
+      await repairFromCopy({ from: copy, to: live });
+      assert.deepEqual(await listHolds(live.store), holds);
+    }));
+}
 
 for (const sign of ["id", "claim"]) {
   test(`a repair does not take the timeline of a cluster with another ${sign}`, () =>

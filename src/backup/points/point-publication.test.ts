@@ -54,6 +54,52 @@ test("attempts that overlap, or whose uploads fail and arrive late, agree on one
   return fc.assert(property, { seed: 1, numRuns: 150 });
 });
 
+/** A rival runs up to the upload of its point before the call `begin` of an attempt, and ends before the call `end`. */
+function checkOverlap(begin: number, end: number): Promise<void> {
+  return BucketScene.run(async (scene, context) => {
+    const winners: string[] = [];
+    const publish = (name: string, before: (method: string, key: string) => Promise<void>) => {
+      const store = Object.create(context.store) as ObjectStore;
+      for (const method of ["put", "get", "list", "delete"] as const) {
+        const value = async (key: string, ...rest: unknown[]): Promise<unknown> => {
+          await before(method, key);
+          return Reflect.apply(context.store[method], context.store, [key, ...rest]);
+        };
+        Object.defineProperty(store, method, { value });
+      }
+      return publishPoint({ ...context, store }, attempt(name), scene.signal).then(
+        () => winners.push(name),
+        (error: Error) => assert.match(error.message, /meanwhile|completed first/),
+      );
+    };
+    const begun = Promise.withResolvers<void>();
+    const held = Promise.withResolvers<void>();
+    const released = Promise.withResolvers<void>();
+    const rival = publish("B", (method, key) => {
+      if (method !== "put" || !key.endsWith(".point")) return begun.promise;
+      held.resolve();
+      return released.promise;
+    });
+    const advanceRival = async (call: number): Promise<void> => {
+      if (call < begin) return;
+      begun.resolve();
+      if (call >= end) released.resolve();
+      await (call >= end ? rival : Promise.race([rival, held.promise]));
+    };
+    let calls = 0;
+    await publish("A", () => advanceRival(calls++));
+    await advanceRival(Infinity);
+    const published = await publishedAttempts(scene);
+    assert.equal(published.length, 1, `the rival ran before the calls ${begin} and ${end}`);
+    if (winners.length > 0) assert.deepEqual(winners, published);
+  });
+}
+
+test("two attempts agree on one point, between whichever calls of one the other runs", async () => {
+  for (let end = 0; end < 12; end++)
+    for (let begin = 0; begin <= end; begin++) await checkOverlap(begin, end);
+});
+
 test("the next attempts complete a point whose upload has failed", () =>
   BucketScene.run(async (scene, context) => {
     for (const name of ["A", "B"]) {

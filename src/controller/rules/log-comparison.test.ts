@@ -32,3 +32,13 @@ for (const [behaviour, logs, winner] of rows) {
     }
   });
 }
+
+test("only the start of a sound log rules out a log that ends before it", () => {
+  const newer = { ...sound(30), lastEpoch: 2, epochs: [{ epoch: 2, startOffset: 0 }] };
+  for (const startOffset of [0, 29, 30, 31, 38]) {
+    const trusted = { ...sound(40), startOffset };
+    const doubted = { ...damaged(40, 38, 39), startOffset };
+    assert.equal(mostComplete([trusted, newer], undefined), startOffset > 30 ? trusted : newer);
+    assert.equal(mostComplete([doubted, newer], undefined), newer);
+  }
+});

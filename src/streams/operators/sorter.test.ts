@@ -4,6 +4,10 @@ import { topic } from "../../client/topics/topic.ts";
 import { murmur2OfText } from "../../core/murmur2.ts";
 import { hopping, streams, testStreams, tumbling, type App, type Stream } from "../index.ts";
 import { a, append, b, out, records, show, Task, text, written } from "../task/task.fixture.ts";
+import { createOperators } from "../task/create-operators.ts";
+import { JobRunner } from "../task/job-runner.ts";
+import { Item } from "./item.ts";
+import { Sorter } from "./sorter.ts";
 import { UNKNOWN_BOUNDS } from "./stream-time.ts";
 
 const c = topic("c", text);
@@ -264,6 +268,40 @@ test("waiting records survive a restart, and leave below the limit or up to the 
   assert.deepEqual(allow({ limit: 6, drained: 8 }), ["x", "xy"]);
   assert.deepEqual(allow({ drained: 9 }), ["xyz"]);
   assert.equal(task.processor.awaitedTime, undefined);
+});
+
+test("a record overtakes only later ones, also if they are due and have not left yet", () => {
+  for (const [time, order] of [
+    [4, "nxy"],
+    [5, "xny"],
+    [6, "xyn"],
+    [7, "xyn"],
+  ] as const) {
+    const app = streams("app");
+    const seen: unknown[] = [];
+    const add = (_: number, value: unknown): number => seen.push(value);
+    app
+      .stream(a)
+      .merge(app.stream(b).keyBy("by", String))
+      .aggregate("t", { start: () => 0, add });
+    // A processor releases due records before it reads another one, so the test drives the sorter.
+    const options = new Task(app).optionsOf(app);
+    const runner = new JobRunner(options);
+    const [sorter] = [...createOperators(runner, options.stage.steps).values()].flatMap(
+      ({ sorting }) => sorting,
+    );
+    assert.ok(sorter instanceof Sorter);
+    const receive = (value: string, at: number) =>
+      sorter.receive(new Item("k", "k", value, at, undefined), 0);
+    Object.assign(sorter.bounds, UNKNOWN_BOUNDS);
+    receive("x", 5);
+    receive("y", 6);
+    sorter.bounds.drained = 9;
+    receive("n", time);
+    for (let row = sorter.firstDue(); row !== undefined; row = sorter.firstDue())
+      runner.run(sorter.take(row)!);
+    assert.equal(seen.join(""), order);
+  }
 });
 
 test("a lookup waits for a table that follows mapAsync", async () => {

@@ -9,6 +9,7 @@ import { toConsumerRecord } from "../testing/local-tasks.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import type { StreamsTest } from "../testing/test-streams.ts";
 import type { ProcessorHost } from "./contract.ts";
+import type { ProcessorOptions } from "./job-runner.ts";
 import { TaskProcessor } from "./processor.ts";
 
 export const text = { key: "string", value: "string", tombstones: true } as const;
@@ -52,6 +53,10 @@ export class Task {
   }
 
   processorOf(app: App): TaskProcessor {
+    return new TaskProcessor(this.optionsOf(app));
+  }
+
+  optionsOf(app: App): ProcessorOptions {
     const stores = this.state;
     const state = {
       get changedBytes() {
@@ -63,14 +68,14 @@ export class Task {
       store: (name: string) => this.#counted(this.state.store(name)),
     };
     const host = { clock: this.clock, wake() {}, ...this.#host };
-    return new TaskProcessor({
+    return {
       plan: planOf(app),
       stage: stageOf(app),
       partition: 0,
       state,
       globalState: () => state,
       host,
-    });
+    };
   }
 
   send(topic: string, key: string, value: string | Buffer | null, timestamp = 0): void {

@@ -438,6 +438,26 @@ test("partitions of open transactions do not expire", () => {
   assert.deepEqual(world.offsets("g"), { "orders-0": 1 });
 });
 
+for (const [others, partitions] of [
+  ["no other offset", []],
+  ["an expired offset of the same partition", [0]],
+  ["an expired offset of another partition", [1]],
+] as const) {
+  test(`an open transaction keeps a group with ${others} from expiring`, () => {
+    const log = logOf(
+      ...partitions.map((partition) =>
+        storedBatch([encodeGroupRecord(offsetRecord("g", partition, 1))]),
+      ),
+      storedBatch([encodeGroupRecord(offsetRecord("g", 0, 2))], { producerId: 9 }),
+    );
+    const world = new World({ log, settings: { offsetsRetentionMs: DAY_MS } });
+    world.clock.advance(2 * DAY_MS);
+    assert.equal(world.describe("g").groupState, "Empty");
+    log.put(0, endMarker(9, true));
+    assert.deepEqual(world.reloaded().offsets("g"), { "orders-0": 2 });
+  });
+}
+
 test("a failed expiry runs again", () => {
   const world = new World({
     settings: { offsetsRetentionMs: 5000, offsetsRetentionCheckIntervalMs: 10_000 },
