@@ -65,7 +65,11 @@ test("every failure has a reason and a fix", () => {
     [["ECONNREFUSED"], /no process listens/, /port 9092 of its listener is published/],
     [["ETIMEDOUT"], /no response from/, /open the port/],
     [["EHOSTUNREACH"], /no route from this machine.*EHOSTUNREACH/, /advertised/],
-    [["CONNECTION_CLOSED"], /closes the connection/, /listener\.security\.protocol\.map/],
+    [
+      ["CONNECTION_CLOSED"],
+      /closes the connection/,
+      /listener\.security\.protocol\.map.*max\.connections/,
+    ],
     [["NOT_KAFKA"], /not a Kafka broker/, /port of a broker's listener/],
     [["UNSUPPORTED_API"], /is a controller/, /controller\.listener\.names/],
     [["TLS_REQUIRED"], /requires TLS/, /--tls/],

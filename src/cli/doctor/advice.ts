@@ -150,7 +150,7 @@ const unreachable: Advise = (situation, { codes }) => {
 
 const connectionClosed: Advise = ({ host, port }) => ({
   problem: `${host}:${port} closes the connection after the first request`,
-  fix: "use the port of a listener with the right protocol (plaintext, TLS, SASL; not a controller's): see listener.security.protocol.map; a proxy in front of the broker can also be the cause",
+  fix: "use the port of a listener with the right protocol (plaintext, TLS, SASL; not a controller's): see listener.security.protocol.map; a proxy, or a limit such as max.connections.per.ip, can also be the cause, so read the broker's log",
 });
 
 /** "HTTP" read as the length of a frame. */
