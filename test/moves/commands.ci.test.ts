@@ -224,6 +224,19 @@ story(
   TWO_DIRECTORIES,
 );
 
+story(
+  "a list and a cancellation of moves name a broker that they could not ask",
+  async ({ site }) => {
+    await killBroker(site, 3);
+    for (const line of ["cluster moves", "cluster cancel"])
+      assert.match((await run(site, line)).text, /no answer from broker 3/);
+    await site.start(3);
+    await site.untilInService(3);
+    assert.doesNotMatch((await run(site, "cluster cancel")).text, /no answer/);
+  },
+  TWO_DIRECTORIES,
+);
+
 story("the rate of a move outlives neither its topic nor its broker", async (scene) => {
   const { site, model } = scene;
   await deleteMovingTopic(scene, 1, 2);

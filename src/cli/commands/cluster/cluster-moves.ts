@@ -1,6 +1,6 @@
 import { movesUnderWay } from "../../../client/admin/placement/partition-moves.ts";
 import { revertMoves } from "../../../client/admin/placement/revert-moves.ts";
-import { named } from "../../../client/admin/health/health-check.ts";
+import { brokersText, named } from "../../../client/admin/health/health-check.ts";
 import { listPartitionReassignments } from "../../../client/admin/reassignments.ts";
 import { alterReplicaLogDirs } from "../../../client/admin/log-dirs.ts";
 import { leftoversOf } from "../../../client/admin/placement/leftovers.ts";
@@ -71,6 +71,13 @@ async function printRest(terminal: Terminal, observed: Observation): Promise<voi
     await write(
       terminal.stderr,
       `Broker ${move.brokerId} is moving ${nameOf(move)} from ${move.from} to ${move.to}.\n`,
+    );
+  }
+  const silent = observed.brokers.filter(({ isAnswering }) => !isAnswering).map(({ id }) => id);
+  if (silent.length > 0) {
+    await write(
+      terminal.stderr,
+      `note: There is no answer from ${brokersText(silent)}. Moves between log directories there can be neither listed nor cancelled, and continue after a restart.\n`,
     );
   }
   for (const { title, why, remedy } of leftoversOf(observed)) {
