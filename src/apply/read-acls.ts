@@ -6,7 +6,6 @@ import { ipAddressText, parseIpAddress } from "../core/ip-address.ts";
 import { aclResource, CLUSTER_NAME, operationsFor, principalOf } from "./acl-words.ts";
 import { tooMany, ApplyProblem, placed, problemAt, quoted } from "./apply-problem.ts";
 import type { Acl, DeclaredPrincipal } from "./declaration.ts";
-import { hasTopicCharacters } from "./topic-names.ts";
 import { entriesOf, fieldsOf, itemsOf, scalarText, type Tree } from "./yaml-tree.ts";
 import {
   aclKey,
@@ -14,17 +13,18 @@ import {
   operationText,
   resourceTypeText,
 } from "../client/admin/names/acl-text.ts";
+import {
+  hasTopicCharacters,
+  isHostRange,
+  isUnusualUser,
+  isUserPattern,
+  STRAY_TEXT,
+  UNUSUAL_TEXT,
+} from "../client/admin/names/acl-spelling.ts";
 import { canMatch, RESOURCE_OPERATIONS } from "../client/admin/names/resource-operations.ts";
 
 const ACLS_MAX = 100_000;
 const NAME_LENGTH_MAX = 4096;
-/** Spaces at an end, invisible characters, typographic quotes, and variables that a template has not replaced. */
-const STRAY_TEXT = /^\s|\s$|[\p{Cc}\p{Cf}\u00a0“”„‘’]|\$\{|\{\{/u;
-
-/** Separators, quotes, brackets and variables. In a name they are nearly always a mistake, such as a missing comma. */
-const UNUSUAL_TEXT = /[\s,;"`<>[\]{}]|^'|'$|\$[\w(]|%\w+%/;
-/** The signs of a mistake in the name of a certificate, whose values can have spaces and escaped commas. */
-const UNUSUAL_SUBJECT = /(?<!\\),(?![\w.]+=)|\sUser:|\$[\w(]|%\w+%/;
 
 /** Before a principal or a resource, this prefix says that an unusual name is intended. */
 export const EXACT = "exact:";
@@ -169,8 +169,7 @@ export function checkedPrincipal(written: string): string {
       "write User:name, or only the name",
     );
   }
-  // The name in a certificate, such as CN=*.example.com, can have a star.
-  if (name !== "*" && name.includes("*") && !name.includes("=")) {
+  if (isUserPattern(name)) {
     const message = `Kafka has no patterns for principals, so ${quoted(text)} matches no user`;
     throw new ApplyProblem(message, "name each user");
   }
@@ -180,8 +179,7 @@ export function checkedPrincipal(written: string): string {
     const message = `the principal ${quoted(text)} has the type ${type}, but logins have the type User`;
     throw new ApplyProblem(message, `write User:name; ${otherwise}`);
   }
-  const unusual = /^[\w.]+=/.test(name) ? UNUSUAL_SUBJECT : UNUSUAL_TEXT;
-  if (unusual.test(name) || name.startsWith("User:")) {
+  if (isUnusualUser(name)) {
     throw new ApplyProblem(
       `the principal ${quoted(text)} looks like several names, or has a quote, a bracket or a variable`,
       `give each user its own rules, and write the name of a certificate as CN=a,O=b; ${otherwise}`,
@@ -222,9 +220,7 @@ export function checkedResource(
 
 /** Parses `*`, an IP address or a CIDR range. An address is returned as Java writes it, because Kafka compares texts. */
 export function checkedHost(text: string): string {
-  if (text === "*") return text;
-  const [, network = "", bits] = /^([^/]{1,45})\/(\d{1,3})$/.exec(text) ?? [];
-  if (Number(bits) <= (parseIpAddress(network)?.length ?? -1) * 8) return text;
+  if (text === "*" || isHostRange(text)) return text;
   const address = parseIpAddress(text);
   if (address !== undefined) return ipAddressText(address);
   throw new ApplyProblem(

@@ -1,14 +1,9 @@
+import { hasTopicCharacters } from "../client/admin/names/acl-spelling.ts";
 import { isInternalTopic } from "../client/admin/names/internal-topics.ts";
 import { problemAt, quoted } from "./apply-problem.ts";
 import type { DeclaredTopic } from "./declaration.ts";
 
-const TOPIC_NAME = /^[\w.-]{1,249}$/;
 const METADATA_TOPIC = "__cluster_metadata";
-
-/** Whether a text is the name of a topic, or the beginning of one. */
-export function hasTopicCharacters(text: string): boolean {
-  return TOPIC_NAME.test(text);
-}
 
 /**
  * Refuses names that are invalid, internal or repeated, or that collide. A broker that only validates new topics does not

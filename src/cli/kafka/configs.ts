@@ -356,7 +356,7 @@ async function alterQuotas(
     const entity = Object.fromEntries(
       entities.map(({ type, name }) => [QUOTA_TYPES[type] ?? type, name]),
     );
-    await printWarnings(terminal, quotaRisks(quotas));
+    await printWarnings(terminal, quotaRisks({ entity, quotas }));
     const outcomes = await alterClientQuotas(cluster, [{ entity, quotas }], {
       validateOnly: options["dry-run"],
     });

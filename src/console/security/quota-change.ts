@@ -28,5 +28,5 @@ export async function changeQuotas({ admin }: Kafka, change: QuotaChange): Promi
     if (old === value) return [{ action: "unchanged", text: `${head} ${value}` }];
     return [{ action: "change", text: `${head} ${old} → ${value}` }];
   });
-  return { applied: !dryRun, ...warned(quotaRisks(quotas)), rows };
+  return { applied: !dryRun, ...warned(quotaRisks({ entity, quotas })), rows };
 }

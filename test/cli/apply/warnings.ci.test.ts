@@ -158,6 +158,62 @@ test("the first and the last ACL of an open resource have the same warning in ev
   }
 });
 
+test("an ACL that a file refuses as misspelt has a warning in every other way", async () => {
+  await using project = await Project.start({ settings: WITH_AUTHORIZER });
+  const page = await project.features.console();
+  for (const [principal, resourceType, resourceName, host, mistake] of [
+    ["user:app", "topic", "orders", "*", "principal"],
+    ["User:app,shop", "topic", "orders", "*", "principal"],
+    ["User:app-*", "topic", "orders", "*", "principal"],
+    ["User:app", "topic", "orders,prices", "*", "resource"],
+    ["User:app", "group", "*-test", "*", "resource"],
+    ["User:app", "group", "a;b", "*", "resource"],
+    ["User:app", "topic", "orders", "localhost", "host"],
+    ["User:app", "topic", "orders", "10.0.0.*", "host"],
+    ["User:CN=*.example.com,O=Shop", "topic", "*", "10.0.0.0/8", undefined],
+    ["User:app@example.com", "group", "a/b", "::1", undefined],
+  ] as const) {
+    const resource = `${resourceType}:${resourceName}`;
+    project.write({
+      "kafka.yaml": { acls: { [principal]: [{ deny: "read", resources: [resource], host }] } },
+    });
+    assertExit(
+      await project.moldau.run(`apply ${project.file} --dry-run`),
+      mistake === undefined ? 0 : 2,
+    );
+    const names = { principal, resourceType, resourceName, host };
+    const acl = { ...names, patternType: "literal", operation: "read", permission: "deny" };
+    await assertSame(
+      project,
+      page,
+      ["POST", "acls", { create: [acl], delete: [] }],
+      [
+        `kafka-acls --add --deny-principal ${principal} --deny-host ${host} --operation Read --${resourceType} ${resourceName}`,
+        `acl create ${principal} read ${resource} --deny --host ${host}`,
+      ],
+      mistake === undefined ? /^$/ : new RegExp(`no request matches .* because a ${mistake} is`),
+    );
+  }
+});
+
+test("a quota for nobody has a warning, and an invalid one fails its dry run", async () => {
+  await using project = await Project.start();
+  const page = await project.features.console();
+  const quotas = { request_percentage: 50 };
+  for (const [type, name] of [
+    ["user", "User:ada"],
+    ["user", "*"],
+    ["client-id", "shop-*"],
+  ] as const) {
+    const request = ["POST", "quotas", { entity: { [type]: name }, quotas }] as const;
+    const line = `quota set ${type}=${name} request_percentage=50`;
+    await assertSame(project, page, request, [line], /Probably no client has/);
+    assert.equal(await warningsOf(project, `quota unset ${type}=${name}`), "");
+  }
+  for (const quota of ["connection_creation_rate=0", "producer_byte_rate=5MiB"])
+    assertExit(await project.moldau.run(`quota set ip= ${quota} --dry-run`), 1, /INVALID_REQUEST/);
+});
+
 test("a file does not lock its own user out of an open cluster", async () => {
   await using project = await Project.start({ settings: OPEN });
   const intern = "intern: [{ deny: alter, resources: [cluster] }]";
@@ -197,6 +253,20 @@ test("a replaced or deleted password has the same warning in every way", async (
     ["POST", "users", { user: "new", set: [], delete: [scram] }],
     ["user delete new", `kafka-configs --alter --user new --delete-config ${scram}`],
     /no longer log in as new/,
+  );
+  await assertSame(
+    project,
+    page,
+    ["POST", "users", { user: "ada", set: ["SCRAM-SHA-256"], delete: [] }],
+    [
+      "user set ada --mechanism SCRAM-SHA-256",
+      "kafka-configs --alter --user ada --add-config SCRAM-SHA-256=[password=secret]",
+    ],
+    /ada \(SCRAM-SHA-512\) stays valid/,
+  );
+  assert.match(
+    await warningsOf(project, `user delete ada --mechanism ${scram} --dry-run`),
+    /ada \(SCRAM-SHA-256\) stays valid/,
   );
   assert.match(await warningsOf(project, "user delete ada --dry-run"), /your own login/);
 });
@@ -300,6 +370,9 @@ test("a limit that locks clients out has the same warning in every way, and need
     ["message.max.bytes", "1048576", /from 1048588 to 1048576.*larger batches.*inherit it: orders/],
     ["max.connections.per.ip", "500", /further connections are refused/],
     ["max.connections.per.ip", "600", /^$/],
+    ["max.connections.per.ip.overrides", "10.9.9.1:0", /fall for 10\.9\.9\.1 \(to 0\)/],
+    ["max.connections.per.ip.overrides", "10.9.9.1:900", /^$/],
+    ["max.connections.per.ip.overrides", "shop:900", /10\.9\.9\.1 \(to 600\).*ignore shop/s],
   ] as const) {
     const request = ["PATCH", "brokers/1/config", { changes: { [name]: value } }] as const;
     await assertSame(project, page, request, [`config set broker 1 ${name}=${value}`], expected);

@@ -189,6 +189,11 @@ async function alter(
     .filter(([name, value]) => (before[name] ?? null) !== value)
     .map(([name, value]) => difference(name, before[name], value));
   const isUnset = Object.values(quotas).every((value) => value === null);
+  const [checked] =
+    options["dry-run"] && differences.length > 0
+      ? await alterClientQuotas(cluster, [{ entity, quotas }], { validateOnly: true })
+      : [];
+  const error = checked?.error;
   return carryOut(terminal, options, {
     changes: [
       {
@@ -197,9 +202,10 @@ async function alter(
         action: isUnset ? "unset" : "set",
         differences,
         ...(differences.length === 0 ? { settled: { result: "unchanged" } } : {}),
+        ...(error === undefined ? {} : { settled: { result: "failed", error } }),
       },
     ],
-    warnings: quotaRisks(quotas),
+    warnings: quotaRisks({ entity, quotas }),
     apply: () => alterClientQuotas(cluster, [{ entity, quotas }]),
   });
 }

@@ -1,5 +1,10 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { AclBinding } from "../acls.ts";
+import {
+  hasMisspeltHost,
+  hasMisspeltPrincipal,
+  hasMisspeltResource,
+} from "../names/acl-spelling.ts";
 import { aclName, ALL_USERS, resourceText } from "../names/acl-text.ts";
 import { canMatch } from "../names/resource-operations.ts";
 import { isDenial, overlappingGroups, REQUEST_ACLS_MAX } from "./acl-order.ts";
@@ -11,6 +16,12 @@ import { BRIEFLY, orUnknown } from "./optional-reads.ts";
 import { listAcls } from "../requests/list-acls.ts";
 
 const IF_OPEN = "If the brokers have allow.everyone.if.no.acl.found=true";
+
+const SPELLING_RULES = [
+  [hasMisspeltPrincipal, "a principal is User: and one exact name"],
+  [hasMisspeltResource, "a resource is one exact name or prefix"],
+  [hasMisspeltHost, "a host is an IP address or a range"],
+] as const;
 
 /** The warnings for a change of ACLs. `known` has all present ACLs, if the caller has read them. */
 export async function assessAcls(
@@ -36,6 +47,12 @@ export function aclRisks(state: AclState, edit: AclEdit): string[] {
     ...sentenceAbout(
       created.filter((acl) => !canMatch(acl)).map(quotedName),
       (list) => `No request matches ${list}, because the resource has no such operation.`,
+    ),
+    ...SPELLING_RULES.flatMap(([isMisspelt, rule]) =>
+      sentenceAbout(
+        created.filter(isMisspelt).map(quotedName),
+        (list) => `Probably no request matches ${list}, because ${rule}.`,
+      ),
     ),
     ...sentenceAbout(
       created.filter(({ principal }) => principal === ALL_USERS).map(quotedName),

@@ -1,6 +1,7 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConfigChange, ConfigResource } from "../configs.ts";
 import { subjectsOf, type UndoSubject } from "../undo.ts";
+import { overrideRisks } from "./address-limits.ts";
 import { blockedWriteRisks, raiseOf } from "./blocked-writes.ts";
 import { brokerDefaultRisks } from "./broker-defaults.ts";
 import { connectionRisks } from "./client-limits.ts";
@@ -44,6 +45,7 @@ export async function assessSettings(
     warnings: [
       ...risks.map(({ message }) => message),
       ...(await connectionRisks(cluster, resource, changes)),
+      ...(await overrideRisks(cluster, resource, changes)),
     ],
     subjects: subjectsOf("topic", [...new Set(harmed)]),
   };

@@ -2,6 +2,7 @@
 import { bytesText } from "../../../core/quantity-text.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConfigChange, ConfigResource } from "../configs.ts";
+import { isMisspeltUser } from "../names/acl-spelling.ts";
 import type { QuotaAlteration } from "../quotas.ts";
 import { liveBrokers, readSettings } from "./optional-reads.ts";
 
@@ -24,8 +25,28 @@ const BYTE_RATES = [
 
 const CONNECTION_LIMIT = /^(?:listener\.name\.[^.]+\.)?max\.connections(?:\.per\.ip)?$/;
 
+export function quotaRisks(alteration: QuotaAlteration): string[] {
+  return [...misspeltEntityRisks(alteration), ...lowRateRisks(alteration)];
+}
+
+/** Unlike ACLs, quotas have neither `User:` nor `*`. */
+function misspeltEntityRisks({ entity, quotas }: QuotaAlteration): string[] {
+  if (Object.values(quotas).every((value) => value === null)) return [];
+  const { user, "client-id": clientId } = entity;
+  const names = [
+    ...(typeof user === "string" && (user === "*" || isMisspeltUser(user))
+      ? [`user "${user}"`]
+      : []),
+    ...(clientId?.includes("*") === true ? [`client id "${clientId}"`] : []),
+  ];
+  return names.map(
+    (name) =>
+      `Probably no client has the ${name}. A quota is either the default, or for one exact name without "User:".`,
+  );
+}
+
 /** Names the quotas that are so low that they stop clients instead of slowing them down. */
-export function quotaRisks(quotas: QuotaAlteration["quotas"]): string[] {
+function lowRateRisks({ quotas }: QuotaAlteration): string[] {
   return BYTE_RATES.flatMap(([name, seconds, consequence]) => {
     const bytes = (quotas[name] ?? Infinity) * seconds;
     return bytes > 0 && bytes < BATCH_BYTES

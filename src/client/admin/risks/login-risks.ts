@@ -3,7 +3,7 @@ import { describeUserScramCredentials, type ScramAlteration } from "../scram-use
 import { sentenceAbout } from "./name-list.ts";
 import { BRIEFLY, orUnknown } from "./optional-reads.ts";
 
-/** The warnings for passwords that are replaced or deleted. A password that cannot be looked up counts as present. */
+/** The warnings for passwords that are replaced, deleted or left valid. A password that cannot be looked up counts as present. */
 export async function assessLogins(
   cluster: Cluster,
   alterations: readonly ScramAlteration[],
@@ -19,7 +19,12 @@ export async function assessLogins(
     );
   });
   const own = ownLoginOf(cluster);
-  const nameOf = ({ user, mechanism }: ScramAlteration): string => `${user} (${mechanism})`;
+  const altered = new Set(alterations.map(nameOf));
+  const kept = users
+    .flatMap((user) =>
+      (present.get(user)?.value ?? []).map(({ mechanism }) => nameOf({ user, mechanism })),
+    )
+    .filter((name) => !altered.has(name));
   return [
     ...sentenceAbout(
       lost.filter(({ password }) => password === null).map(nameOf),
@@ -35,5 +40,19 @@ export async function assessLogins(
         .map(nameOf),
       (name) => `You are logged in as ${name}, so this concerns your own login.`,
     ),
+    ...sentenceAbout(
+      kept,
+      (list) => `Each mechanism has its own password, so that of ${list} stays valid.`,
+    ),
   ];
+}
+
+function nameOf({
+  user,
+  mechanism,
+}: {
+  readonly user: string;
+  readonly mechanism: string;
+}): string {
+  return `${user} (${mechanism})`;
 }
