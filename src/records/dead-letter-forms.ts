@@ -1,7 +1,10 @@
 /** A way to write a dead letter. */
 export interface DeadLetterForm {
   readonly compression: "none" | "gzip";
-  /** `origin` stands for the added headers, and `content` for the original record. */
+  /**
+   * `content` stands for the original record, and `origin` for the added headers. The header with the
+   * record's topic always stays, because the console would show the hidden fields without it.
+   */
   readonly omits?: "origin" | "content";
 }
 
@@ -46,7 +49,7 @@ export function withOriginAsKey<Letter extends { readonly value?: unknown }>(
 export function omissionWarning(omitted: "origin" | "content"): string {
   const result =
     omitted === "origin"
-      ? "has no headers about its origin"
+      ? "names only the topic of its record"
       : "only says where the record is, until retention deletes the record";
   return `a dead letter is too large for its topic, so it ${result}; raise max.message.bytes of the dead letter topic`;
 }

@@ -74,8 +74,8 @@ for (const [reader, read] of Object.entries(readers)) {
   for (const [size, value, limit, omits] of [
     ["above-1-MiB", noise(1_100_000), 2_000_000, "nothing"],
     ["compressible", Buffer.alloc(9000), 2000, "nothing"],
-    ["barely-fitting", noise(1900), 2000, "origin"],
-    ["barely-compressible", Buffer.concat([noise(1780), Buffer.alloc(900)]), 2000, "origin"],
+    ["barely-fitting", noise(1860), 2000, "origin"],
+    ["barely-compressible", Buffer.concat([noise(1730), Buffer.alloc(900)]), 2000, "origin"],
     ["oversized", noise(9000), 2000, "content"],
   ] as const) {
     test(`the dead letter of a ${reader} for a record that is ${size} omits ${omits}`, async () => {
@@ -95,6 +95,7 @@ for (const [reader, read] of Object.entries(readers)) {
       const headers = new Map(
         Array.from(letter.headers, (found) => [found.key, String(found.value)]),
       );
+      assert.equal(headers.get(`${DEAD_LETTER_PREFIX}topic`), name, "masks need the topic");
       const names = ["id", `${DEAD_LETTER_PREFIX}offset`, `${DEAD_LETTER_PREFIX}truncated`];
       assert.equal(
         names.map((header) => headers.get(header) ?? "-").join(" "),

@@ -98,6 +98,7 @@ async function newQueue(t: TestContext, options: QueueOptions = {}) {
         groupId,
         replicas.partitionOf("jobs", 3)!,
         offsets.map((offset) => ({ offset, deliveryCount: 5, reason: "It failed." })),
+        () => false,
       ),
   };
 }
@@ -233,10 +234,8 @@ node.test("a topic that cannot be created is tried for 15 seconds", async (t) =>
 });
 
 for (const [name, answer, reason] of [
-  ["is refused", refusal, /: NOT_ENOUGH_REPLICAS$/],
   ["gets a response without its topic", { responses: [] }, /: UNKNOWN_SERVER_ERROR$/],
   ["gets a response without its partition", { responses: [{}] }, /: UNKNOWN_SERVER_ERROR$/],
-  ["loses its connection", "close", /: WireError/],
 ] as const) {
   node.test(`a write that ${name} is tried five times`, async (t) => {
     const { topic, warnings, write } = await newQueue(t);
@@ -251,6 +250,19 @@ for (const [name, answer, reason] of [
     await write(1);
     assert.deepEqual(sizes(topic), [1]);
     assert.match(warnings[0]![0], new RegExp(`^dead letters are lost: ${topic}${reason.source}`));
+  });
+}
+
+for (const [name, answer] of [
+  ["lacks replicas", refusal],
+  ["cannot be reached", "close"],
+] as const) {
+  node.test(`letters wait for a topic that ${name}, with one warning`, async (t) => {
+    const { topic, warnings, write } = await newQueue(t);
+    for (let i = 0; i < 8; i++) planned.push(answer);
+    await write(0);
+    assert.deepEqual([sizes(topic), warnings.length], [[1], 1]);
+    assert.match(warnings[0]![0], /^dead letters wait for their topic/);
   });
 }
 
@@ -298,7 +310,7 @@ node.test(
     const values = [
       noise(1),
       Buffer.alloc(9000),
-      noise(1900),
+      noise(1880),
       noise(9000),
       noise(1500),
       noise(1500),
@@ -314,7 +326,7 @@ node.test(
     );
     assert.deepEqual(
       letters.map(({ headers }) => headers.length),
-      [6, 6, 0, 6, 6, 6],
+      [6, 6, 1, 6, 6, 6],
     );
     assert.deepEqual(
       warnings.map(([, fields]) => fields?.["offset"]),

@@ -11,7 +11,7 @@ import { ConfigResourceType } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { sleep } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
-import { ErrorCode, errorName } from "../../protocol/error-code.ts";
+import { ErrorCode, errorName, isRetriable } from "../../protocol/error-code.ts";
 import { produceRequest, produceResponse } from "../../protocol/messages/produce.ts";
 import { buildBatch, recordBytesMax, type NewRecord } from "../../records/build.ts";
 import {
@@ -62,6 +62,7 @@ const DEAD_LETTER_LEVEL = 2;
 const ATTEMPTS_MAX = 5;
 /** The pause after the first failure. It doubles with each further one. */
 const RETRY_MS = 1000;
+const RETRY_MS_MAX = 8000;
 const PRODUCE_MS = 5000;
 /** After this wait for the bucket, the letters that are ready are written. */
 const BUCKET_WAIT_MS = 5000;
@@ -72,6 +73,7 @@ const INVALID = problem("their topic refuses them with INVALID_RECORD", true);
 const BATCH_BYTES = 512 * 1024;
 const REQUEST_OVERHEAD_BYTES = 1024;
 const ENABLED = "errors.deadletterqueue.group.enable";
+const HEADER_PREFIX = "__dlq.errors.";
 const CONTROLLER_DEFAULT = -1;
 
 /** Writes the dead letters of all share partitions that this broker leads. */
@@ -88,8 +90,16 @@ export class DeadLetters {
     return image.featureLevel(SHARE_VERSION) >= DEAD_LETTER_LEVEL && this.#topicOf(groupId) !== "";
   }
 
-  /** Resolves when the letters are written, or cannot be: the group goes on in both cases. */
-  async write(groupId: string, source: Partition, letters: readonly DeadLetter[]): Promise<void> {
+  /**
+   * Resolves when the letters are written, or their topic refuses them for good. An outage of the topic loses no letters, unlike in
+   * Apache Kafka: they wait until it is over, or until `handOver` returns true because a later share partition will write them.
+   */
+  async write(
+    groupId: string,
+    source: Partition,
+    letters: readonly DeadLetter[],
+    handOver: () => boolean,
+  ): Promise<void> {
     const { clock, logger, tieredReader } = this.#options;
     const { leaderEpoch } = source;
     let left = letters;
@@ -99,6 +109,7 @@ export class DeadLetters {
       const problem = await this.#writeSome(groupId, source, left.slice(0, countMax));
       if (typeof problem === "number") {
         left = left.slice(problem);
+        failures = 0;
         continue;
       }
       if ((problem === TOO_LARGE || problem === INVALID) && countMax > 1) {
@@ -111,17 +122,17 @@ export class DeadLetters {
         continue;
       }
       failures++;
-      if (failures >= ATTEMPTS_MAX || !problem.isRetriable) {
-        logger.warn(`dead letters are lost: ${problem.message}`, {
-          groupId,
-          topic: source.topic,
-          partition: source.partition,
-          offsets: left.map(({ offset }) => offset).slice(0, 10),
-        });
-        return;
-      }
-      const waitMs = RETRY_MS * 2 ** (failures - 1);
-      await sleep(clock, waitMs);
+      const offsets = left.slice(0, 10).map(({ offset }) => offset);
+      const fields = { groupId, topic: source.topic, partition: source.partition, offsets };
+      if (failures >= problem.attemptsMax)
+        return logger.warn(`dead letters are lost: ${problem.message}`, fields);
+      if (failures === ATTEMPTS_MAX)
+        logger.warn(
+          `dead letters wait for their topic, and can hold up their group: ${problem.message}`,
+          fields,
+        );
+      if (failures >= ATTEMPTS_MAX && handOver()) return;
+      await sleep(clock, Math.min(RETRY_MS * 2 ** (failures - 1), RETRY_MS_MAX));
     }
   }
 
@@ -144,7 +155,7 @@ export class DeadLetters {
     const topic = metadata.image.topic(name);
     const index = source.partition % (topic?.partitions.length ?? 1);
     const leader = topic?.partitions[index]?.leader ?? -1;
-    if (topic === undefined || leader < 0) return problem(`${name} has no leader`, true);
+    if (topic === undefined || leader < 0) return outage(`${name} has no leader`);
     const target = { name, topicId: topic.id, index, leader };
     const records: NewRecord[] = [];
     const nowMs = clock.nowMs();
@@ -207,10 +218,12 @@ export class DeadLetters {
       const answer = responses[0]?.partitionResponses[0];
       if (answer?.errorCode === ErrorCode.NONE) return undefined;
       if (answer?.errorCode === ErrorCode.INVALID_RECORD) return INVALID;
-      const error = errorName(answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+      const errorCode = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+      const error = errorName(errorCode);
+      if (isRetriable(errorCode)) return outage(`${name}: ${error}`);
       return needsSmallerForm(error) ? TOO_LARGE : problem(`${name}: ${error}`, true);
     } catch (error) {
-      return problem(`${name}: ${String(error)}`, true);
+      return outage(`${name}: ${String(error)}`);
     }
   }
 
@@ -278,7 +291,7 @@ export class DeadLetters {
       );
     }
     const header = (key: string, value: string | number) => ({
-      key: `__dlq.errors.${key}`,
+      key: HEADER_PREFIX + key,
       value: Buffer.from(String(value)),
     });
     return {
@@ -299,7 +312,9 @@ export class DeadLetters {
 
 function without(record: NewRecord, omitted: DeadLetterForm["omits"]): NewRecord {
   if (omitted === undefined) return record;
-  return omitted === "origin" ? { ...record, headers: [] } : { ...record, key: null, value: null };
+  if (omitted === "content") return { ...record, key: null, value: null };
+  const { headers = [] } = record;
+  return { ...record, headers: headers.filter(({ key }) => key === `${HEADER_PREFIX}topic`) };
 }
 
 /** A partition of a dead letter topic. */
@@ -312,11 +327,15 @@ interface Target {
 
 interface Problem {
   readonly message: string;
-  readonly isRetriable: boolean;
+  readonly attemptsMax: number;
 }
 
-function problem(message: string, isRetriable: boolean): Problem {
-  return { message, isRetriable };
+function problem(message: string, mayRetry: boolean): Problem {
+  return { message, attemptsMax: mayRetry ? ATTEMPTS_MAX : 1 };
+}
+
+function outage(message: string): Problem {
+  return { message, attemptsMax: Infinity };
 }
 
 /** The record, if the log still has it. */

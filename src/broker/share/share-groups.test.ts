@@ -7,6 +7,7 @@ import {
   deleteTopicsRequest,
   deleteTopicsResponse,
 } from "../../protocol/messages/delete-topics.ts";
+import { buildBatch } from "../../records/build.ts";
 import { batchesIn } from "../../records/record-batch.ts";
 import { eventually } from "../../platform/simulated/eventually.fixture.ts";
 import { SimulatedNode } from "../../server/simulated-node.fixture.ts";
@@ -168,6 +169,49 @@ for (const [reset, first] of [
     assert.equal(acquire(await sharedOf(node, key)), first === 5 ? "" : `${first}-4`);
   });
 }
+
+for (const reset of ["latest", "by_duration:PT1S"]) {
+  node.test(
+    `a group that began at ${reset} and acknowledged nothing skips no later record`,
+    async () => {
+      const { shareGroups } = node.broker;
+      const key = await newKey();
+      await setGroupConfigs(node, key.groupId, { "share.auto.offset.reset": reset });
+      await initialize(node, key, { stateEpoch: 2, startOffset: -1 });
+      await node.pause(2 * SECOND);
+      assert.equal(acquire(await sharedOf(node, key)), "");
+      await shareGroups.endSession(shareGroups.sessions.open(key.groupId, "a", 100)!);
+      const job = { timestamp: Math.floor(node.world.clock.nowMs()), key: null, value: null };
+      await node.produce(key.groupId, buildBatch([job]));
+      await node.pause(2 * SECOND);
+      assert.equal(acquire(await sharedOf(node, key)), "3-3");
+    },
+  );
+}
+
+node.test(
+  "an outage of the dead letter topic loses no letter, and keeps no new member out",
+  async (t) => {
+    const { shareGroups, replicas } = node.broker;
+    const key = await newKey();
+    await node.createTopic("dlq.away", {
+      configs: { "errors.deadletterqueue.group.enable": "true" },
+    });
+    await setGroupConfigs(node, key.groupId, { "errors.deadletterqueue.topic.name": "dlq.away" });
+    const queue = replicas.partitionOf("dlq.away", 0)!;
+    const outage = t.mock.method(queue, "checkLeader", () => ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    const shared = await sharedOf(node, key);
+    acquire(shared);
+    await acknowledge(shared, "0-0 reject");
+    await shareGroups.endSession(shareGroups.sessions.open(key.groupId, "a", 100)!);
+    assert.equal(acquire(await sharedOf(node, key)), "1-2 x2");
+    await node.pause(20 * SECOND);
+    assert.equal(queue.highWatermark, 0);
+    outage.mock.restore();
+    await node.pause(10 * SECOND);
+    assert.equal(queue.highWatermark, 1);
+  },
+);
 
 node.test("a leader goes on with the stored state, as far as its log has the records", async () => {
   const key = await newKey();

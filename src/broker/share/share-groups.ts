@@ -28,6 +28,7 @@ export class ShareGroups {
   readonly sessions = new ShareSessions();
   readonly #options: ShareGroupsOptions;
   readonly #deadLetters: DeadLetters;
+  #isClosed = false;
   #pruning: Timer | undefined;
   /** One request needs the settings of its group several times. */
   #last:
@@ -157,6 +158,7 @@ export class ShareGroups {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#pruning?.cancel();
     for (const known of this.#partitions.values()) if (!(known instanceof Promise)) known.close();
     this.#partitions.clear();
@@ -172,6 +174,10 @@ export class ShareGroups {
     return this.#options.metadata.image.configsOf(ConfigResourceType.GROUP, groupId);
   }
 
+  #resetOf(groupId: string): string {
+    return groupValue(this.#options.config, this.#overrides(groupId), "share.auto.offset.reset");
+  }
+
   async #load(groupId: string, partition: Partition): Promise<SharePartition | ErrorCode> {
     const { clock, config, state } = this.#options;
     const { leaderEpoch } = partition;
@@ -183,6 +189,12 @@ export class ShareGroups {
     const startOffset =
       read.startOffset >= 0 ? read.startOffset : await this.#firstOffset(groupId, partition);
     if (startOffset === undefined) return ErrorCode.KAFKA_STORAGE_ERROR;
+    if (read.startOffset < 0 && this.#resetOf(groupId) !== "earliest") {
+      // The next load would otherwise choose a later start, and skip the records in between.
+      const start = { startOffset, deliveryCompleteCount: 0, batches: [] };
+      const error = await state.write(key, { ...start, leaderEpoch, stateEpoch: read.stateEpoch });
+      if (error !== ErrorCode.NONE) return leaderErrorOf(error);
+    }
     // Another broker may have become the leader meanwhile, and would hand out the same records.
     if (!this.#leads(partition, leaderEpoch)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     // The state may name offsets that this log does not have, as after an unclean election.
@@ -190,6 +202,13 @@ export class ShareGroups {
     const records = new ShareRecords(startOffset, batches, () =>
       groupValue(config, this.#overrides(groupId), "share.delivery.count.limit"),
     );
+    const drop = (): void =>
+      this.#drop(groupPrefix(groupId) + partitionKey(key.topicId, key.partition), loaded);
+    const handOver = (): boolean => {
+      // New members wait for the drop, so it must not wait for the end of an outage.
+      if (this.#isClosed || this.#dropping.has(loaded)) drop();
+      return loaded.isClosed;
+    };
     const loaded: SharePartition = new SharePartition({
       clock,
       partition,
@@ -198,11 +217,10 @@ export class ShareGroups {
       records,
       tieredReader: this.#options.tieredReader,
       settings: () => this.settings(groupId),
-      writeDeadLetters: (letters) => this.#deadLetters.write(groupId, partition, letters),
+      writeDeadLetters: (letters) => this.#deadLetters.write(groupId, partition, letters, handOver),
       store: async (change) => {
         const error = leaderErrorOf(await state.write(key, change));
-        if (outdating.has(error))
-          this.#drop(groupPrefix(groupId) + partitionKey(key.topicId, key.partition), loaded);
+        if (outdating.has(error)) drop();
         return error;
       },
     });
@@ -212,7 +230,7 @@ export class ShareGroups {
   /** Where a group begins that has never read the partition: `share.auto.offset.reset`. `undefined` if the log cannot be read. */
   async #firstOffset(groupId: string, partition: Partition): Promise<number | undefined> {
     const { clock, config, tieredReader } = this.#options;
-    const reset = groupValue(config, this.#overrides(groupId), "share.auto.offset.reset");
+    const reset = this.#resetOf(groupId);
     if (reset === "earliest") return partition.log.logStartOffset;
     const agoMs = durationMs(reset);
     if (agoMs === undefined) return partition.highWatermark;

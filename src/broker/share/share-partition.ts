@@ -312,6 +312,10 @@ export class SharePartition {
     return this.#letterWrites.size === 0 ? undefined : Promise.all(this.#letterWrites);
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   /** This broker leads the partition no more, or stops: another one has the state. */
   close(): void {
     this.#isClosed = true;

@@ -113,7 +113,8 @@ function buildLetter(
     return { key: null, value: null, headers: factHeaders(origin, SHORT_FACT_LENGTH_MAX) };
   }
   const own = Array.from(record.headers, ({ key, value }): Header => [key, value]);
-  const headers = omits === "origin" ? own : [...own, ...factHeaders(origin, FACT_LENGTH_MAX)];
+  const kept = omits === "origin" ? Object.entries({ topic }) : origin;
+  const headers = [...own, ...factHeaders(kept, FACT_LENGTH_MAX)];
   return { key: record.keyBytes, value: record.valueBytes, headers };
 }
 

@@ -43,7 +43,12 @@ async function restoreIfLost(machine: GroupMachine, key: SharePartitionKey): Pro
   if (error === ErrorCode.NONE) {
     logger.warn(
       "a share group has lost its state of a partition, and begins where share.auto.offset.reset says",
-      { groupId: key.groupId, topic: topic.name, partition: key.partition },
+      {
+        groupId: key.groupId,
+        topic: topic.name,
+        partition: key.partition,
+        remedy: "If it skips records, stop its members and move it back with `moldau group reset`.",
+      },
     );
   }
   return error;
