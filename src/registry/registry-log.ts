@@ -56,6 +56,15 @@ class Reading {
       raise(this.attemptedIds, contextOf(record.key.subject), record.value.id);
     });
   }
+
+  /** After a truncation the readers would skip the new records at the offsets that they have read, and give their ids again. */
+  async continuesIn(
+    { topicId, partitions: [first] }: TopicDescription,
+    end: number,
+  ): Promise<boolean> {
+    if (topicId !== this.topic.topicId || end < this.committed.position) return false;
+    return first === undefined || !(await this.committed.isTruncated(first));
+  }
 }
 
 /**
@@ -201,10 +210,10 @@ export class RegistryLog {
 
   async #catchUp(): Promise<Reading> {
     const seen = this.#ids.highest;
-    const read = await this.#readingOf(await this.#describe());
-    await read.committed.readTo(
-      Math.max(await this.#offset(OffsetSpec.latest, true), this.#awaited),
-    );
+    const topic = await this.#describe();
+    const end = await this.#offset(OffsetSpec.latest, true);
+    const read = await this.#readingOf(topic, end);
+    await read.committed.readTo(Math.max(end, this.#awaited));
     this.#ids.check(read.state, seen);
     return read;
   }
@@ -219,9 +228,9 @@ export class RegistryLog {
     throw new RegistryError(500, 50002, `The brokers do not know the topic ${SCHEMAS_TOPIC} yet`);
   }
 
-  async #readingOf(topic: TopicDescription): Promise<Reading> {
+  async #readingOf(topic: TopicDescription, end: number): Promise<Reading> {
     const before = this.#read;
-    if (before?.topic.topicId === topic.topicId) {
+    if (before !== undefined && (await before.continuesIn(topic, end))) {
       before.topic = topic;
       return before;
     }

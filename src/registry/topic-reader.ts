@@ -1,3 +1,5 @@
+import type { PartitionDescription } from "../client/admin/describe-topics.ts";
+import { askEpochEnds } from "../client/consumer/positions/epoch-ends.ts";
 import type { Kafka } from "../client/kafka.ts";
 import { READ_LARGE_BATCHES } from "../client/options/topic-limits.ts";
 import { yieldToEventLoop } from "../platform/waiting.ts";
@@ -26,6 +28,9 @@ export class TopicReader {
   readonly #apply: (record: RegistryRecord) => void;
   #consumer: ReturnType<typeof open> | undefined;
   #position = 0;
+  #lastRecord: { readonly offset: number; readonly epoch: number } | undefined;
+  /** The last leader epoch whose leader has confirmed that record. */
+  #confirmedEpoch = -1;
 
   constructor(kafka: Kafka, isolation: Isolation, apply: (record: RegistryRecord) => void) {
     this.#kafka = kafka;
@@ -36,6 +41,21 @@ export class TopicReader {
   /** All records before this offset were passed on. */
   get position(): number {
     return this.#position;
+  }
+
+  /** Whether a new leader lacks records that were passed on. A leader that does not answer is asked again by the next call. */
+  async isTruncated({ leader, leaderEpoch }: PartitionDescription): Promise<boolean> {
+    if (this.#lastRecord === undefined || leader === null || leaderEpoch === null) return false;
+    const { offset, epoch } = this.#lastRecord;
+    if (epoch < 0 || leaderEpoch <= Math.max(epoch, this.#confirmedEpoch)) return false;
+    const { cluster } = this.#kafka;
+    const query = { ...PARTITION, epoch, leaderEpoch };
+    const deadline = cluster.deadline({ timeoutMs: STALL_MS });
+    const [end] = (await askEpochEnds(cluster, leader, [query], deadline).catch(() => [])) ?? [];
+    if (end === undefined || end instanceof Error) return false;
+    if (end.endOffset <= offset) return true;
+    this.#confirmedEpoch = leaderEpoch;
+    return false;
   }
 
   async readTo(end: number): Promise<void> {
@@ -76,8 +96,9 @@ export class TopicReader {
     const records = await consumer.poll(POLL_MS);
     const position = consumer.position(PARTITION) ?? 0;
     let bytes = 0;
-    for (const { partition, offset, key, value } of records) {
+    for (const { partition, offset, leaderEpoch, key, value } of records) {
       if (partition === PARTITION.partition && offset < this.#position) continue;
+      if (partition === PARTITION.partition) this.#lastRecord = { offset, epoch: leaderEpoch };
       const record = decodeRecord(key, value);
       if (record !== undefined) this.#apply(record);
       bytes += value?.length ?? 0;

@@ -7,19 +7,20 @@ import { Machines } from "../cli/machines.fixture.ts";
 
 const SEGMENT = "/data/_schemas-0/00000000000000000000.log";
 
+const startNode = (machines: Machines) =>
+  machines.start(
+    1,
+    ...ALONE,
+    "transaction.state.log.num.partitions=1",
+    "transaction.state.log.replication.factor=1",
+    "transaction.state.log.min.isr=1",
+  );
+
 for (const fault of ["a flipped bit", "a deleted segment"]) {
   for (const remedy of ["the file is put back", "the loss is accepted"]) {
     test(`the registry promptly refuses after ${fault}, and recovers when ${remedy}`, async () => {
       using machines = new Machines();
-      const start = () =>
-        machines.start(
-          1,
-          ...ALONE,
-          "transaction.state.log.num.partitions=1",
-          "transaction.state.log.replication.factor=1",
-          "transaction.state.log.min.isr=1",
-        );
-      await start();
+      await startNode(machines);
       const access = { connect: () => connect("one:9092", { platform: machines.platformOf(0) }) };
       const [running, fresh] = [new TestRegistry(access), new TestRegistry(access)];
       for (const name of ["first", "second", "third"]) await running.register(name, record(name));
@@ -28,7 +29,7 @@ for (const fault of ["a flipped bit", "a deleted segment"]) {
       const sound = Buffer.from(disk.readWritten(SEGMENT));
       if (fault === "a flipped bit") flip(machines, 1, "second", SEGMENT);
       else disk.remove(SEGMENT);
-      await start();
+      await startNode(machines);
       const refuses = async (registry: TestRegistry, line: string, body?: object) => {
         const sinceMs = machines.time.nowMs();
         assert.match(
@@ -46,7 +47,7 @@ for (const fault of ["a flipped bit", "a deleted segment"]) {
       else {
         await machines.nodes.get(1)!.close();
         disk.open(SEGMENT, "write").write(sound, 0, sound.length, 0);
-        await start();
+        await startNode(machines);
       }
       const left = fault === "a flipped bit" ? ["first", "third"] : [];
       assert.deepEqual(
@@ -59,4 +60,22 @@ for (const fault of ["a flipped bit", "a deleted segment"]) {
       for (const { server } of [running, fresh]) await server.close();
     });
   }
+}
+
+for (const others of [[], ["x", "y", "z"]]) {
+  test(`a running registry reads a truncated topic again, which has ${others.length} new schemas`, async () => {
+    using machines = new Machines();
+    await startNode(machines);
+    const access = { connect: () => connect("one:9092", { platform: machines.platformOf(0) }) };
+    const [running, other] = [new TestRegistry(access), new TestRegistry(access)];
+    for (const name of ["a", "b", "c"]) await running.register(name, record(name));
+    machines.nodes.get(1)!.broker.replicas.partitionOf("_schemas", 0)!.log.truncateTo(2);
+    await machines.nodes.get(1)!.close();
+    await startNode(machines);
+    for (const name of others) await other.register(name, record(name));
+    const first = await running.register("d", record("d"));
+    assert.notEqual(await running.register("e", record("e")), first);
+    assert.deepEqual(await running.ask("GET /subjects"), ["a", "d", "e", ...others]);
+    for (const { server } of [running, other]) await server.close();
+  });
 }

@@ -1,17 +1,12 @@
-import type { PartitionBackup } from "../../backup/format/schemas.ts";
-import { skipSchemaIds } from "../../backup/restore/corrections.ts";
-import { savedBatches } from "../../backup/topic-restore/saved-schemas.ts";
 import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
-import type { BucketReader, SavedPoint } from "../../backup/topic-restore/saved-point.ts";
+import type { SavedPoint } from "../../backup/topic-restore/saved-point.ts";
 import { withTieredProducers } from "../../backup/topic-restore/tiered-producers.ts";
-import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
-import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
-import { TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import type { RestoreOrder } from "../../metadata/restore-order.ts";
 import type { Partition } from "../partition/partition.ts";
 import { LogFill } from "./log-fill.ts";
 import { loadCatalogue, restoreStalled, type FillContext } from "./restore-context.ts";
+import { skippedSchemaIds } from "./skipped-schema-ids.ts";
 import { withoutGaps } from "../../backup/topic-restore/gaps.ts";
 
 /** Fills a partition of a topic that is being restored. It leaves out only the gaps of the order. */
@@ -49,21 +44,4 @@ export function sourceTopic({ image }: SavedPoint, { sourceId }: RestoreOrder): 
     "the topic was erased from its recovery point",
     "Delete the unfinished topic.",
   );
-}
-
-/**
- * The records that keep the registry from reusing the ids that it gave after the point. Other topics
- * may have records with these ids, which would be decoded with the wrong schema. Each replacement
- * raises the leader epoch by a gap, so a second restore of the same point skips further.
- */
-async function skippedSchemaIds(
-  reader: BucketReader,
-  { topic, leaderEpoch }: Partition,
-  saved: PartitionBackup,
-): Promise<StoredRecord[]> {
-  if (topic !== SCHEMAS_TOPIC) return [];
-  // Twice as far, because a registry that has noticed the loss has skipped ids itself.
-  const correction = skipSchemaIds(2 * Math.floor(leaderEpoch / TOPIC_EPOCH_GAP));
-  for await (const batch of savedBatches(reader, [saved])) correction.read(batch);
-  return correction.records();
 }

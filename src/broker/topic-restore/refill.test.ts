@@ -19,6 +19,7 @@ function arrange(
   { bucket, context, abort }: RestoreScene,
   saved: Partial<PartitionBackup> = {},
   config: Partial<LogConfig> = {},
+  { topic = "orders", leaderEpoch = alone.leaderEpoch } = {},
 ) {
   const first = saved.copyStartOffset ?? 0;
   const copies = [first, first + 1].map((offset) => ({
@@ -35,9 +36,10 @@ function arrange(
   const { log, disk } = emptyLog(bucket, "orders", { tiered: first > 0, ...config });
   const partition = new Partition({
     ...ORDERS,
+    topic,
     log,
     nodeId: 1,
-    state: alone,
+    state: { ...alone, leaderEpoch },
     clock: context.clock,
   });
   partition.startLeading();
@@ -87,6 +89,23 @@ for (const damage of ["missing", "changed"]) {
         scene.bucket.warnings.join(),
         /^orders-0 gets only a part of its records back: /,
       );
+    }));
+}
+
+for (const [name, saved, leaderEpoch, idMax] of [
+  ["its point", {}, 5, 600_000],
+  ["the same point again", {}, 6, 700_000],
+  ["the origin of a restore", {}, 100_005, 2_600_000],
+  ["a point that lacks it", { partition: 1 }, 5, 600_000],
+  ["a damaged pack", {}, 5, 600_000],
+] as const) {
+  test(`a refill of _schemas from ${name} skips the ids of lost schemas`, () =>
+    RestoreScene.run(async (scene) => {
+      const { log, refill } = arrange(scene, saved, {}, { topic: "_schemas", leaderEpoch });
+      if (name === "a damaged pack") scene.bucket.set(keyOf("pack", 1));
+      await refill();
+      const { chunks } = log.read(0, { maxBytes: 9000, upToOffset: Infinity, minOneBatch: true });
+      assert.match(String(Buffer.concat(chunks)), new RegExp(`"idMax":${idMax}}`));
     }));
 }
 

@@ -15,6 +15,7 @@ import type { Partition } from "../partition/partition.ts";
 import { LogFill } from "./log-fill.ts";
 import { removeRefillMark, writeRefillMark } from "./refill-mark.ts";
 import { loadCatalogue, type FillContext } from "./restore-context.ts";
+import { skippedSchemaIdsOfRefill } from "./skipped-schema-ids.ts";
 
 /** Even a topic that allows unclean elections must not lose its records to a short outage. */
 const UNCLEAN_WAIT_MS = 60_000;
@@ -40,20 +41,19 @@ export async function refillPartition(
   const { log, leaderEpoch } = partition;
   await writeRefillMark(context.disk, log);
   const state = await readNewestState(context, partition);
-  const saved =
+  const found =
     state !== undefined && log.config.tiered
       ? await adoptSegments(context, partition, state, signal)
       : state;
   // Controllers that were started from old disks give out leader epochs a second time.
-  if (
-    saved !== undefined &&
-    saved.endOffset > 0 &&
-    saved.leaderEpochs.every(({ epoch }) => epoch < leaderEpoch)
-  ) {
+  const isUsable = found?.leaderEpochs.every(({ epoch }) => epoch < leaderEpoch) === true;
+  const saved = isUsable ? found : emptyPartition(partition.topicId, partition.partition);
+  const added = await skippedSchemaIdsOfRefill(context, partition, found ?? saved);
+  if (saved.endOffset > 0 || added.length > 0) {
     const fill = new LogFill(context, log, saved, signal);
     await unlessDamaged(context, partition, fill.download());
     // If the broker has served the log without backups, its open transactions may be running.
-    if (!fill.hasOtherRecords) await fill.finish(leaderEpoch, context.clock.nowMs());
+    if (!fill.hasOtherRecords) await fill.finish(leaderEpoch, context.clock.nowMs(), added);
   }
   checkRunning(signal);
   await removeRefillMark(context.disk, log);

@@ -1,0 +1,45 @@
+import { unlessLost } from "../../backup/format/framing.ts";
+import type { PartitionBackup } from "../../backup/format/schemas.ts";
+import { skipSchemaIds } from "../../backup/restore/corrections.ts";
+import type { BucketReader } from "../../backup/topic-restore/saved-point.ts";
+import { savedBatches } from "../../backup/topic-restore/saved-schemas.ts";
+import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
+import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
+import type { Partition } from "../partition/partition.ts";
+import { TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
+
+/**
+ * The records that keep the registry from reusing the ids that it gave after the point. Other topics
+ * may have records with these ids, which would be decoded with the wrong schema. Each replacement
+ * raises the leader epoch by a gap, so a second restore of the same point skips further.
+ */
+export async function skippedSchemaIds(
+  reader: BucketReader,
+  { topic, leaderEpoch }: Partition,
+  saved: PartitionBackup,
+): Promise<StoredRecord[]> {
+  if (topic !== SCHEMAS_TOPIC) return [];
+  // Twice as far, because a registry that has noticed the loss has skipped ids itself.
+  const correction = skipSchemaIds(2 * Math.floor(leaderEpoch / TOPIC_EPOCH_GAP));
+  for await (const batch of savedBatches(reader, [saved])) correction.read(batch);
+  return correction.records();
+}
+
+/**
+ * The same for a refill, which passes over damaged packs. Each election skips
+ * further, because an earlier refill or restore may have started from the same point.
+ */
+export async function skippedSchemaIdsOfRefill(
+  reader: BucketReader,
+  { topic, leaderEpoch }: Partition,
+  saved: PartitionBackup,
+): Promise<StoredRecord[]> {
+  if (topic !== SCHEMAS_TOPIC) return [];
+  const elections = leaderEpoch % TOPIC_EPOCH_GAP;
+  const correction = skipSchemaIds(2 * Math.floor(leaderEpoch / TOPIC_EPOCH_GAP) + elections + 1);
+  const read = async (copies: PartitionBackup["copies"]): Promise<void> => {
+    for await (const batch of savedBatches(reader, [{ ...saved, copies }])) correction.read(batch);
+  };
+  for (const copy of saved.copies) await unlessLost(read([copy]));
+  return correction.records();
+}
