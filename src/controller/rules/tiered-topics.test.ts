@@ -148,7 +148,7 @@ test("with a default of compaction no topic becomes tiered, and one that is tier
   assert.deepEqual({ tiered, compact }, { tiered: true, compact: false });
 });
 
-test("the list of tiered segments keeps its partitions, and stays while a topic is tiered", () => {
+test("the list of tiered segments keeps its partitions, and stays while the bucket is in use", () => {
   const machine = withTopic(TIER, {});
   const name = REMOTE_LOG_METADATA_TOPIC;
   machine.createTopics({ name });
@@ -166,5 +166,17 @@ test("the list of tiered segments keeps its partitions, and stays while a topic 
       decideDeleteTopics(state, { topicNames: [topic], topics: [], timeoutMs: 0 }, 5),
     ).responses[0]?.errorMessage ?? "";
   assert.match(remove(name), /such as orders/);
-  assert.deepEqual([remove("orders"), remove(name)], ["", ""]);
+  assert.equal(remove("orders"), "");
+  const changeClaim = (operation: number): void => {
+    const change = { name: "moldau.bucket.claim", value: "1 owner", operation };
+    const defaults = { type: ConfigResourceType.BROKER, name: "" };
+    machine.run((state) => ({
+      ...changeConfigs(state, defaults, [change], false),
+      reply: undefined,
+    }));
+  };
+  changeClaim(ConfigOperation.SET);
+  assert.match(remove(name), /backups would stop/);
+  changeClaim(ConfigOperation.DELETE);
+  assert.equal(remove(name), "");
 });
