@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Consumer } from "../../src/client/consumer/consumer.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
 import { testBroker, type TestBroker } from "../../src/testing/index.ts";
 
 interface Scene {
   readonly broker: TestBroker;
   readonly kafka: Kafka;
+  readonly warnings: readonly string[];
   readonly consumer: Consumer<"in">;
   /** Copies up to two records in a transaction, and throws `failure` after that. Returns those of each attempt. */
   readonly copy: (failure?: (attempt: number) => Error | undefined) => Promise<string[][]>;
@@ -16,7 +18,9 @@ interface Scene {
 async function start(t: TestContext): Promise<Scene> {
   const broker = await testBroker({ clock: "virtual" });
   t.after(() => broker.close());
-  const kafka = await broker.connect();
+  const warnings: string[] = [];
+  const warn = (text: string): void => void warnings.push(text);
+  const kafka = await broker.connect({ logger: { ...silentLogger, warn } });
   await kafka.admin.createTopics([
     { name: "in", partitions: 1 },
     { name: "out", partitions: 1 },
@@ -26,6 +30,7 @@ async function start(t: TestContext): Promise<Scene> {
   return {
     broker,
     kafka,
+    warnings,
     consumer,
     async copy(failure = () => undefined) {
       const attempts: string[][] = [];
@@ -107,3 +112,42 @@ test("without a committed offset it continues at the records of the failed trans
   await copy();
   assert.deepEqual(await copied(), ["a", "b", "c", "d"]);
 });
+
+for (const [end, next] of [
+  ["abort", ["a", "b"]],
+  ["commit", ["c", "d"]],
+] as const) {
+  test(`after a function that calls ${end} and then throws, reading continues at ${next[0]}`, async (t) => {
+    const { kafka, consumer, copy, warnings } = await start(t);
+    const failing = kafka.transaction("copier", async (transaction) => {
+      await consumer.poll(1_000, { max: 2 });
+      await transaction.commitOffsets(consumer);
+      await transaction[end]();
+      throw new Error("a bug of the program");
+    });
+    await assert.rejects(failing, /a bug/);
+    assert.deepEqual([await copy(), warnings], [[next], []]);
+  });
+}
+
+for (const reaction of ["reads on", "seeks back", "tries again"]) {
+  const count = reaction === "reads on" ? 1 : 0;
+  test(`a loop that ${reaction} after a failed transaction gets ${count} warnings`, async (t) => {
+    const { kafka, consumer, warnings } = await start(t);
+    let calls = 0;
+    const commit = (): Promise<void> =>
+      kafka.transaction("copier", async (transaction) => {
+        if (calls++ === 0) throw new Error("a bug of the program");
+        await transaction.commitOffsets(consumer);
+      });
+    for await (const record of consumer) {
+      if (String(record.value) === "c") continue;
+      await commit().catch(async () => {
+        if (reaction === "seeks back") consumer.seek(record, record.offset);
+        if (reaction === "tries again") await commit();
+      });
+      if (String(record.value) === "d") break;
+    }
+    assert.equal(warnings.filter((text) => text.includes("earlier records")).length, count);
+  });
+}

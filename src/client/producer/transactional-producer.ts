@@ -8,7 +8,7 @@ import { abortSignal, callback, count, text, wireDuration } from "../options/kin
 import { checkArgument, declareOptions, without } from "../options/options.ts";
 import { closeOptions, ProducerEngine, type CloseOptions } from "./engine/engine.ts";
 import { producerOptions, resolveOptions, type ResolvedOptions } from "./producer-options.ts";
-import { TransactionReads } from "../reading/transaction-reads.ts";
+import { failedTransactions, TransactionReads } from "../reading/transaction-reads.ts";
 import { errorOf, invalidOption } from "./records/producer-error.ts";
 import {
   endOptions,
@@ -82,6 +82,7 @@ export class TransactionalProducer implements AsyncDisposable {
   readonly #manager: TransactionManager;
   readonly #engine: ProducerEngine;
   #open: Transaction | undefined;
+  #aborted: Transaction | undefined;
   /** Called after a commit, for the consumers whose offsets are in the transaction. */
   readonly #withOffsets: (() => void)[] = [];
   /** Resolves at the end of the last requested transaction. */
@@ -160,7 +161,9 @@ export class TransactionalProducer implements AsyncDisposable {
     checkArgument(transactionBody, run, "run");
     const read = transactionOptions.read(options);
     const done = this.#turn.then(() => this.#runWhole(run, read));
-    this.#turn = done.catch(() => undefined);
+    this.#turn = done.catch(() => {
+      failedTransactions.set(this.#cluster, (failedTransactions.get(this.#cluster) ?? 0) + 1);
+    });
     return await done;
   }
 
@@ -184,9 +187,9 @@ export class TransactionalProducer implements AsyncDisposable {
       }
       // The function may have failed because of an earlier error of the transaction.
       const cause = this.#manager.cause ?? thrown;
-      if (!transaction.isOver) {
+      if (!transaction.isOver || this.#aborted === transaction) {
         try {
-          await this.#abortAfter(transaction, thrown);
+          if (!transaction.isOver) await this.#abortAfter(transaction, thrown);
         } finally {
           reads.undo(this.#manager.fatal === undefined);
         }
@@ -274,6 +277,7 @@ export class TransactionalProducer implements AsyncDisposable {
 
   async #abort(options: EndOptions): Promise<void> {
     this.#withOffsets.length = 0;
+    this.#aborted = this.#open;
     const { cause } = this.#manager;
     this.#manager.beginAbort();
     const deadline = this.#deadline(options);

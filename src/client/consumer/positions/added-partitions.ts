@@ -3,6 +3,7 @@
  * written before the assignment. A member that has started since cannot tell such a partition from an old one. So commits carry the
  * number of partitions at the group's start as their metadata.
  */
+import { largest } from "../../../core/lists.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { topicIdOf } from "../../reading/leaders.ts";
@@ -57,12 +58,41 @@ export async function findAdded(
       .filter(({ offset }) => offset < 0)
       .map(({ topic, partition }) => topicPartitionName(topic, partition)),
   );
+  warnOfUnknownAge(context, asked, offsets);
   return asked.filter(
     ({ topic, partition, name, topicId, reads }) =>
       partition >= firstPartitionsOf(context, topic) &&
       !reset.has(name) &&
       (commits || !reads.has(topicId)),
   );
+}
+
+/** A program's metadata replaces the note. An old partition may lack a commit too, and must not be read from its beginning. */
+function warnOfUnknownAge(
+  context: ReadingContext,
+  partitions: readonly AssignedPartition[],
+  offsets: readonly OffsetToCommit[],
+): void {
+  const commitsByTopic = Map.groupBy(offsets, ({ topic }) => topic);
+  for (const [topic, ofTopic] of Map.groupBy(partitions, (partition) => partition.topic)) {
+    const commits = commitsByTopic.get(topic) ?? [];
+    const notes = commits.map(({ metadata = "" }) => metadata);
+    if (notes.some(isStartNote) || notes.every((note) => note === "")) continue;
+    const lastCommitted = largest(commits.map(({ partition }) => partition));
+    const count = firstPartitionsOf(context, topic);
+    const unknown = ofTopic.filter(
+      ({ partition }) => partition > lastCommitted && partition < count,
+    );
+    if (unknown.length === 0) continue;
+    context.cluster.logger.warn(
+      "partitions without a commit begin at their end; if they were added after the start of the group, it skips their first records",
+      {
+        group: context.options.group,
+        partitions: unknown.map(({ name }) => name),
+        remedy: 'Use from: "earliest" once a group has committed your own metadata.',
+      },
+    );
+  }
 }
 
 function firstPartitionsOf(context: ReadingContext, topic: string): number {
