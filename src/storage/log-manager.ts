@@ -462,14 +462,17 @@ export class LogManager {
       try {
         this.#checkpoints.forgetNow(directory, name);
         this.#inventories.forgetNow(directory, name);
-        const create = options.isLost === true ? createPlaceholder : createLog;
-        const log = create(this.#environment, {
+        const created = {
           topicPartition: { topic, partition },
           topicId: options.topicId,
           directory,
           folder: `${directory.path}/${name}`,
           config: options.config,
-        });
+        };
+        const log =
+          options.isLost === true
+            ? createPlaceholder(this.#environment, created, this.metadataDirectory.path)
+            : createLog(this.#environment, created);
         this.#logs.set(name, log);
         this.#inventories.adopt(log);
         if (log.damage.isDamaged) log.damage.update();

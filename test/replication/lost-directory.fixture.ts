@@ -138,11 +138,22 @@ export class TwoDisks {
     for (const line of errors) assert.match(line, /damaged/);
   }
 
-  async accept(topic = "orders"): Promise<void> {
+  /** Loses the directory for the `count`th time, accepts that, writes records, and stops the node. */
+  async loseAndContinue(count: number): Promise<void> {
+    LOSSES["is formatted again"](this);
+    this.disk.rename("/old", `/old-${count}`);
+    await this.start();
+    await this.assertLost();
+    await this.accept("orders", count * UNKNOWN_LOG_END);
+    await this.assertContinuesAt(count * UNKNOWN_LOG_END);
+    await this.node.close();
+  }
+
+  async accept(topic = "orders", toOffset = UNKNOWN_LOG_END): Promise<void> {
     const { lost } = await this.node.broker.repairs.acceptLoss(this.replica(topic), {
       dryRun: false,
     });
-    assert.deepEqual(lost, [{ fromOffset: 0, toOffset: UNKNOWN_LOG_END }]);
+    assert.deepEqual(lost, [{ fromOffset: 0, toOffset }]);
   }
 }
 

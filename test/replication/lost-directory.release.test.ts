@@ -39,3 +39,20 @@ test("a broker that has lost all its disks waits for the operator with its only 
       await it.assertContinuesAt(UNKNOWN_LOG_END, topic);
     }
   }));
+
+for (const [how, bringBack] of Object.entries(RETURNS)) {
+  test(`after a second loss, a log has its records again if ${how}`, () =>
+    TwoDisks.run("broker,controller", async (it) => {
+      await it.loseAndContinue(1);
+      LOSSES["is formatted again"](it);
+      await it.start();
+      await it.assertLost();
+      it.cluster.losePower(it.node);
+      await it.start();
+      await it.assertLost();
+      await it.node.close();
+      bringBack(it);
+      await it.start();
+      await it.assertContinuesAt(UNKNOWN_LOG_END + RECORDS);
+    }));
+}

@@ -37,6 +37,16 @@ test("the old disk does not stand in for the new one after an accepted loss", ()
     await it.assertContinuesAt(UNKNOWN_LOG_END + RECORDS);
   }));
 
+test("each further loss skips the offsets that were used since the one before", () =>
+  TwoDisks.run("broker,controller", async (it) => {
+    for (const count of [1, 2, 3]) await it.loseAndContinue(count);
+    const first = it.disk.list("/a").find((name) => /^moldau-continued-.{22}-0$/.test(name));
+    for (const suffix of [".2", ".3"]) assert.ok(it.disk.status(`/a/${first}${suffix}`), suffix);
+    it.logDirs = ["/a", "/old-3"];
+    await it.start();
+    await it.assertLost();
+  }));
+
 test("another order of log.dirs is refused before any folder changes", () =>
   TwoDisks.run("broker,controller", async (it) => {
     it.logDirs = ["/b", "/a"];

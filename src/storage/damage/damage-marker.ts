@@ -27,9 +27,13 @@ export const UNRECORDED_OFFSETS_MAX = 10_000_000;
 /** The assumed end of a log of which nothing is left. One segment cannot span many more offsets. */
 export const UNKNOWN_LOG_END = 2_000_000_000;
 
-/** Whether a segment stands for such a log. */
+/** Whether a segment stands for such a log. Each further loss adds one of these segments. */
 export function isUnknownLog({ baseOffset, endOffset, sizeBytes }: SegmentSummary): boolean {
-  return baseOffset === 0 && endOffset === UNKNOWN_LOG_END && sizeBytes === 0;
+  return (
+    baseOffset % UNKNOWN_LOG_END === 0 &&
+    endOffset === baseOffset + UNKNOWN_LOG_END &&
+    sizeBytes === 0
+  );
 }
 
 const filledRange = struct("FilledRange", {

@@ -10,7 +10,7 @@ import {
   UNKNOWN_LOG_END,
   writeDamageMarker,
 } from "../damage/damage-marker.ts";
-import { offsetOfFileName, SegmentSuffix } from "../file-names.ts";
+import { offsetOfFileName, segmentFileName, SegmentSuffix } from "../file-names.ts";
 import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import { LEADER_EPOCH_FILE } from "../leader-epoch-cache.ts";
 import type { LogEnvironment } from "../log-environment.ts";
@@ -23,9 +23,11 @@ import { bareSummary } from "../segments/segment-summary.ts";
 export function createPlaceholder(
   environment: LogEnvironment,
   log: Parameters<typeof createLog>[1] & { readonly topicId: Uuid },
+  metadataDirectory: string,
 ): Log {
   const { disk, clock } = environment;
   const { folder, topicId } = log;
+  const losses = acceptedLosses(disk, metadataDirectory, { ...log.topicPartition, topicId });
   createLog(environment, {
     ...log,
     topicId: undefined,
@@ -38,7 +40,13 @@ export function createPlaceholder(
       `${folder}/${LEADER_EPOCH_FILE}`,
       Buffer.from(formatCheckpoint(["0 0"])),
     );
-    const segments = [{ ...bareSummary(0), endOffset: UNKNOWN_LOG_END, areAbortsUnknown: true }];
+    const segments = Array.from({ length: losses + 1 }, (_, index) => ({
+      ...bareSummary(index * UNKNOWN_LOG_END),
+      endOffset: (index + 1) * UNKNOWN_LOG_END,
+      areAbortsUnknown: true,
+    }));
+    for (const { baseOffset } of segments.slice(1))
+      disk.open(`${folder}/${segmentFileName(baseOffset, SegmentSuffix.log)}`, "create").close();
     writeDamageMarker(disk, folder, { ...newMarker(clock.nowMs()), segments });
     restorePartitionMetadata(disk, folder, topicId);
     const offsets = { recoveryPoint: 0, logStartOffset: 0, highWatermark: 0 };
@@ -50,25 +58,39 @@ export function createPlaceholder(
 }
 
 export function isPlaceholder({ logEndOffset, sizeBytes, damage }: Log): boolean {
-  return logEndOffset === UNKNOWN_LOG_END && sizeBytes === 0 && damage.isDamaged;
+  return isAssumedEnd(logEndOffset) && sizeBytes === 0 && damage.isDamaged;
 }
 
-function continuedPath(metadataDirectory: string, { topicId, partition }: Log): string {
-  return `${metadataDirectory}/moldau-continued-${topicId}-${partition}`;
+function isAssumedEnd(offset: number): boolean {
+  return offset > 0 && offset % UNKNOWN_LOG_END === 0;
+}
+
+type LogId = Pick<Log, "topicId" | "partition">;
+
+function continuedPath(
+  metadataDirectory: string,
+  { topicId, partition }: LogId,
+  loss: number,
+): string {
+  return `${metadataDirectory}/moldau-continued-${topicId}-${partition}${loss === 1 ? "" : `.${loss}`}`;
+}
+
+function acceptedLosses(disk: Disk, metadataDirectory: string, log: LogId): number {
+  let count = 0;
+  while (disk.status(continuedPath(metadataDirectory, log, count + 1)) !== undefined) count++;
+  return count;
 }
 
 /** Notes that a log has continued after its placeholder, because the log's own disk may be swapped for the lost one. */
 export function noteContinued(disk: Disk, metadataDirectory: string, log: Log): void {
-  if (!log.damage.isDamaged && log.logEndOffset === UNKNOWN_LOG_END)
-    writeFileAtomically(disk, continuedPath(metadataDirectory, log), Buffer.from(`${log.name}\n`));
+  if (log.damage.isDamaged || !isAssumedEnd(log.logEndOffset)) return;
+  const path = continuedPath(metadataDirectory, log, log.logEndOffset / UNKNOWN_LOG_END);
+  writeFileAtomically(disk, path, Buffer.from(`${log.name}\n`));
 }
 
 /** Whether a log is from before an accepted loss, and so lacks all records that were written since. */
 export function isGivenUp(disk: Disk, metadataDirectory: string, log: Log): boolean {
-  return (
-    log.logEndOffset < UNKNOWN_LOG_END &&
-    disk.status(continuedPath(metadataDirectory, log)) !== undefined
-  );
+  return log.logEndOffset < UNKNOWN_LOG_END * acceptedLosses(disk, metadataDirectory, log);
 }
 
 /**
@@ -92,7 +114,7 @@ export function dropReplacedPlaceholder(
   if (bases.length === 0) return false;
   for (const name of names) {
     const base = offsetOfFileName(name);
-    if ((base === 0 || base === UNKNOWN_LOG_END) && !bases.includes(base))
+    if (base !== undefined && base % UNKNOWN_LOG_END === 0 && !bases.includes(base))
       disk.remove(`${folder}/${name}`);
   }
   disk.syncDirectory(folder);
