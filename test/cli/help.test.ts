@@ -21,6 +21,15 @@ test("moldau without arguments lists all commands", async () => {
   assert.ok(text.split("\n").every((line) => line.length <= 100));
 });
 
+test("a list of verbs in the overview is complete", async () => {
+  for (const { name, hidden } of await allCommands()) {
+    const [noun, verb] = name.split(" ");
+    const about = catalog.find(({ word }) => word === noun)?.about ?? "";
+    if (verb === undefined || hidden === true || !/, \S+, /.test(about)) continue;
+    assert.ok(about.split(/,? /).includes(verb), name);
+  }
+});
+
 test("every command has help with usage, options and examples, in short lines", async () => {
   for (const spec of await allCommands()) {
     // Without a verb it has the help of the noun.

@@ -303,6 +303,7 @@ export class PointMaker {
     if (problems.length > 0)
       logger.warn(`${line} is incomplete: ${summarizeList(problems)}`, {
         code: "BACKUP_INCOMPLETE",
+        remedy: "Make sure that these partitions have a leader, and that it runs Moldau.",
       });
     else if (previous !== undefined && isComplete(previous.point))
       logger.debug(`${line} is complete`);
@@ -312,7 +313,8 @@ export class PointMaker {
       `${summarizeList(losses)} lost committed records; the recovery point with them stays for at least ${LOSS_KEPT_DAYS} days`,
       {
         code: "BACKUP_HAS_LOST_RECORDS",
-        remedy: 'To get them back, see "moldau restore --dry-run".',
+        remedy:
+          "Run `moldau cluster health`, which names that point; see docs/operate/restore.md#copy-lost-records-back.",
       },
     );
   }

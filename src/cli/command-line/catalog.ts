@@ -52,7 +52,7 @@ const rows: readonly Row[] = [
   {
     section: "broker",
     words: "backup backups",
-    about: "list, now, hold, forget, verify, copy",
+    about: "list, now, hold, release, forget, verify, copy, claim",
     from: backup,
   },
   { section: "broker", words: "restore", about: "restore from a bucket", from: node },
@@ -76,7 +76,8 @@ const rows: readonly Row[] = [
   {
     section: "cluster",
     words: "topic topics",
-    about: "list, describe, offsets, create, alter, move, delete, empty",
+    about:
+      "list, describe, offsets, create, alter, move, delete, empty, restore, resume-cleanup, accept-loss",
     from: topic,
   },
   {
@@ -88,7 +89,7 @@ const rows: readonly Row[] = [
   {
     section: "cluster",
     words: "group groups",
-    about: "list, describe, reset, seek, delete, delete-offsets",
+    about: "list, describe, reset, seek, restore, delete, delete-offsets",
     from: group,
   },
   {
@@ -102,7 +103,8 @@ const rows: readonly Row[] = [
   {
     section: "cluster",
     words: "cluster",
-    about: "show the nodes; describe, health, balance, moves, cancel, features",
+    about:
+      "show the nodes; describe, health, scrub, balance, moves, cancel, features, api-versions",
     from: cluster,
   },
   { section: "cluster", words: "node nodes", about: "add, remove, replace", from: cluster },
@@ -115,7 +117,7 @@ const rows: readonly Row[] = [
   {
     section: "cluster",
     words: "quorum",
-    about: "describe, replication, add, remove",
+    about: "describe, replication, add, remove, recover",
     from: cluster,
   },
   {
