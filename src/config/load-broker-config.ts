@@ -7,6 +7,8 @@ import { refuse, type ConfigProblem } from "./config-error.ts";
 import { settingsForControllers } from "./controller-settings.ts";
 import { securityProblems } from "./security/listener-security.ts";
 import { listenerProblems } from "./listeners.ts";
+import { parseConnectionOverrides } from "../core/connection-overrides.ts";
+import { parseIpAddress } from "../core/ip-address.ts";
 import { nearestName } from "../core/nearest-name.ts";
 import { numberMeant } from "./number-meant.ts";
 import { isQuoted } from "./properties.ts";
@@ -86,6 +88,7 @@ export function loadBrokerConfig(layers: readonly ConfigLayer[]): LoadedConfig {
     notices: [
       ...noticesOf(config, texts, explicit),
       ...pluginNotice(config),
+      ...hostOverridesNotice(config),
       ...unreachableNotice(config),
       ...unknownListenerNotice(config, explicit),
       ...controllerSettingsNotice(config),
@@ -222,6 +225,15 @@ function noticesOf(
 function pluginNotice(config: BrokerConfig): ConfigNotice[] {
   const idle = idlePluginSettings(config);
   return idle.settings.length === 0 ? [] : [{ kind: "without-effect", ...idle }];
+}
+
+function hostOverridesNotice(config: BrokerConfig): ConfigNotice[] {
+  const name = "max.connections.per.ip.overrides";
+  const addresses = [...parseConnectionOverrides(config.get(name)).keys()];
+  const hosts = addresses.filter((address) => parseIpAddress(address) === undefined);
+  if (hosts.length === 0) return [];
+  const message = `${name} has no effect for ${hosts.join(", ")}: use IP addresses instead of host names`;
+  return [{ kind: "without-effect", settings: [name], message }];
 }
 
 function unreachableNotice(config: BrokerConfig): ConfigNotice[] {

@@ -1,4 +1,5 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
+import { parseConnectionOverrides } from "../../core/connection-overrides.ts";
 
 /** Bounds on connections: `max.connections`, `max.connections.per.ip` and its overrides. */
 export interface ConnectionBounds {
@@ -9,15 +10,10 @@ export interface ConnectionBounds {
 
 /** The bounds as the broker is configured now. */
 export function connectionBoundsOf(config: BrokerConfig): ConnectionBounds {
-  const perIpOverrides = new Map<string, number>();
-  for (const entry of config.get("max.connections.per.ip.overrides").split(",")) {
-    const [address = "", count = ""] = entry.split(":");
-    if (address.trim() !== "") perIpOverrides.set(address.trim(), Number(count));
-  }
   return {
     connectionsMax: config.get("max.connections"),
     connectionsPerIpMax: config.get("max.connections.per.ip"),
-    perIpOverrides,
+    perIpOverrides: parseConnectionOverrides(config.get("max.connections.per.ip.overrides")),
   };
 }
 

@@ -1,3 +1,4 @@
+import { parseConnectionOverrides } from "../../../core/connection-overrides.ts";
 import { parseIpAddress } from "../../../core/ip-address.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ConfigChange, ConfigResource } from "../configs.ts";
@@ -15,12 +16,12 @@ export async function overrideRisks(
 ): Promise<string[]> {
   const change = changes.find(({ name }) => name === OVERRIDES);
   if (resource.type !== "broker" || change === undefined) return [];
-  const after = parseOverrides(String(change.value ?? ""));
+  const after = parseConnectionOverrides(String(change.value ?? ""));
   const newLimit = changes.find(({ name }) => name === PER_ADDRESS)?.value;
   const resources = resource.name === "" ? liveBrokers(cluster) : [resource];
   const brokers = await readSettings(cluster, resources, [PER_ADDRESS, OVERRIDES]);
   const lowered = brokers.flatMap((present) => {
-    const before = parseOverrides(present.get(OVERRIDES)?.value ?? "");
+    const before = parseConnectionOverrides(present.get(OVERRIDES)?.value ?? "");
     const oldLimit = Number(present.get(PER_ADDRESS)?.value ?? Infinity);
     return [...before.keys(), ...after.keys()].flatMap((address) => {
       const limit = after.get(address) ?? Number(newLimit ?? oldLimit);
@@ -39,13 +40,4 @@ export async function overrideRisks(
         `Moldau's brokers ignore ${list} in ${OVERRIDES}, because they resolve no host names there.`,
     ),
   ];
-}
-
-function parseOverrides(text: string): Map<string, number> {
-  const overrides = new Map<string, number>();
-  for (const entry of text.split(",")) {
-    const colon = entry.lastIndexOf(":");
-    if (colon > 0) overrides.set(entry.slice(0, colon).trim(), Number(entry.slice(colon + 1)));
-  }
-  return overrides;
 }
