@@ -227,7 +227,14 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     const isThere = offset === partition.position && partition.wanted === undefined;
     if (isThere && partition.failure === undefined) return;
     // An offset that was read keeps its epoch, so that a truncation is noticed. After an error the program knows of it.
-    const keepsEpoch = partition.failure === undefined && this.membership !== undefined;
+    // But the place where a truncated log continues keeps its epoch too, because the next leader may lack even more.
+    const { failure, position } = partition;
+    const keepsEpoch =
+      failure === undefined
+        ? this.membership !== undefined
+        : failure.code === "LOG_TRUNCATED" &&
+          offset === failure.context.offset &&
+          offset < position;
     const epoch = keepsEpoch ? partition.epochAt(offset) : -1;
     if (offset > partition.position) partition.leaderEpoch = -1;
     // The program has been told of the re-created topic, and chooses an offset in it.

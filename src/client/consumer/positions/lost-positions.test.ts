@@ -87,8 +87,9 @@ const TRUNCATED = "records that were read are no longer in the log";
 for (const [leaderEpoch, endOffset, policy, state, goesOnAt] of [
   [4, 31, "fail", "at 20 in epoch 4", undefined],
   [4, 30, "fail", "at 20 in epoch 4", undefined],
-  [3, 29, "fail", "at 20 in epoch 3", undefined],
-  [0, 20, "fail", "at 20 in epoch 0", undefined],
+  [4, 29, "fail", "at 20 in epoch 4", undefined],
+  [3, 29, "fail", "at 20 in epoch 4", undefined],
+  [0, 20, "fail", "at 20 in epoch 4", undefined],
   [3, 19, "fail", "LOG_TRUNCATED", undefined],
   [3, 19, "latest", "at 19 in epoch 3", 19],
   [0, 0, "latest", "at 0 in epoch 0", 0],
@@ -119,6 +120,54 @@ for (const [leaderEpoch, endOffset, policy, state, goesOnAt] of [
     });
   });
 }
+
+// Each digit is the leader epoch of one offset, and compaction has removed those with a dash.
+for (const [read, led, state] of [
+  ["1133", "111111", "at 2 in epoch 1"],
+  ["1133", "111555", "at 2 in epoch 1"],
+  ["1134", "111111", "at 2 in epoch 1"],
+  ["1133", "122222", "at 1 in epoch 1"],
+  ["0224", "001333", "at 1 in epoch 0"],
+  ["3333", "111111", "at 0 in epoch 1"],
+  ["1133", "11---5", "at 4 in epoch 3"],
+  ["1133", "113355", "at 4 in epoch 3"],
+] as const) {
+  policyTest(
+    `the epochs ${read} were read, and the leader has ${led}: ${state}`,
+    "latest",
+    async (scene) => {
+      const log = scene.model.log("t", 0);
+      for (const epoch of led) {
+        log.leaderEpoch = Number(epoch);
+        if (epoch === "-") log.endOffset++;
+        else log.append(["value"]);
+      }
+      log.leaderEpoch = 5;
+      scene.epochEnd = (_name, asked) => {
+        const { epoch, endOffset } = log.epochEnd(asked);
+        return { leaderEpoch: epoch, endOffset };
+      };
+      const partition = scene.add();
+      for (const epoch of read) {
+        partition.onBatch(Number(epoch), partition.position + 1);
+        partition.moveTo(partition.position + 1, Number(epoch));
+      }
+      partition.wanted = { kind: "validate" };
+      await scene.place();
+      assert.equal(stateOf(partition), state);
+    },
+  );
+}
+
+policyTest(
+  "buffered records of an epoch that the leader lacks are dropped",
+  "fail",
+  async (scene) => {
+    const partition = Object.assign(withNewLeader(scene), { positionEpoch: 3 });
+    await scene.place();
+    assert.deepEqual([stateOf(partition), partition.fetchOffset], ["at 20 in epoch 3", 20]);
+  },
+);
 
 for (const [fault, state, lookups] of [
   ["FENCED_LEADER_EPOCH", "at 20 in epoch 4", ["t"]],

@@ -60,7 +60,7 @@ export class PositionScene implements ReadingContext {
   /** For the next partitions in requests to leaders; `undefined` is the usual answer. */
   readonly faults: (Fault | "close" | undefined)[] = [];
   /** The answer to OffsetForLeaderEpoch, by partition name. */
-  epochEnd = (_name: string) => ({ leaderEpoch: 3, endOffset: LOG.end as number });
+  epochEnd = (_name: string, _epoch: number) => ({ leaderEpoch: 3, endOffset: LOG.end as number });
   /** Called while a request is under way, with its entry in {@link asked}. */
   meanwhile: (asked: string) => void = () => undefined;
   readonly asked: string[] = [];
@@ -211,7 +211,7 @@ export class PositionScene implements ReadingContext {
         partitions: partitions.flatMap(({ partition, leaderEpoch, currentLeaderEpoch }) => {
           const name = `${topic}-${partition}`;
           const asked = `epoch ${leaderEpoch} of ${name} at leader epoch ${currentLeaderEpoch}`;
-          const usual = () => ({ partition, ...this.epochEnd(name) });
+          const usual = () => ({ partition, ...this.epochEnd(name, leaderEpoch) });
           return this.#answer(asked + from(request.replicaId), usual);
         }),
       })),

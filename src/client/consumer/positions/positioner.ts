@@ -9,6 +9,7 @@ import type { StartPlace } from "../consumer-options.ts";
 import { leaderEpochOf, leaderOf } from "../../reading/leaders.ts";
 import { askOffsets, OffsetSpec, type PartitionOffset } from "./list-offsets.ts";
 import { findAdded, readStartNotes } from "./added-partitions.ts";
+import { findCommonEnd, lacksEpoch, type AskedLeader } from "./common-end.ts";
 import { askEpochEnds, type EpochEnd } from "./epoch-ends.ts";
 import { withFormerLeaders } from "./former-leaders.ts";
 import { retryPauseMs } from "../../reading/partition-retry.ts";
@@ -383,10 +384,38 @@ export class Positioner {
         );
         const leaderEpoch = queries[index]?.leaderEpoch ?? NO_EPOCH;
         if (answers !== undefined && answer === undefined) continue;
-        if (this.#judge(partition, answer, leaderEpoch)) isProgress = true;
+        const isJudged =
+          answer === undefined ||
+          answer instanceof KafkaError ||
+          !lacksEpoch(answer, partition.fetchEpoch)
+            ? this.#judge(partition, answer, leaderEpoch)
+            : await this.#judgeEarlier(partition, answer, {
+                cluster,
+                nodeId,
+                leaderEpoch,
+                deadline,
+              });
+        if (isJudged) isProgress = true;
       }
     }
     return isProgress;
+  }
+
+  /** The leader lacks the epoch of the last fetched record, so its answer says nothing about the records before. */
+  async #judgeEarlier(
+    partition: AssignedPartition,
+    answer: EpochEnd,
+    leader: AskedLeader,
+  ): Promise<boolean> {
+    const { position, positionEpoch, fetchEpoch } = partition;
+    this.#context.buffer.drop(partition);
+    partition.moveTo(position, positionEpoch);
+    if (positionEpoch >= 0) partition.wanted = { kind: "validate" };
+    if (positionEpoch !== fetchEpoch) return true;
+    const { generation } = partition;
+    const common = await findCommonEnd(leader, partition, answer);
+    if (!isStill(partition, "validate") || partition.generation !== generation) return false;
+    return this.#judge(partition, common, leader.leaderEpoch);
   }
 
   #withFormerLeaders(
@@ -420,7 +449,8 @@ export class Positioner {
     if (isKnown) partition.reads.truncate(answer.endOffset, partition.fetchEpoch);
     if (isKnown && answer.endOffset >= partition.position) {
       // Only records that were fetched ahead are lost.
-      partition.moveTo(partition.position, answer.epoch);
+      const { position, positionEpoch } = partition;
+      partition.moveTo(position, positionEpoch < 0 ? answer.epoch : positionEpoch);
       partition.leaderEpoch = leaderEpoch;
       partition.wanted = undefined;
       return true;

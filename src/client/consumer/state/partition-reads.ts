@@ -43,7 +43,9 @@ export class PartitionReads {
     const last = ranges.at(-1);
     // Retries of one record must not push out a range that the program may still commit.
     const isCrowded = ranges.length === RANGES_MAX && ranges[0]!.passed < Infinity;
-    if (last?.epoch === epoch && last.topicId === topicId && (from >= last.to || isCrowded)) {
+    // A further election can bring back the records that a range has lost.
+    const isSameLog = last?.epoch === epoch && last.topicId === topicId && to <= last.truncatedAt;
+    if (isSameLog && (from >= last.to || isCrowded)) {
       last.from = Math.min(last.from, from);
       last.to = Math.max(last.to, to);
       last.passed = Math.min(last.passed, from);
@@ -58,6 +60,18 @@ export class PartitionReads {
     for (const range of this.#ranges) {
       if (range.epoch <= epochMax) range.truncatedAt = Math.min(range.truncatedAt, offset);
     }
+  }
+
+  /** Where the consumer has begun to read the records of an epoch, and the epoch of the record before; -1 if it was not read. */
+  startOf(topicId: Uuid, epoch: number): { offset: number; epochBefore: number } | undefined {
+    const ranges = this.#ranges.filter((range) => range.topicId === topicId);
+    const [first] = ranges.filter((range) => range.epoch === epoch).sort((a, b) => a.from - b.from);
+    if (first === undefined) return undefined;
+    const offset = first.from;
+    const before = ranges
+      .slice(0, ranges.indexOf(first))
+      .findLast((range) => range.epoch < epoch && range.from <= offset && offset <= range.to);
+    return { offset, epochBefore: before?.epoch ?? NO_EPOCH };
   }
 
   /** Whether the consumer has had a position in this topic. */
