@@ -35,6 +35,7 @@ import type { RequestContext } from "../request/request-context.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
 import { writeErrorOf } from "../transactions/join-transaction.ts";
 import { TransactionCheck, type BatchProducer } from "../transactions/transaction-check.ts";
+import { abortUnmarked } from "../transactions/write-marker.ts";
 import { route, type Uses } from "./route.ts";
 import { topicResource } from "../stalls/stall.ts";
 
@@ -42,7 +43,9 @@ type Parts = Uses<
   | "blockedClients"
   | "clock"
   | "config"
+  | "groups"
   | "largeBatches"
+  | "logger"
   | "metadata"
   | "observer"
   | "quotas"
@@ -362,7 +365,9 @@ class Appends {
     if (this.#transaction === undefined) return undefined;
     const producer = transactionalProducer(records);
     if (producer === undefined) return undefined;
-    const refusal = this.#transaction.refusalOf(partition, producer);
+    const refusal =
+      this.#transaction.refusalOf(partition, producer) ??
+      abortUnmarked(this.#broker, partition, producer);
     if (refusal === undefined) return undefined;
     const errorCode = writeErrorOf(refusal.errorCode, this.#joins);
     const { apiVersion } = this.#context;

@@ -10,12 +10,14 @@ import { GROUP_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import { groupContext, type RequestContext } from "../request/request-context.ts";
 import type { Partition } from "../partition/partition.ts";
 import { TransactionCheck } from "../transactions/transaction-check.ts";
+import { abortUnmarked } from "../transactions/write-marker.ts";
 import { route, type Uses } from "./route.ts";
 
 type Parts = Uses<
   | "clock"
   | "config"
   | "groups"
+  | "logger"
   | "metadata"
   | "observer"
   | "replicas"
@@ -53,7 +55,8 @@ async function handle(
   // The group coordinator appends the offsets in this same step, so no marker can come between.
   const current = partitionOf(groupId, broker);
   if (typeof current === "number") return refuse(request, current);
-  const refusal = transaction.refusalOf(current, producer);
+  const refusal =
+    transaction.refusalOf(current, producer) ?? abortUnmarked(broker, current, producer);
   if (refusal !== undefined) return refuse(request, errorInVersion(refusal.errorCode, apiVersion));
   observe(request, context, broker);
   return new Promise((resolve) => {

@@ -5,7 +5,7 @@ import type { RequestContext } from "../request/request-context.ts";
 import { writeMarker } from "../transactions/write-marker.ts";
 import { route, type Uses } from "./route.ts";
 
-type Parts = Uses<"backup" | "clock" | "groups" | "metadata" | "observer" | "replicas">;
+type Parts = Uses<"backup" | "clock" | "groups" | "logger" | "metadata" | "observer" | "replicas">;
 
 /**
  * WriteTxnMarkers, versions 1 and 2: ends transactions on partitions that this broker leads. From coordinators, and

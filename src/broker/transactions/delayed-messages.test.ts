@@ -89,3 +89,21 @@ test("the second batch of a classic producer waits for a first one that could no
     assert.equal(await brokers.produce(6), "OUT_OF_ORDER_SEQUENCE_NUMBER");
     assert.deepEqual([await brokers.produce(5), await brokers.produce(6)], ["NONE", "NONE"]);
   }));
+
+for (const next of ["records", "marker"]) {
+  test(`a transaction whose marker is lost is aborted before the ${next} of the next one`, () =>
+    TwoBrokers.run(WITH_EPOCHS, async (brokers) => {
+      const write = async (offset: number) => [
+        await brokers.produce(0),
+        await brokers.commitOffset(offset),
+      ];
+      await write(5);
+      brokers.losesMarkers = true;
+      await brokers.end("abort");
+      brokers.losesMarkers = false;
+      if (next === "marker") assert.equal(await brokers.commitLater(), "NOT_ENOUGH_REPLICAS");
+      else assert.deepEqual(await write(6), ["NOT_ENOUGH_REPLICAS", "COORDINATOR_NOT_AVAILABLE"]);
+      assert.deepEqual([await brokers.stableOffset(), brokers.open], [-1, []]);
+      assert.deepEqual(await write(6), ["NONE", "NONE"]);
+    }));
+}

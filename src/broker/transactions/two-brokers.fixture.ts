@@ -56,6 +56,8 @@ const SETTINGS = [
 export class TwoBrokers {
   /** The WriteTxnMarkers requests that broker 2 has received. */
   readonly markers: WriteTxnMarkersRequest[] = [];
+  /** Broker 2 confirms markers without writing them, as if a leader without them had been elected. */
+  losesMarkers = false;
   /** Whether the producer uses the versions with an epoch for each transaction. */
   readonly #hasEpochs: boolean;
   #cluster!: SimulatedCluster;
@@ -185,6 +187,14 @@ export class TwoBrokers {
     return [...new Set(partitions.map(({ errorCode }) => errorName(errorCode)))].join();
   }
 
+  /** Sends the last markers again, as those of the commit of the next transaction. */
+  commitLater(): Promise<string> {
+    const markers = this.markers.splice(0).flatMap((request) => request.markers);
+    const later = { transactionResult: true, producerEpoch: this.#producer.producerEpoch + 1 };
+    this.markers.push({ markers: markers.map((marker) => ({ ...marker, ...later })) });
+    return this.repeatMarkers();
+  }
+
   /** The group's stable offset, or the error. */
   async stableOffset(): Promise<number | string> {
     const body = {
@@ -218,6 +228,8 @@ export class TwoBrokers {
     const handle: Route["handle"] = async (request, context, broker) => {
       if (route.key === ApiKey.WRITE_TXN_MARKERS)
         this.markers.push(request as WriteTxnMarkersRequest);
+      if (route.key === ApiKey.WRITE_TXN_MARKERS && this.losesMarkers)
+        return confirmationOf(request as WriteTxnMarkersRequest);
       const answer = await route.handle(request, context, broker);
       if (route.key === ApiKey.ADD_PARTITIONS_TO_TXN) {
         const meanwhile = this.#onAnswer;
@@ -265,4 +277,18 @@ export class TwoBrokers {
     const client = await this.#cluster.connect(this.#cluster.running[node]!);
     return client.send(request, response, version, body).finally(() => client.close());
   }
+}
+
+function confirmationOf({
+  markers,
+}: WriteTxnMarkersRequest): InputOf<typeof writeTxnMarkersResponse> {
+  return {
+    markers: markers.map(({ producerId, topics }) => ({
+      producerId,
+      topics: topics.map(({ name, partitionIndexes }) => ({
+        name,
+        partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode: 0 })),
+      })),
+    })),
+  };
 }

@@ -1,12 +1,15 @@
+import type { ProducerRefusal } from "../../storage/producers/producer-state.ts";
 import type { GroupCoordinator } from "../../coordinator/group/group-coordinator.ts";
 import { endMarkerBatch } from "../../coordinator/runtime/end-marker.ts";
 import type { TransactionMarker } from "../../coordinator/transaction/marker-sender.ts";
 import type { TransactionPartition } from "../../coordinator/transaction/transaction-metadata.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { GROUP_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
+import type { Partition } from "../partition/partition.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import type { TopicRestores } from "../topic-restore/topic-restores.ts";
 import { EPOCH_PER_TRANSACTION } from "./join-transaction.ts";
@@ -36,6 +39,7 @@ export function sendMarker(
 }
 
 interface Parts {
+  readonly logger: Logger;
   readonly clock: Clock;
   readonly groups: GroupCoordinator;
   readonly metadata: MetadataView;
@@ -70,6 +74,12 @@ export async function writeMarker(
   if (raisesEpoch && partition.log.producerState.isLateMarker(producerId, producerEpoch)) {
     return ErrorCode.INVALID_PRODUCER_EPOCH;
   }
+  // A commit raises the epoch by one at most, so it cannot belong to an even older transaction.
+  if (
+    marker.commit &&
+    abortUnmarked(broker, partition, { producerId, producerEpoch: producerEpoch - 1 }) !== undefined
+  )
+    return ErrorCode.NOT_ENOUGH_REPLICAS;
   if (topic === GROUP_METADATA_TOPIC) {
     // The coordinator of the groups has the offsets of the transaction, and keeps the order of its log.
     return new Promise((resolve) => {
@@ -91,6 +101,32 @@ export async function writeMarker(
   });
   if (appended.errorCode !== ErrorCode.NONE) return appended.errorCode;
   return (await appended.acknowledged) ?? ErrorCode.NONE;
+}
+
+/**
+ * Call it when a coordinator has confirmed a transaction of this epoch. If an older one is still open here, an unclean election
+ * or a power loss has taken its marker, and the next commit would include its records although they may be aborted. So this
+ * begins to abort it, and returns a refusal that the producer retries.
+ */
+export function abortUnmarked(
+  broker: Parts,
+  partition: Partition,
+  { producerId, producerEpoch }: Pick<TransactionMarker, "producerId" | "producerEpoch">,
+): ProducerRefusal | undefined {
+  const { name, producerState } = partition.log;
+  const open = producerState.openBefore(producerId, producerEpoch);
+  if (open === undefined) return undefined;
+  const marker = { ...open, producerId, commit: false, transactionVersion: 0 };
+  void writeMarker(broker, partition, marker).then((error) => {
+    if (error !== ErrorCode.NONE) return;
+    broker.logger.warn(
+      `${name}: aborted the transaction of producer ${producerId} with epoch ${open.producerEpoch}, because its marker is lost and the producer has begun a later one`,
+    );
+  });
+  return {
+    errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE,
+    message: "an earlier transaction of the producer is being aborted",
+  };
 }
 
 /**

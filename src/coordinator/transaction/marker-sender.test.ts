@@ -82,14 +82,16 @@ for (const error of [
   });
 }
 
-for (const error of [ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.TRANSACTION_COORDINATOR_FENCED]) {
-  test(`after ${errorName(error)} the marker is given up, and the transaction is not complete`, async () => {
-    const { isWritten, attempts } = await send([error]);
-    assert.deepEqual([isWritten, attempts], [false, ["orders at 0", "invoices at 0"]]);
-  });
-}
+test("a fenced coordinator gives the marker up, and the transaction is not complete", async () => {
+  const { isWritten, attempts } = await send([ErrorCode.TRANSACTION_COORDINATOR_FENCED]);
+  assert.deepEqual([isWritten, attempts], [false, ["orders at 0", "invoices at 0"]]);
+});
 
-for (const error of [ErrorCode.UNSUPPORTED_VERSION, ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT]) {
+for (const error of [
+  ErrorCode.UNSUPPORTED_VERSION,
+  ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
+  ErrorCode.INVALID_PRODUCER_EPOCH,
+]) {
   test(`after ${errorName(error)} the transaction is complete without that marker`, async () => {
     const { isWritten, attempts, lines } = await send([error]);
     assert.deepEqual([isWritten, attempts], [true, ["orders at 0", "invoices at 0"]]);

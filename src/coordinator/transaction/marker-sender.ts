@@ -39,8 +39,8 @@ export class MarkerSender {
   }
 
   /**
-   * Resolves with true when all markers are written; with false when a newer coordinator or a newer transaction of the
-   * producer fences them, or `isCurrent` returns false.
+   * Resolves with true when all markers are written; with false when a newer coordinator fences them, or
+   * `isCurrent` returns false.
    */
   async send(
     transaction: TransactionMetadata,
@@ -81,6 +81,10 @@ export class MarkerSender {
           logger.info(`${topic}-${index} needs no marker: ${errorName(error)}`);
           return true;
         case ErrorCode.INVALID_PRODUCER_EPOCH:
+          // The partition has seen a later transaction, so no attempt can succeed. A coordinator that has lost records
+          // would block the transactional id for good. One that was replaced cannot record the completion anyway.
+          logger.info(`${topic}-${index} needs no marker: ${errorName(error)}`);
+          return true;
         case ErrorCode.TRANSACTION_COORDINATOR_FENCED:
           return false;
         default:

@@ -249,6 +249,17 @@ export class ProducerState {
     return entry?.epoch === producerEpoch && entry.currentTxnFirstOffset !== NO_OFFSET;
   }
 
+  /** The epochs of the producer's open transaction here, if that has a producer epoch below `epoch`. */
+  openBefore(
+    producerId: number,
+    epoch: number,
+  ): Pick<ActiveProducer, "producerEpoch" | "coordinatorEpoch"> | undefined {
+    const entry = this.#entries.get(producerId);
+    if (entry === undefined || entry.currentTxnFirstOffset === NO_OFFSET || entry.epoch >= epoch)
+      return undefined;
+    return { producerEpoch: entry.epoch, coordinatorEpoch: Math.max(0, entry.coordinatorEpoch) };
+  }
+
   toSnapshot(): SnapshotEntry[] {
     return Array.from(this.#entries.values(), (entry) => entry.toSnapshot());
   }
