@@ -26,6 +26,7 @@ type TruncatingLog = CutLog &
     readonly listing: LogListing;
     readonly isOffline: boolean;
     readonly producerSnapshotOffsets: readonly number[];
+    truncateFullyAndStartAt(offset: number): void;
   };
 
 /**
@@ -56,12 +57,17 @@ export class LogTruncation {
 
   /**
    * Drops everything from the batch with `offset` on. With `keepsCommitted` it first copies records that may be committed.
+   * With `dropsAll` the records before `offset` go too, without a copy.
    * It stops once `isWanted` is false, because under another leader the records may be committed.
    * @returns whether the log has ended at `offset` or below, durably
    */
   async run(
     offset: number,
-    options: { readonly keepsCommitted: boolean; readonly isWanted: () => boolean },
+    options: {
+      readonly keepsCommitted: boolean;
+      readonly dropsAll?: boolean;
+      readonly isWanted: () => boolean;
+    },
   ): Promise<boolean> {
     const log = this.#log;
     const { truncations } = this.#environment;
@@ -74,6 +80,15 @@ export class LogTruncation {
       this.#copyFor(offset)?.checkSpace();
       const keep = (): Promise<boolean> => this.#cutRecords.keep(log, offset, goesOn);
       if (options.keepsCommitted && !(await truncations.run(keep))) return false;
+      if (options.dropsAll === true) {
+        const start = Math.min(offset, log.logStartOffset);
+        await this.lowerCheckpoints(start);
+        if (!goesOn()) return false;
+        // In one step, because a follower could not tell a prefix of this log from a whole one.
+        log.truncateFullyAndStartAt(start);
+        this.#cutRecords.truncated(start);
+        return !log.isOffline;
+      }
       // Below its local start a tiered log is emptied down to its start.
       await this.lowerCheckpoints(
         offset < log.localStartOffset ? Math.min(offset, log.logStartOffset) : offset,

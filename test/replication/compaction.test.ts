@@ -82,3 +82,40 @@ for (const [name, { options, end }] of Object.entries(endings)) {
       }
     }));
 }
+
+const unclean = { set: [...set, "unclean.leader.election.enable=true"] };
+
+/** Broker 1 alone gets a new value, and compacts its log if asked to. Then broker 2 is elected. */
+async function loseNewValue(orders: Orders, { compacts = false } = {}): Promise<void> {
+  write(orders, "key", "old");
+  write(orders, "other", "value");
+  await orders.areEqual();
+  await orders.leave(2, 3);
+  write(orders, "key", "lost");
+  if (compacts) await compactOften(orders);
+  await orders.leave(1);
+  await orders.join(2);
+}
+
+async function assertOldValueReturns(orders: Orders): Promise<void> {
+  await orders.join(1);
+  const batches = [...anyBatchesIn(contentOf(orders.replicaOn(1)!.log))];
+  const records = batches.flatMap((batch) => [...batch.records()]);
+  assert.equal(String(records.findLast(({ key }) => String(key) === "key")?.value), "old");
+  for (const line of orders.cluster.errors.splice(0)) assert.match(line, /were committed/);
+}
+
+test("a replica gets a value again that it has compacted away for a record which an election has lost", () =>
+  Orders.run(unclean, async (orders) => {
+    await loseNewValue(orders, { compacts: true });
+    await assertOldValueReturns(orders);
+  }));
+
+test("a leader that has copied a compacted log knows where its epochs begin", () =>
+  Orders.run(unclean, async (orders) => {
+    await loseNewValue(orders);
+    await compactOften(orders);
+    await orders.join(3);
+    await orders.leave(2);
+    await assertOldValueReturns(orders);
+  }));

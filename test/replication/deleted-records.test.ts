@@ -30,3 +30,22 @@ for (const crash of ["kill", "losePower"] as const) {
       }
     }));
 }
+
+for (const kept of [0, 1]) {
+  test(`a replica with ${kept} records after a deletion gets those that an unclean leader has below its start`, () =>
+    Orders.run({ set: ["unclean.leader.election.enable=true"] }, async (orders) => {
+      orders.append(batchOf(2));
+      await orders.areEqual();
+      await orders.leave(2, 3);
+      for (let count = 0; count < 3; count++) orders.append();
+      const wait = { clock: orders.cluster.world.clock, timeoutMs: 200 };
+      assert.equal(await deleteOnAllReplicas(orders.leader!, 5 - kept, wait), ErrorCode.NONE);
+      await orders.leave(1);
+      await orders.join(2);
+      for (let count = 0; count < 6; count++) orders.append();
+      await orders.join(1);
+      const { log } = orders.replicaOn(1)!;
+      assert.deepEqual([log.logStartOffset <= 2, log.logEndOffset], [true, 8]);
+      for (const line of orders.cluster.errors.splice(0)) assert.match(line, /were committed/);
+    }));
+}

@@ -155,6 +155,22 @@ export class Orders {
     );
   }
 
+  /** Lets these brokers flush and lose power, and waits until they are out of sync. */
+  async leave(...ids: number[]): Promise<void> {
+    for (const id of ids) {
+      await this.replicaOn(id)!.log.flush();
+      this.losePower(id);
+    }
+    await this.cluster.until("they are out of sync", () =>
+      ids.every((id) => !this.isr.includes(id)),
+    );
+  }
+
+  async join(id: number): Promise<void> {
+    await this.start(id);
+    await this.cluster.until(`broker ${id} is in sync`, () => this.isr.includes(id));
+  }
+
   /** Appends a batch at the leader; `undefined` without a leader, or if it refuses the batch. */
   append(batch: Buffer = batchOf(1), acks: Acks = ACKS_LEADER): LeaderAppend | undefined {
     const nowMs = this.cluster.world.clock.nowMs();

@@ -9,7 +9,7 @@ import {
   nextSessionEpoch,
 } from "../fetch/session.ts";
 import type { Partition } from "../partition/partition.ts";
-import { lastRecordEpoch } from "./follower-log.ts";
+import { emptiedLogEpoch, lastRecordEpoch } from "./follower-log.ts";
 
 type RequestedTopic = NonNullable<FetchRequestInput["topics"]>[number];
 type RequestedPartition = NonNullable<RequestedTopic["partitions"]>[number];
@@ -40,12 +40,15 @@ export class FetcherSession {
    * the session, unless their keys are in `leftOut`.
    */
   next(
-    partitions: ReadonlyMap<string, { readonly partition: Partition }>,
+    partitions: ReadonlyMap<
+      string,
+      { readonly partition: Partition; readonly isUnconfirmed?: boolean }
+    >,
     leftOut: readonly string[] = [],
   ): SessionFields {
     const topics = new ByTopic<RequestedPartition>();
-    for (const [key, { partition }] of partitions) {
-      const request = this.#requestFor(partition);
+    for (const [key, { partition, isUnconfirmed = false }] of partitions) {
+      const request = this.#requestFor(partition, isUnconfirmed);
       const before = this.#sent.get(key)?.request;
       if (before !== undefined && isSame(before, request)) continue;
       this.#sent.set(key, { topicId: partition.topicId, request });
@@ -84,12 +87,16 @@ export class FetcherSession {
     this.#sent.clear();
   }
 
-  #requestFor({ log, partition, leaderEpoch }: Partition): RequestedPartition {
+  #requestFor(
+    { log, partition, leaderEpoch }: Partition,
+    isUnconfirmed: boolean,
+  ): RequestedPartition {
     return {
       partition,
       currentLeaderEpoch: leaderEpoch,
       fetchOffset: log.logEndOffset,
-      lastFetchedEpoch: lastRecordEpoch(log) ?? UNDEFINED_EPOCH,
+      lastFetchedEpoch:
+        lastRecordEpoch(log) ?? (isUnconfirmed ? emptiedLogEpoch(log) : UNDEFINED_EPOCH),
       logStartOffset: log.savedStart.offset,
       partitionMaxBytes: this.#partitionMaxBytes,
     };

@@ -16,12 +16,15 @@ export class Followed implements PartitionWatcher {
   warning: string | undefined;
   /** Whether the last fetch reads it, by its name or through the session. */
   isAsked = false;
+  /** The replica is out of sync, and this leader has not yet accepted the end of its log. */
+  isUnconfirmed: boolean;
   readonly #active: Map<string, Followed>;
 
   constructor(partition: Partition, active: Map<string, Followed>) {
     this.key = keyOf(partition);
     this.partition = partition;
     this.leaderEpoch = partition.leaderEpoch;
+    this.isUnconfirmed = !partition.isInSync;
     this.#active = active;
   }
 

@@ -8,6 +8,7 @@ import {
   leaderEpochAt,
   verifyChecksumAt,
 } from "../../records/record-batch.ts";
+import { UNDEFINED_EPOCH } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { EpochEndOffset } from "../../storage/leader-epoch-cache.ts";
 import type { Log } from "../../storage/log.ts";
@@ -19,6 +20,14 @@ export type FetchedPartition = FetchResponse["responses"][number]["partitions"][
 /** Epoch of a follower's last record, or `undefined` if its log is empty. */
 export function lastRecordEpoch(log: Log): number | undefined {
   return log.logEndOffset > log.logStartOffset ? log.epochOf(log.logEndOffset - 1) : undefined;
+}
+
+/**
+ * The epoch with which a leader can check a log whose records are all deleted. After an unclean election the leader may have
+ * other records below that start, which the follower would never fetch. A log without epochs claims the oldest one.
+ */
+export function emptiedLogEpoch(log: Log): number {
+  return log.logStartOffset === 0 ? UNDEFINED_EPOCH : (log.leaderEpochs.latestEpoch ?? 0);
 }
 
 /**

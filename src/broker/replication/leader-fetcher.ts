@@ -471,7 +471,10 @@ export class LeaderFetcher {
     const { errorCode, divergingEpoch, records } = answer;
     // An error postpones the partition without a change of its log.
     followed.changed();
-    if (outsideLocalLog.has(errorCode)) return;
+    if (outsideLocalLog.has(errorCode)) {
+      followed.isUnconfirmed = false;
+      return;
+    }
     if (errorCode !== ErrorCode.NONE) {
       // With a fenced epoch the leader has newer metadata than this broker, which will get them too.
       if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) followed.retryAtMs = Infinity;
@@ -480,16 +483,14 @@ export class LeaderFetcher {
       return;
     }
     if (divergingEpoch.epoch >= 0 || divergingEpoch.endOffset >= 0) {
-      const { epoch, endOffset } = divergingEpoch;
-      const offset = divergingOffset(partition.log, divergingEpoch);
-      this.#truncate(followed, offset, `ends epoch ${epoch} at offset ${endOffset}`);
+      this.#takeDivergence(followed, answer);
       return;
     }
+    followed.isUnconfirmed = false;
     if (records !== null && records.length > 0) {
       const nowMs = this.#options.clock.nowMs();
-      const isInSync = partition.state.isr.includes(this.#options.nodeId);
       const appended =
-        isInSync && !continuesLog(partition.log, records, answer.highWatermark)
+        partition.isInSync && !continuesLog(partition.log, records, answer.highWatermark)
           ? ErrorCode.CORRUPT_MESSAGE
           : appendFetched(partition, records, nowMs, followed.leaderEpoch);
       if (appended !== ErrorCode.NONE) {
@@ -510,13 +511,24 @@ export class LeaderFetcher {
     partition.followLeader(answer);
   }
 
+  #takeDivergence(followed: Followed, { divergingEpoch, logStartOffset }: FetchedPartition): void {
+    const { log } = followed.partition;
+    const { epoch, endOffset } = divergingEpoch;
+    const isEmptied = followed.isUnconfirmed && log.logStartOffset === log.logEndOffset;
+    const offset = isEmptied ? Math.max(0, logStartOffset) : divergingOffset(log, divergingEpoch);
+    if (isEmptied && offset >= log.logEndOffset) followed.isUnconfirmed = false;
+    else this.#truncate(followed, offset, `ends epoch ${epoch} at offset ${endOffset}`);
+  }
+
   /** Begins a truncation. The other partitions are fetched meanwhile. */
   #truncate(followed: Followed, offset: number, leaderLog: string): void {
     const { partition, key } = followed;
-    const { truncation, logEndOffset } = partition.log;
+    const { truncation, listing, logEndOffset } = partition.log;
     const isWanted = (): boolean => this.#followed.get(key) === followed;
+    // Compaction has removed older values because of the records that are lost now, and only the leader still has them.
+    const dropsAll = offset < listing.cleanedTo && !partition.isInSync;
     this.#truncations++;
-    void truncation.run(offset, { keepsCommitted: true, isWanted }).then((isDone) => {
+    void truncation.run(offset, { keepsCommitted: true, dropsAll, isWanted }).then((isDone) => {
       if (isDone) followed.retryAtMs = 0;
       else this.#postpone(followed);
       // A replica that leads by now may have grown.

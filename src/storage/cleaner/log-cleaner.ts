@@ -93,9 +93,10 @@ export class LogCleaner implements BackgroundWork {
       if (due.log.logEndOffset < due.range.endOffset) due.isTruncated = true;
     }
     let isChanged = false;
-    for (const { name, logEndOffset } of logs) {
+    for (const { name, listing, logEndOffset } of logs) {
       if ((this.#cleanedTo.get(name) ?? 0) <= logEndOffset) continue;
       this.#cleanedTo.set(name, logEndOffset);
+      listing.cleanedTo = Math.min(listing.cleanedTo, logEndOffset);
       isChanged = true;
     }
     if (isChanged) this.#writeCheckpoint(directory);

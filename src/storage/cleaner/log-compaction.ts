@@ -196,7 +196,17 @@ export class LogCompaction {
     const cleaned = isAborted ? undefined : await cleanRecords(batch, rules);
     if (cleaned !== undefined) return cleaned;
     const last = this.#producers.get(batch.producerId)?.lastOffset;
-    return last === batch.lastOffset || this.#isEnd(batch) ? emptyBatch(batch) : undefined;
+    const isNeeded = last === batch.lastOffset || this.#isEnd(batch) || this.#beginsEpoch(batch);
+    return isNeeded ? emptyBatch(batch) : undefined;
+  }
+
+  /**
+   * A replica that is out of sync learns from this batch where its leader epoch begins. Without it, that replica would name
+   * too late an end for the epoch before, and its own followers would keep records that the partition has dropped.
+   */
+  #beginsEpoch({ baseOffset, partitionLeaderEpoch }: RecordBatchView): boolean {
+    if (this.#expiredToMs > -Infinity) return false;
+    return (this.#log.epochOf(baseOffset - 1) ?? partitionLeaderEpoch) < partitionLeaderEpoch;
   }
 
   #cleanMarker(
