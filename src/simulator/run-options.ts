@@ -13,6 +13,8 @@ export interface RunOptions {
   readonly streams?: boolean;
   /** A cluster has a bucket, and is restored from it at the end. */
   readonly tiering?: boolean;
+  /** Replicas that lack acknowledged records are elected. The run chooses its nodes itself. */
+  readonly unclean?: boolean;
   /** Parts of the plan that the run does without, as `knobs/reductions.ts` names them. */
   readonly without?: readonly string[];
   /** Receives the log lines of the nodes. */

@@ -27,6 +27,7 @@ Options
       --nodes N        the nodes of the cluster (default: 1, and 3 with --streams or --tiering)
       --streams        run three instances of a program of moldau/streams instead of other clients
       --tiering        give the cluster a failing bucket, and restore from it at the end
+      --unclean        elect replicas that lack records, in a cluster of a fixed size
       --steps N        the length of a run (default: ${STEPS}, and ${TIERING_STEPS} with --tiering)
       --trace          print every event
       --log            print the log of the nodes
@@ -43,6 +44,7 @@ const { values } = parseArgs({
     nodes: { type: "string" },
     streams: { type: "boolean", default: false },
     tiering: { type: "boolean", default: false },
+    unclean: { type: "boolean", default: false },
     steps: { type: "string" },
     trace: { type: "boolean", default: false },
     log: { type: "boolean", default: false },
@@ -78,7 +80,7 @@ function writeFailure(result: RunResult, steps: number, without: readonly string
   const { seed, violation, step, hash } = result;
   write(`seed ${seed} fails at step ${step}: ${violation?.checker ?? ""} (trace ${hash})`);
   write(`  ${(violation?.message ?? "").replaceAll("\n", "\n  ")}`);
-  const settings = linesOfPlan(planFor(seed, { nodes, streams, tiering, without })).map(
+  const settings = linesOfPlan(planFor(seed, { nodes, streams, tiering, unclean, without })).map(
     ([name, value]) => `${name}: ${value}`,
   );
   writeSection("settings", settings);
@@ -90,7 +92,7 @@ function writeFailure(result: RunResult, steps: number, without: readonly string
 /** The next `count` seeds that have the needed parts. */
 function* seedsToRun(): Generator<number> {
   for (let seed = first, left = count, skipped = 0; left > 0; seed++) {
-    if (hasParts(planFor(seed, { nodes, streams, tiering }), needed)) {
+    if (hasParts(planFor(seed, { nodes, streams, tiering, unclean }), needed)) {
       left--;
       skipped = 0;
       yield seed;
@@ -102,12 +104,12 @@ function* seedsToRun(): Generator<number> {
 }
 
 const count = Number(values.seeds);
-const { streams, tiering } = values;
+const { streams, tiering, unclean } = values;
 const steps = Number(values.steps ?? (tiering ? TIERING_STEPS : STEPS));
-const mode = `${streams ? " --streams" : ""}${tiering ? " --tiering" : ""}`;
+const mode = `${streams ? " --streams" : ""}${tiering ? " --tiering" : ""}${unclean ? " --unclean" : ""}`;
 const nodes = Number(values.nodes ?? (mode === "" ? 1 : 3));
-if (streams && tiering) {
-  process.stderr.write("choose either --streams or --tiering\n");
+if ([streams, tiering, unclean].filter(Boolean).length > 1) {
+  process.stderr.write("choose one of --streams, --tiering and --unclean\n");
   process.exit(2);
 }
 if (mode !== "" && nodes < 3 && !(tiering && nodes === 1)) {
@@ -130,6 +132,7 @@ for (const seed of seedsToRun()) {
     nodes,
     streams,
     tiering,
+    unclean,
     without,
     ...(values.log ? { log: (text: string) => void process.stdout.write(text) } : {}),
     hasStacks: count === 1,
@@ -148,7 +151,11 @@ for (const seed of seedsToRun()) {
   }
   failed++;
   if (values.shrink) {
-    const smaller = await shrink(result, { steps, nodes, streams, tiering, without }, write);
+    const smaller = await shrink(
+      result,
+      { steps, nodes, streams, tiering, unclean, without },
+      write,
+    );
     writeFailure(smaller.result, smaller.steps, smaller.without);
   } else {
     writeFailure(result, steps, without);

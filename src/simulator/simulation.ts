@@ -11,10 +11,12 @@ import { withDamage } from "./knobs/damage-plan.ts";
 import { linesOfPlan } from "./knobs/plan-text.ts";
 import { reduced } from "./knobs/reductions.ts";
 import { planOf, type SeedPlan } from "./knobs/seed-plan.ts";
+import { planUncleanOf } from "./knobs/unclean-plan.ts";
 import { NodeRun } from "./node-run.ts";
 import type { RunOptions } from "./run-options.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
 import { SimTrace } from "../platform/simulated/trace.ts";
+import { UncleanRun } from "./unclean/unclean-run.ts";
 
 const RECENT_EVENTS = 40;
 
@@ -40,8 +42,9 @@ export interface RunResult {
 /** The plan of a seed, without the parts that the options name. */
 export function planFor(
   seed: number,
-  { nodes = 1, streams = false, tiering = false, without = [] }: RunOptions,
+  { nodes = 1, streams = false, tiering = false, unclean = false, without = [] }: RunOptions,
 ): SeedPlan | ClusterPlan {
+  if (unclean) return reduced(planUncleanOf(seed), without);
   if (tiering) return reduced(withDamage(planTieredClusterOf(seed, nodes)), without);
   if (streams) return reduced(planStreamsClusterOf(seed, nodes), without);
   return reduced(withDamage(nodes > 1 ? planClusterOf(seed, nodes) : planOf(seed)), without);
@@ -51,7 +54,8 @@ function runOf(
   world: SimWorld,
   plan: SeedPlan | ClusterPlan,
   options: RunOptions,
-): ClusterRun | NodeRun | OnlyNodeRun {
+): ClusterRun | NodeRun | OnlyNodeRun | UncleanRun {
+  if (plan.unclean !== undefined) return new UncleanRun(world, plan, options);
   if (plan.hasDamage && plan.nodeCount === 1) return new OnlyNodeRun(world, plan, options);
   return "clusterFaults" in plan
     ? new ClusterRun(world, plan, options)

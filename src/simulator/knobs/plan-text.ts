@@ -5,6 +5,11 @@ import type { SeedPlan } from "./seed-plan.ts";
 export function linesOfPlan(
   plan: SeedPlan & Partial<ClusterPlan>,
 ): (readonly [name: string, value: string])[] {
+  const settings = plan.brokerSettings.map((text) => {
+    const at = text.indexOf("=");
+    return [text.slice(0, at), text.slice(at + 1)] as const;
+  });
+  if (plan.unclean !== undefined) return [["parts", plan.unclean.join(", ")], ...settings];
   const { clients, directories } = plan;
   const kinds: (readonly [string, number])[] = [...plan.faults, ...(plan.clusterFaults ?? [])];
   const faults = kinds.map(([kind, weight]) => (weight === 1 ? kind : `${kind} ×${weight}`));
@@ -55,9 +60,6 @@ export function linesOfPlan(
     ...(plan.tiering === undefined ? [] : [["bucket", JSON.stringify(plan.tiering)] as const]),
     ["network", `delays up to ${plan.networkDelayMsMax} ms, resets ${plan.resetProbability}`],
     ["regions", plan.regionBytesMin === undefined ? "none" : `from ${plan.regionBytesMin} bytes`],
-    ...plan.brokerSettings.map((text) => {
-      const at = text.indexOf("=");
-      return [text.slice(0, at), text.slice(at + 1)] as const;
-    }),
+    ...settings,
   ];
 }

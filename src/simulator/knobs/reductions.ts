@@ -19,6 +19,7 @@ type Plan = SeedPlan & Partial<ClusterPlan>;
 
 /** The parts that a plan can do without: faults, settings, and client programs, by name. */
 export function reductionsOf(plan: Plan): string[] {
+  if (plan.unclean !== undefined) return [...plan.unclean];
   const { clients } = plan;
   const settings = plan.brokerSettings
     .map(nameOf)
@@ -109,6 +110,7 @@ export function reduced<P extends Plan>(plan: P, names: readonly string[]): P {
     ...(tiering && {
       tiering: { ...tiering, faults: tiering.faults.filter(has), parts: tiering.parts.filter(has) },
     }),
+    ...(plan.unclean && { unclean: plan.unclean.filter(has) }),
     hasDamage: plan.hasDamage && has("damaged file"),
     controllerCount: has("controllers apart") ? plan.controllerCount : 0,
     machineNames: has("machine names") ? plan.machineNames : "as voters",

@@ -5,6 +5,7 @@ import { planClients, type ClientsPlan } from "./client-plan.ts";
 import { planFaults, type FaultKind } from "./fault-plan.ts";
 import { turnKnobs } from "./knobs.ts";
 import { shareSettings } from "./share-settings.ts";
+import type { UncleanPart } from "./unclean-plan.ts";
 
 /** The workload: actors that send single requests, programs that use the client, or both. */
 export type Cast = "requests" | "clients" | "both";
@@ -48,6 +49,8 @@ export interface SeedPlan {
   readonly faults: ReadonlyMap<FaultKind, number>;
   /** Synced files of one node are damaged. */
   readonly hasDamage: boolean;
+  /** The parts of a run with unclean elections, which has its own programs and faults. */
+  readonly unclean?: readonly UncleanPart[];
   /** Mean time between two faults. */
   readonly faultIntervalMs: number;
   readonly networkDelayMsMax: number;
