@@ -49,3 +49,17 @@ for (const kept of [0, 1]) {
       for (const line of orders.cluster.errors.splice(0)) assert.match(line, /were committed/);
     }));
 }
+
+for (const lost of [2, 4]) {
+  test(`a replica with ${lost} lost records follows a leader whose log starts within a batch`, () =>
+    Orders.run({ set: ["unclean.leader.election.enable=true"] }, async (orders) => {
+      await orders.leave(2, 3);
+      for (let count = 0; count < lost; count++) orders.append();
+      await orders.leave(1);
+      await orders.join(2);
+      orders.append(batchOf(5));
+      orders.leader!.log.advanceLogStartOffset(2);
+      await orders.join(1);
+      for (const line of orders.cluster.errors.splice(0)) assert.match(line, /were committed/);
+    }));
+}

@@ -53,6 +53,15 @@ export function moveIntoRange(
 }
 
 /**
+ * Empties a log that ends where the leader's starts, because the leader cannot have compared its records. If they are of another
+ * history, their epochs and producers are wrong, and the leader's first batch may overlap them, so that it could never be appended.
+ */
+export function dropUncompared(log: Log, leaderStart: number): void {
+  if (log.logStartOffset < leaderStart && log.logEndOffset === leaderStart)
+    log.truncateFullyAndStartAt(leaderStart);
+}
+
+/**
  * Whether the offsets and leader epochs of fetched batches, which no checksum covers, are possible for an in-sync follower. Epochs
  * do not fall, and compaction leaves gaps only below the high watermark. Old logs may break both rules, for example after a restore.
  * So the rules do not hold for a follower that is out of sync, for which the leader verifies each read.

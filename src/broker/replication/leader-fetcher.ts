@@ -23,6 +23,7 @@ import {
   appendFetched,
   continuesLog,
   divergingOffset,
+  dropUncompared,
   moveIntoRange,
   mustFlush,
   type FetchedPartition,
@@ -486,6 +487,7 @@ export class LeaderFetcher {
       this.#takeDivergence(followed, answer);
       return;
     }
+    if (followed.isUnconfirmed) dropUncompared(partition.log, answer.logStartOffset);
     followed.isUnconfirmed = false;
     if (records !== null && records.length > 0) {
       const nowMs = this.#options.clock.nowMs();
