@@ -8,6 +8,7 @@ import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { leaderEpochAt, magicAt } from "../records/record-batch.ts";
 import { CorruptRecordsError } from "../records/errors.ts";
 import { BatchScan } from "./segments/batch-scan.ts";
+import { rewriteRange } from "./segments/file-copy.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
@@ -56,6 +57,8 @@ export interface LogToLoad {
   readonly isUnlisted?: boolean;
   /** The page cache has survived the last process, so that only its last write can be torn. */
   readonly isSameBoot?: boolean;
+  /** The last process may have failed to sync the records from this offset on. */
+  readonly doubtfulFrom?: number | undefined;
   /** The log ends before its first damaged batch. This is for the metadata log, whose owner looks for damage first. */
   readonly cutsAtDamage?: boolean;
   /** A clean stop has synced the folder itself and its metadata file, although the log is recovered. */
@@ -225,11 +228,13 @@ class Loading {
     const scan = new BatchScan(segment.file, start.position, sizeBytes, "whole");
     const synced = { sizeBytes: segment.digest.sizeBytes, endOffset: segment.digest.endOffset };
     let nextOffset = segment.baseOffset;
+    let doubtfulAt: number | undefined;
     while (scan.next()) {
       const isFirst = scan.position === start.position && start.position > 0;
       if (!this.#audit.fits(segment, scan, isFirst ? scan.baseOffset : nextOffset)) break;
       if (!this.#takeIn(segment, scan, nextOffset, start.offset)) break;
       nextOffset = scan.lastOffset + 1;
+      if (nextOffset > (this.#log.doubtfulFrom ?? Infinity)) doubtfulAt ??= scan.position;
     }
     const validBytes = scan.position;
     if (validBytes < synced.sizeBytes) throw noValidBatch(segment.file.path, validBytes);
@@ -245,12 +250,14 @@ class Loading {
       // The producer state still contains the records that were cut.
       this.#producers.rebuild(this.#upTo(index), this.#log.logStartOffset, nextOffset);
     }
+    // After a failed sync the page cache has records that the disk lacks, and no later sync writes them.
+    this.#writeIfPossible(() => rewriteRange(segment.file, doubtfulAt ?? validBytes, validBytes));
     this.#writeIfPossible(() => segment.finish());
     this.#writeIfPossible(() => this.#producers.takeSnapshotAt(nextOffset));
     return isWhole;
   }
 
-  /** On a full disk this is written later, with a flush. It only makes the next recovery faster. */
+  /** A node must start on a full disk too. Indexes and snapshots are then written later, with a flush. */
   #writeIfPossible(write: () => void): void {
     try {
       write();

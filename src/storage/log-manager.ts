@@ -308,7 +308,11 @@ export class LogManager {
    * Opens the metadata log, or creates it. It has no checkpoints: it is read completely, and ends
    * before the first damaged batch. `logStartOffset` is that of its earliest snapshot.
    */
-  openMetadataLog(options: { readonly config: LogConfig; readonly logStartOffset?: number }): Log {
+  openMetadataLog(options: {
+    readonly config: LogConfig;
+    readonly logStartOffset?: number;
+    readonly syncedTo?: number;
+  }): Log {
     assert(this.#metadataLog === undefined, "the metadata log must be opened only once");
     const log = {
       topicPartition: METADATA_PARTITION,
@@ -329,6 +333,7 @@ export class LogManager {
           logStartOffset: options.logStartOffset ?? 0,
           highWatermark: 0,
           cutsAtDamage: true,
+          doubtfulFrom: this.#inventories.isContinued ? options.syncedTo : undefined,
           isFolderSynced:
             this.#inventories.isContinued &&
             this.#cleanShutdowns.get(log.directory)?.wasClean === true,

@@ -20,3 +20,22 @@ test("after a clean stop a loss of power does not lose the state of producers", 
     assert.equal(scene.log.activeProducers()[0]?.lastSequence, 0);
   }
 });
+
+for (const synced of [0, 100]) {
+  test(`a restart without a reboot makes the records of a failed sync durable, after ${synced} synced ones`, async () => {
+    const scene = new Scene(1, { segmentBytes: 100_000 });
+    await scene.start();
+    scene.append(synced, OLD);
+    await scene.flush();
+    await scene.checkpoint();
+    scene.append(200, OLD);
+    scene.host.disk.faults.plan({ operation: "sync", path: "0.log" });
+    await assert.rejects(scene.flush());
+    scene.host.kill();
+    await scene.start();
+    await scene.flush();
+    scene.host.losePower();
+    await scene.start();
+    assert.equal(scene.timestamps().length, synced + 200);
+  });
+}

@@ -91,7 +91,12 @@ export class SimFileContent {
   }
 
   write(bytes: Uint8Array, offset: number, length: number, position: number): void {
-    assert(position >= this.sentBytes, "bytes that were sent as a region must not be overwritten");
+    if (position < this.sentBytes) {
+      const sent = Buffer.alloc(Math.min(length, this.sentBytes - position));
+      this.read(sent, 0, sent.length, position);
+      const isSame = sent.equals(bytes.subarray(offset, offset + sent.length));
+      assert(isSame, "bytes that were sent as a region must not be overwritten");
+    }
     for (let done = 0; done < length;) {
       const index = Math.floor((position + done) / PAGE_BYTES);
       const within = (position + done) % PAGE_BYTES;

@@ -48,12 +48,13 @@ export interface Inspected {
  * @throws MoldauError STORAGE_FILE_DAMAGED if the only voter has lost records; the folder is then unchanged
  */
 export function openCheckedLog(options: CheckedOpenOptions): { log: Log; inspected: Inspected } {
-  const inspected = new StartRepair(options).run();
+  const repair = new StartRepair(options);
+  const inspected = repair.run();
   const { logManager, config, logger } = options;
   const removed = new Set<string>();
   for (;;) {
     try {
-      return { log: logManager.openMetadataLog({ config }), inspected };
+      return { log: logManager.openMetadataLog({ config, syncedTo: repair.syncedTo }), inspected };
     } catch (error) {
       if (!isLostFile(error) || !DERIVED_FILE.test(error.path) || removed.has(error.path))
         throw error;
@@ -82,6 +83,10 @@ class StartRepair {
     this.#stored = stored?.directoryId === metadataDirectory.id ? stored : undefined;
     this.#synced = this.#stored?.inventoryId === inventoryId ? this.#stored : undefined;
     this.#found = new FolderInspection(disk, this.#directory, this.#synced);
+  }
+
+  get syncedTo(): number {
+    return this.#synced?.end.offset ?? 0;
   }
 
   run(): Inspected {

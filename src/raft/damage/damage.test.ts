@@ -62,6 +62,23 @@ test("an only voter refuses to begin a new cluster after its folder was deleted"
   assert.ok(node.driver.isLeader);
 });
 
+test("a voter that restarts without a reboot makes the records of a failed sync durable", async () => {
+  const { quorum, node, disk } = await stoppedOnlyVoter();
+  await node.start({ onFatal: () => undefined });
+  await quorum.write(1);
+  disk.faults.plan({ operation: "sync", path: ".log", times: Infinity });
+  const values = ["doubtful".padEnd(900, ".")];
+  node.driver.propose(values);
+  await quorum.world.clock.advance(100);
+  node.kill();
+  disk.faults.clear();
+  for (let start = 0; start < 2; start++) {
+    await node.start();
+    await quorum.until(() => node.register.committed.at(-1) === values[0]);
+    node.losePower();
+  }
+});
+
 test("a wrong epoch is found even if it fits between its neighbours", async () => {
   const { quorum, node, disk } = await stoppedOnlyVoter();
   // This start uses up epoch 3 without a record, so the log continues with epoch 4.

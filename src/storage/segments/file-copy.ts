@@ -47,3 +47,18 @@ export function copyRangeNow({ file, position, sizeBytes }: CopiedRange, target:
   }
   target.datasyncNow();
 }
+
+/** Writes the same bytes again, except for holes, so that the next sync includes them. */
+export function rewriteRange(file: LogFile, position: number, endPosition: number): void {
+  const part = Buffer.allocUnsafe(Math.min(PART_BYTES, endPosition - position));
+  let at = position;
+  for (const hole of [...file.holes, { position: endPosition, endPosition }]) {
+    for (const end = Math.min(hole.position, endPosition); at < end;) {
+      const read = file.read(part, 0, Math.min(PART_BYTES, end - at), at);
+      if (read === 0) throw new DamagedFileError(file.path, `ends at ${at}`);
+      file.write(part, 0, read, at);
+      at += read;
+    }
+    at = Math.max(at, hole.endPosition);
+  }
+}
