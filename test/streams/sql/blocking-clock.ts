@@ -6,9 +6,11 @@ import type { Clock, Timer } from "../../../src/platform/clock.ts";
  */
 export class BlockingClock implements Clock {
   readonly #clock: Clock;
+  readonly #wallAheadMs: number;
   #blockedUntilMs = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, wallAheadMs = 0) {
+    this.#wallAheadMs = wallAheadMs;
     this.#clock = clock;
   }
 
@@ -25,7 +27,7 @@ export class BlockingClock implements Clock {
   }
 
   nowMs(): number {
-    return this.#clock.nowMs();
+    return this.#clock.nowMs() + this.#wallAheadMs;
   }
 
   monotonicMs(): number {

@@ -13,6 +13,7 @@ import { expectedResults, Oracle } from "./oracle.ts";
 import {
   DISORDER_MS,
   GLOBAL_CHANGE,
+  AHEAD_MS,
   KEY_COUNT,
   LATE_KEY,
   NOISE,
@@ -48,7 +49,6 @@ export const FAMILIES: readonly (readonly Operation[])[] = [
   otherLookups,
 ];
 
-const AHEAD_MS = 50 * 60_000;
 const LATE_MS = 3_000;
 const OTHER_PARTITIONERS = ["crc32", "crc32", "modulo"] as const;
 const ROLES = ["stream", "stream", "table", "table", "versioned table", "global table"] as const;

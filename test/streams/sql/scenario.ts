@@ -12,6 +12,7 @@ export const KEY_COUNT = 6;
 /** Troublesome records have keys of their own, so that the results of all other keys must stay exact. */
 export const LATE_KEY = KEY_COUNT;
 export const WRONG_CLOCK_KEY = KEY_COUNT + 1;
+export const AHEAD_MS = 50 * 60_000;
 export const TROUBLE_KEYS = [LATE_KEY, WRONG_CLOCK_KEY];
 /** A global table has no history, so only later records look up the row that changes at this time. */
 export const GLOBAL_CHANGE = { key: KEY_COUNT + 2, time: START_MS + 40 * TICK_MS };

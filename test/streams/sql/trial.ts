@@ -9,7 +9,7 @@ import { startTime, writeBacklog, type LiveInput } from "./input.ts";
 import { expectedResults, type Results } from "./oracle.ts";
 import { declareProgram, resultTopic } from "./program.ts";
 import { CommittedResults } from "./results.ts";
-import { TROUBLE_KEYS, WRONG_CLOCK_KEY, type Scenario } from "./scenario.ts";
+import { AHEAD_MS, TROUBLE_KEYS, WRONG_CLOCK_KEY, type Scenario } from "./scenario.ts";
 
 export interface Verdict {
   /** Empty if the results equal those of SQL. */
@@ -50,12 +50,20 @@ class Trial {
   readonly #input: LiveInput;
   readonly #warnings = new Set<string>();
   readonly #clocks: BlockingClock[] = [];
+  /** In a live run the windows and timers of a wrong clock are not due yet. */
+  #pendingKeys: readonly number[];
+  /** The instances then start again, at the time of that clock. */
+  #wallAheadMs = 0;
 
   constructor(kit: KitScene, kafka: Kafka, scenario: Scenario, input: LiveInput) {
     this.#input = input;
     this.#kit = kit;
     this.#scenario = scenario;
     this.#results = new CommittedResults(kafka, scenario.outputs);
+    const { events, steps, deployment } = scenario;
+    const waits = steps.some(({ operation }) => operation?.waitsForTime || operation?.skipsChanges);
+    const isAhead = deployment.liveEvents > 0 && events.some(({ key }) => key === WRONG_CLOCK_KEY);
+    this.#pendingKeys = waits && isAhead ? [WRONG_CLOCK_KEY] : [];
   }
 
   async run(expected: Results, written: Promise<void>): Promise<Verdict> {
@@ -63,16 +71,20 @@ class Trial {
     await this.#results.read();
     const problems =
       error === undefined ? this.#problems(expected) : [`the program stopped: ${messageOf(error)}`];
-    return { problems, warnings: [...this.#warnings] };
+    if (problems.length > 0 || this.#pendingKeys.length === 0)
+      return { problems, warnings: [...this.#warnings] };
+    this.#pendingKeys = [];
+    this.#wallAheadMs = AHEAD_MS;
+    return this.run(expected, written);
   }
 
   #problems(expected: Results): string[] {
     const hasReportedLate = [...this.#warnings].some((line) => line.includes("counted as late"));
     const { events, steps } = this.#scenario;
-    const waits = steps.some(({ operation }) => operation?.waitsForTime || operation?.skipsChanges);
-    // A live run ends before the windows and timers of a wrong clock are due.
-    const pending = waits && this.#scenario.deployment.liveEvents > 0 ? [WRONG_CLOCK_KEY] : [];
-    const problems = this.#results.differences(expected, hasReportedLate ? TROUBLE_KEYS : pending);
+    const problems = this.#results.differences(
+      expected,
+      hasReportedLate ? TROUBLE_KEYS : this.#pendingKeys,
+    );
     const isInTime =
       events.every(({ key }) => !TROUBLE_KEYS.includes(key)) &&
       steps.every(({ isOrdered }) => isOrdered);
@@ -123,7 +135,7 @@ class Trial {
     const { instances, latencyMs, commitMs } = this.#scenario.deployment;
     const clientId = `instance-${index}`;
     const platform = this.#kit.broker.platform(clientId);
-    const clock = new BlockingClock(platform.clock);
+    const clock = new BlockingClock(platform.clock, this.#wallAheadMs);
     this.#clocks.push(clock);
     if (index === instances - 1) this.#kit.broker.faults.delay({ client: clientId, ms: latencyMs });
     const ignore = (): void => undefined;
