@@ -9,7 +9,7 @@ export interface LogStartView {
 
 /**
  * The log start offset never falls between restarts, nor over a clean one. It rises only by DeleteRecords or
- * by retention. No crash undoes an acknowledged deletion.
+ * by retention. No crash undoes an acknowledged deletion, or a retention that a client has seen.
  */
 export class LogStart implements Checker {
   readonly name = "log-start";
@@ -17,7 +17,7 @@ export class LogStart implements Checker {
   readonly #view: LogStartView;
   /** Log start offsets that the last restart must have kept. */
   readonly #before = new Map<PartitionHistory, number>();
-  readonly #acknowledged = new Map<PartitionHistory, number>();
+  readonly #durable = new Map<PartitionHistory, number>();
 
   constructor(fail: Fail, view: LogStartView) {
     this.#fail = fail;
@@ -38,14 +38,12 @@ export class LogStart implements Checker {
         return;
       }
       case "deletion acknowledged":
-        // A node that cannot write still deletes records, because that frees space.
-        if (this.#view.excuses.find("KAFKA_STORAGE_ERROR") === undefined)
-          this.#acknowledged.set(event.partition, event.lowWatermark);
+        this.#noteDurable(event.partition, event.lowWatermark);
         this.#moved(event.partition, event.lowWatermark);
         return;
       case "restarted":
         for (const partition of event.partitions) {
-          if (event.how !== "clean") partition.logStart = this.#acknowledged.get(partition) ?? 0;
+          if (event.how !== "clean") partition.logStart = this.#durable.get(partition) ?? 0;
           this.#before.set(partition, partition.logStart);
         }
         return;
@@ -62,9 +60,18 @@ export class LogStart implements Checker {
     }
   }
 
+  #noteDurable(partition: PartitionHistory, logStart: number): void {
+    // A node that cannot write still deletes records, because that frees space.
+    if (this.#view.excuses.find("KAFKA_STORAGE_ERROR") !== undefined) return;
+    this.#durable.set(partition, Math.max(logStart, this.#durable.get(partition) ?? 0));
+  }
+
   #moved(partition: PartitionHistory, logStart: number): void {
     if (logStart <= partition.logStart) return;
-    if (logStart > partition.deletionAskedTo) this.#justify(partition, logStart);
+    if (logStart > partition.deletionAskedTo) {
+      this.#justify(partition, logStart);
+      this.#noteDurable(partition, logStart);
+    }
     partition.logStart = logStart;
   }
 

@@ -1,6 +1,6 @@
 import { basename, dirname } from "node:path/posix";
 import type { SimDisk } from "../../platform/simulated/disk.ts";
-import type { SimRandom } from "../../platform/simulated/random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { baseOffsetOf, batchesOf, isSegment, segmentsIn } from "../cluster/stored-batches.ts";
 
 /** The base offset, length, leader epoch and magic of a batch, which its checksum does not cover. */
@@ -22,7 +22,7 @@ const segmentHarms = [
   "deleted segments",
   "deleted folder",
 ] as const;
-export type Harm = (typeof segmentHarms)[number];
+export type Harm = (typeof segmentHarms)[number] | "misdirected write";
 
 /** What a fault has done to a disk. */
 export interface FileDamage {
@@ -73,10 +73,12 @@ export function chooseFile(
 export function damageFile(disk: SimDisk, path: string, random: SimRandom): FileDamage {
   const bytes = disk.readWritten(path).subarray(0, disk.syncedSizeOf(path));
   const batches = isSegment(path) ? [...batchesOf(bytes)] : [];
-  const harm =
+  const chosen =
     bytes.length === 0
       ? "deleted file"
       : random.pick(batches.length > 0 ? segmentHarms : fileHarms);
+  const isMisdirected = chosen === "zeroed block" && new SimRandom(bytes.length, path).chance(0.6);
+  const harm: Harm = isMisdirected ? "misdirected write" : chosen;
   const siblings = segmentsIn(disk, dirname(path));
   const writtenMs = disk.status(path)!.modifiedMs;
   // A preallocated file ends with zeros.
@@ -99,6 +101,15 @@ export function damageFile(disk: SimDisk, path: string, random: SimRandom): File
   };
   const offset = batches.find(({ end }) => end > firstLost)?.batch.baseOffset;
   return { ...damage, segments, ...(offset === undefined ? {} : { lost: { offset, writtenMs } }) };
+}
+
+/** The bytes that another file of the same kind has at a position, or else a segment. They may look valid. */
+function foreignBytes(disk: SimDisk, path: string, position: number): Buffer {
+  const others = disk.files().filter((one) => one !== path && disk.syncedSizeOf(one) > position);
+  const alike = others.filter((one) => kindOf(one) === kindOf(path));
+  const sources = alike.length > 0 ? alike : others.filter(isSegment);
+  if (sources.length === 0) return Buffer.alloc(0);
+  return disk.readWritten(new SimRandom(position, path).pick(sources)).subarray(position);
 }
 
 interface Target {
@@ -124,12 +135,15 @@ function inflict(
       file[cause](position, Buffer.of(bytes[position]! ^ (1 << bit)));
       return { firstLost: position, detail: `${cause} of bit ${bit} of byte ${position}` };
     }
-    case "zeroed block": {
+    case "zeroed block":
+    case "misdirected write": {
       const blockBytes = random.pick(BLOCK_BYTES);
       const start = position - (position % blockBytes);
       const block = bytes.subarray(start, start + blockBytes);
-      file[cause](start, Buffer.alloc(block.length));
-      const changed = block.findIndex((byte) => byte !== 0);
+      const written = Buffer.alloc(block.length);
+      if (harm === "misdirected write") foreignBytes(disk, path, start).copy(written);
+      file[cause](start, written);
+      const changed = block.findIndex((byte, at) => byte !== written[at]);
       return {
         firstLost: changed < 0 ? Infinity : start + changed,
         detail: `${cause} of ${block.length} bytes at ${start}`,

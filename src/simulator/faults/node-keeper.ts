@@ -20,11 +20,9 @@ export class NodeKeeper {
   readonly #scene: Scene;
   readonly #auditor: Auditor;
   readonly #random: SimRandom;
-  /**
-   * A sync has failed. The page cache says that the data is clean, and the disk does not have it: only a
-   * reboot makes the node read the truth.
-   */
-  #hasFailedSync = false;
+  readonly #reboots: SimRandom;
+  /** After half of the failed syncs. Otherwise the next process reads pages that the disk does not have. */
+  #needsReboot = false;
   #comingBack: Promise<void> | undefined;
 
   constructor(node: NodeUnderTest, scene: Scene, auditor: Auditor, random: SimRandom) {
@@ -32,6 +30,7 @@ export class NodeKeeper {
     this.#scene = scene;
     this.#auditor = auditor;
     this.#random = random;
+    this.#reboots = scene.random("reboots after failed syncs");
     node.onDeath = () => this.#afterDeath();
   }
 
@@ -41,12 +40,12 @@ export class NodeKeeper {
   }
 
   syncFailed(): void {
-    this.#hasFailedSync = true;
+    this.#needsReboot ||= this.#reboots.chance(0.5);
   }
 
   losePower(): void {
     const { plan, excuses } = this.#scene;
-    this.#hasFailedSync = false;
+    this.#needsReboot = false;
     this.node.losePower();
     if (plan.isStrict) return;
     // The coordinator forgets members whose records were not synced.
@@ -60,7 +59,7 @@ export class NodeKeeper {
 
   /** A way to restart that repairs the effect of disk faults. */
   repairKind(): RestartKind {
-    if (this.#hasFailedSync) return "power loss";
+    if (this.#needsReboot) return "power loss";
     return this.#random.pick(["kill", "clean"]);
   }
 
@@ -113,7 +112,7 @@ export class NodeKeeper {
     for (let tries = 0; ; tries++) {
       // The last messages of the old process are delivered first.
       await scene.sleep(1);
-      if (this.#hasFailedSync) this.losePower();
+      if (this.#needsReboot) this.losePower();
       if (node.hasLostPower) {
         if (!isPaused) scene.pause();
         isPaused = true;

@@ -35,6 +35,7 @@ export class Outages {
   readonly #plan: ClusterPlan;
   readonly #random: SimRandom;
   readonly #gaps: SimRandom;
+  readonly #reboots: SimRandom;
   readonly #targets: FaultTargets;
   /** A node has lost unsynced data, which it has to fetch again. */
   #isRecovering = false;
@@ -45,7 +46,7 @@ export class Outages {
   /** A node may have a damaged file, so the others must keep all their records. */
   #hasDamage = false;
   #crashesWhileStarting = 0;
-  /** A sync has failed there: the page cache says that the data is clean, and the disk does not have it. */
+  /** A sync has failed there, and the machine is rebooted before the next start. */
   readonly #needReboot = new Set<NodeUnderTest>();
   readonly #keptDown = new Set<NodeUnderTest>();
 
@@ -54,6 +55,7 @@ export class Outages {
     this.#targets = targets;
     this.#plan = plan;
     this.#random = random;
+    this.#reboots = scene.random("reboots after failed syncs");
     this.#gaps = scene.random("gaps after a crash");
     for (const node of scene.cluster.nodes) {
       node.onDeath = () => void this.#comeBack(node);
@@ -229,7 +231,7 @@ export class Outages {
 
   /**
    * Writes or syncs of a log directory fail, which takes it offline until the node is started again. After a failed
-   * sync only a reboot makes the node read what is on the disk.
+   * sync without a reboot, the node reads pages that are not on the disk.
    */
   async failDirectory(operation: "write" | "sync"): Promise<void> {
     const random = this.#random;
@@ -245,7 +247,9 @@ export class Outages {
       explains: [NODE_ENDS, "KAFKA_STORAGE_ERROR"],
       host: host.name,
     });
-    if (operation === "sync") this.#needReboot.add(node);
+    // A loss of unsynced records that was claimed above has to happen.
+    if (operation === "sync" && (this.#isLosing || this.#reboots.chance(0.5)))
+      this.#needReboot.add(node);
     const times = random.pick([1, Infinity]);
     host.disk.faults.plan({ operation, path: `${path}/`, skip: random.below(5), times });
     const { incarnation } = node;

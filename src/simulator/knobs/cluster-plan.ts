@@ -157,6 +157,8 @@ export function planStreamsClusterOf(seed: number, nodeCount: number): ClusterPl
   const plan = planCommonParts(seed, nodeCount);
   // The program has some sixty partitions, and fetches of one batch at a time could not keep up with its commits.
   const settings = plan.brokerSettings.filter((setting) => !/fetch\..*bytes=/.test(setting));
+  const streamProgram = planStreamProgram(seed);
+  if (streamProgram.compacts) settings.push("log.cleaner.max.compaction.lag.ms=4000");
   return {
     ...plan,
     brokerSettings: [...settings, `default.replication.factor=${replicationFactorOf(plan)}`],
@@ -167,7 +169,7 @@ export function planStreamsClusterOf(seed: number, nodeCount: number): ClusterPl
     faultIntervalMs: 5000,
     linkFaults: new SimRandom(seed, "slow commits").chance(0.3) ? plan.linkFaults : [],
     networkDelayMsMax: Math.min(plan.networkDelayMsMax, 10),
-    streamProgram: planStreamProgram(seed),
+    streamProgram,
   };
 }
 

@@ -19,6 +19,8 @@ export interface StreamProgramPlan {
   readonly faults: readonly InstanceFaultKind[];
   /** The rounds of input that are written before the first instance starts. */
   readonly backlogRounds: number;
+  /** The changelogs are compacted every few seconds, also during restores. */
+  readonly compacts: boolean;
   readonly requestTimeoutMs: number;
   /** For `app.start`. */
   readonly options: {
@@ -36,6 +38,7 @@ export function planStreamProgram(seed: number): StreamProgramPlan {
   return {
     faults: instanceFaultKinds.filter(() => random.chance(density)),
     backlogRounds: random.pick([0, 40, 120]),
+    compacts: new SimRandom(seed, "compacted changelogs").chance(0.3),
     requestTimeoutMs: random.pick([2000, 5000, 30_000]),
     options: {
       standbys: random.pick([0, 1, 1, 2]),

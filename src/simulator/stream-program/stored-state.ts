@@ -54,10 +54,10 @@ export class StoredState {
   }
 
   /** Describes the first difference. Call it when all instances have closed and all transactions have ended. */
-  async difference(kafka: Kafka): Promise<string | undefined> {
+  async difference(kafka: Kafka, { compacts = false } = {}): Promise<string | undefined> {
     const changelogs = await this.#readChangelogs(kafka);
     for (const copy of this.#copies) {
-      const wrong = wrongRowOf(copy, changelogs.get(copy.changelog) ?? []);
+      const wrong = wrongRowOf(copy, changelogs.get(copy.changelog) ?? [], compacts);
       if (wrong !== undefined)
         return `${copy.process} left ${copy.changelog} at offset ${copy.offset} with ${wrong}`;
     }
@@ -93,13 +93,20 @@ function textOf({ value, timestamp, due }: Omit<ChangelogRecord, "key">): string
 }
 
 /** Rows are written before their offset, so each key has its committed row at the offset or a later one. */
-function wrongRowOf({ offset, rows }: StoreCopy, changes: readonly Change[]): string | undefined {
+function wrongRowOf(
+  { offset, rows }: StoreCopy,
+  changes: readonly Change[],
+  compacts = false,
+): string | undefined {
   const allowed = new Map([...rows.keys()].map((key) => [key, [NO_ROW]]));
   for (const change of changes) {
     const earlier = change.offset < offset ? [] : (allowed.get(change.key) ?? [NO_ROW]);
     earlier.push(change.row);
     allowed.set(change.key, earlier);
   }
+  // Compaction may have removed the row that a later one has replaced.
+  for (const change of compacts ? changes : [])
+    if (change.offset >= offset) allowed.delete(change.key);
   for (const [key, committed] of allowed) {
     const row = rows.get(key) ?? NO_ROW;
     if (!committed.includes(row))

@@ -82,7 +82,7 @@ export class StreamProgram implements Workload {
     const all = new ShopResults();
     await all.read(kafka, "end");
     this.#report("stream-results", all.wrong(this.#input) ?? all.missing(this.#input));
-    this.#report("stream-stores", await this.#stored.difference(kafka));
+    this.#report("stream-stores", await this.#stored.difference(kafka, this.#plan));
     scene.world.trace.reached("compared results", all.size);
     scene.world.trace.reached("compared stores", this.#stored.copies);
     await Promise.all([kafka.close(), reading]);

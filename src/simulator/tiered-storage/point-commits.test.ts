@@ -12,14 +12,18 @@ for (const [behaviour, type, markerEpoch, ends, isFound] of [
   ["that lacks a commit marker is wrong", COMMIT, 1, [2, 1], true],
   ["that lacks committed records is wrong", COMMIT, 1, [0, 2], true],
   ["may lack an abort marker", ABORT, 1, [2, 1], false],
-  ["is not judged by transactions of version 1", COMMIT, 0, [2, 1], false],
+  ["that lacks a commit marker of version 1 is wrong", COMMIT, 0, [2, 1], true],
 ] as const) {
   test(`a point ${behaviour}`, () => {
     const commits = new PointCommits();
     const record = { timestamp: 0, key: Buffer.from([0, 0, 0, type]), value: Buffer.alloc(6) };
     const producer = { producerId: 7, isTransactional: true };
     const batches = [
-      buildBatch([record], { ...producer, producerEpoch: 0, baseSequence: 0 }),
+      buildBatch([{ ...record, key: Buffer.from("booking-1") }], {
+        ...producer,
+        producerEpoch: 0,
+        baseSequence: 0,
+      }),
       buildControlBatch(record, { ...producer, producerEpoch: markerEpoch, baseOffset: 1 }),
     ];
     commits.addPoint("point", new Map(ends.map((end, index) => [`orders-${index}`, end])));

@@ -1,4 +1,5 @@
 import type { RecordBatchView } from "../../records/record-batch.ts";
+import { RECEIPT_PREFIX } from "../workloads/accounts.ts";
 
 const COMMIT_MARKER = 1;
 
@@ -8,15 +9,22 @@ export function isCommit(batch: RecordBatchView): boolean {
   return marker?.key?.readInt16BE(2) === COMMIT_MARKER;
 }
 
+function receiptIn(batch: RecordBatchView): string | undefined {
+  return Array.from(batch.records(), ({ key }) => String(key)).find((key) =>
+    key.startsWith(RECEIPT_PREFIX),
+  );
+}
+
 interface Reading {
   nextOffset: number;
-  /** The epochs of the open transactions, by producer id. */
-  readonly open: Map<number, number>;
+  /** The open transactions, by producer id. */
+  readonly open: Map<number, { readonly epoch: number; readonly receipt: string | undefined }>;
 }
 
 /**
  * Finds a recovery point that has only some commit markers of a transaction. The missing ones come with later points.
- * It sees only transactions of version 2, because each of those has a producer epoch of its own.
+ * It knows a transaction of version 2 by its producer epoch, and one of version 1 by the receipt that a bookkeeper writes to
+ * each partition.
  */
 export class PointCommits {
   readonly #readings = new Map<string, Reading>();
@@ -36,11 +44,14 @@ export class PointCommits {
     reading.nextOffset = batch.nextOffset;
     if (!batch.isTransactional) return;
     const { producerId, producerEpoch } = batch;
-    if (!batch.isControl) return void reading.open.set(producerId, producerEpoch);
-    const epoch = reading.open.get(producerId);
+    const { epoch, receipt } = reading.open.get(producerId) ?? {};
+    if (!batch.isControl) {
+      reading.open.set(producerId, { epoch: producerEpoch, receipt: receipt ?? receiptIn(batch) });
+      return;
+    }
     reading.open.delete(producerId);
-    if (epoch !== producerEpoch - 1 || !isCommit(batch)) return;
-    const name = `producer ${producerId} epoch ${epoch}`;
+    const name = epoch === producerEpoch - 1 ? `producer ${producerId} epoch ${epoch}` : receipt;
+    if (name === undefined || !isCommit(batch)) return;
     const markers = this.#markers.get(name) ?? new Map<string, number>();
     this.#markers.set(name, markers.set(partition, batch.baseOffset));
   }

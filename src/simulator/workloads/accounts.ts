@@ -8,6 +8,7 @@ export const ACCOUNTS = "accounts";
 export const ACCOUNT_PARTITIONS = 2;
 /** Begins the keys that transactions replace. The other keys are those of receipts. */
 export const ACCOUNT_PREFIX = "account ";
+export const RECEIPT_PREFIX = "booking-";
 
 /**
  * A reader that is further behind than `delete.retention.ms` may miss markers and deletions. So they stay

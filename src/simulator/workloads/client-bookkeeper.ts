@@ -2,7 +2,13 @@ import type { TransactionalProducer } from "../../client/producer/transactional-
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
 import type { TransactionVersion } from "../../client/producer/transactions/transaction-coordinator.ts";
 import type { Booking } from "../history/client-history.ts";
-import { ACCOUNT_PARTITIONS, ACCOUNT_PREFIX, ACCOUNTS, type Accounts } from "./accounts.ts";
+import {
+  ACCOUNT_PARTITIONS,
+  ACCOUNT_PREFIX,
+  ACCOUNTS,
+  RECEIPT_PREFIX,
+  type Accounts,
+} from "./accounts.ts";
 import { ClientActor, type ClientSession } from "./client-actor.ts";
 import type { Scene } from "./scene.ts";
 import { producerOfVersion, transactionErrors } from "./transactional-programs.ts";
@@ -100,7 +106,7 @@ export class ClientBookkeeper extends ClientActor {
 
   #plan(): Booking {
     const { random } = this;
-    const name = `booking-${this.#accounts.bookings.length}`;
+    const name = `${RECEIPT_PREFIX}${this.#accounts.bookings.length}`;
     const accounts = new Map<string, string | null>();
     for (let i = random.between(1, KEYS); i > 0; i--) {
       const key = `${ACCOUNT_PREFIX}${random.below(KEYS)} of ${this.name}`;
