@@ -57,8 +57,8 @@ export interface LogToLoad {
   readonly isUnlisted?: boolean;
   /** The page cache has survived the last process, so that only its last write can be torn. */
   readonly isSameBoot?: boolean;
-  /** The last process may have failed to sync the records from this offset on. */
-  readonly doubtfulFrom?: number | undefined;
+  /** For a log without an entry: the records below this offset are known to be synced. */
+  readonly syncedTo?: number | undefined;
   /** The log ends before its first damaged batch. This is for the metadata log, whose owner looks for damage first. */
   readonly cutsAtDamage?: boolean;
   /** A clean stop has synced the folder itself and its metadata file, although the log is recovered. */
@@ -116,6 +116,13 @@ const NEW_LOG = {
  */
 export function loadLog(environment: LogEnvironment, log: LogToLoad): Log {
   return new Loading(environment, log).load();
+}
+
+/** The last process may have failed to sync the records from this offset on. Those of another program are trusted. */
+function firstDoubtfulOffset(log: LogToLoad): number {
+  if (log.syncedTo !== undefined) return log.syncedTo;
+  if (log.wasClosed || log.isContinued !== true) return Infinity;
+  return log.entry?.endOffset ?? log.recoveryPoint ?? 0;
 }
 
 class Loading {
@@ -228,13 +235,14 @@ class Loading {
     const scan = new BatchScan(segment.file, start.position, sizeBytes, "whole");
     const synced = { sizeBytes: segment.digest.sizeBytes, endOffset: segment.digest.endOffset };
     let nextOffset = segment.baseOffset;
+    const doubtfulFrom = firstDoubtfulOffset(this.#log);
     let doubtfulAt: number | undefined;
     while (scan.next()) {
       const isFirst = scan.position === start.position && start.position > 0;
       if (!this.#audit.fits(segment, scan, isFirst ? scan.baseOffset : nextOffset)) break;
       if (!this.#takeIn(segment, scan, nextOffset, start.offset)) break;
       nextOffset = scan.lastOffset + 1;
-      if (nextOffset > (this.#log.doubtfulFrom ?? Infinity)) doubtfulAt ??= scan.position;
+      if (nextOffset > doubtfulFrom) doubtfulAt ??= scan.position;
     }
     const validBytes = scan.position;
     if (validBytes < synced.sizeBytes) throw noValidBatch(segment.file.path, validBytes);

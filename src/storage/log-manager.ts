@@ -333,7 +333,7 @@ export class LogManager {
           logStartOffset: options.logStartOffset ?? 0,
           highWatermark: 0,
           cutsAtDamage: true,
-          doubtfulFrom: this.#inventories.isContinued ? options.syncedTo : undefined,
+          syncedTo: this.#inventories.isContinued ? options.syncedTo : undefined,
           isFolderSynced:
             this.#inventories.isContinued &&
             this.#cleanShutdowns.get(log.directory)?.wasClean === true,

@@ -1,3 +1,4 @@
+import type { Logger } from "../../logging/logger.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { BrokerWatches } from "../../controller/broker-watches.ts";
 import { assert } from "../../core/assert.ts";
@@ -58,6 +59,7 @@ export interface Listeners {
 
 /** The parts of a broker that handlers use. A handler names those it needs with {@link Uses}. */
 export interface BrokerParts {
+  readonly logger: Logger;
   readonly nodeId: number;
   readonly clusterId: string;
   readonly config: BrokerConfig;

@@ -12,6 +12,7 @@ import type { Scene } from "../workloads/scene.ts";
 import { untilSettled, untilTransactionsAreComplete } from "../workloads/transactional-programs.ts";
 import { ElectionNemesis } from "./election-nemesis.ts";
 import { Reader, readerKinds } from "./reader.ts";
+import type { StoredRecord } from "./replica-records.ts";
 import { ReplicaSet, servedRecords } from "./replica-set.ts";
 import { describeRecord, findDifference, WriteLedger } from "./write-ledger.ts";
 import { Writers } from "./writers.ts";
@@ -153,13 +154,15 @@ export class UncleanRun {
     const contents = new Map<WriteLedger, string[]>();
     for (const ledger of replicas.ledgers) {
       const consumer = kafka.consume(ledger.topic, { from: "earliest", until: "end" });
-      const records = await Array.fromAsync(consumer, ({ offset, key, value, headers }) => ({
-        id: Number(String(headers.get("id"))),
-        offset,
-        key: String(key),
-        isTombstone: value === null,
-        state: "visible" as const,
-      }));
+      const records: StoredRecord[] = [];
+      for await (const { offset, key, value, headers } of consumer)
+        records.push({
+          id: Number(String(headers.get("id"))),
+          offset,
+          key: String(key),
+          isTombstone: value === null,
+          state: "visible",
+        });
       contents.set(ledger, ledger.contentOf(records));
     }
     replicas.check("converged-replicas", (ledger, log) =>

@@ -120,8 +120,9 @@ export function findDifference(
   found: readonly string[],
   expected: readonly string[],
 ): string | undefined {
-  const [missing] = new Set(expected).difference(new Set(found));
+  const [foundSet, expectedSet] = [new Set(found), new Set(expected)];
+  const missing = expected.find((record) => !foundSet.has(record));
   if (missing !== undefined) return `lacks ${missing}`;
-  const [further] = new Set(found).difference(new Set(expected));
+  const further = found.find((record) => !expectedSet.has(record));
   return further === undefined ? undefined : `has the further ${further}`;
 }

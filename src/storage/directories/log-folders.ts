@@ -308,10 +308,6 @@ export class LogFolders {
       highWatermark:
         (wasClean ? entry?.highWatermark : undefined) ?? this.#highWatermarks?.get(name) ?? 0,
       isSameBoot: this.#options.inventory.isSameBoot,
-      doubtfulFrom:
-        wasClean || !this.#options.isContinued
-          ? undefined
-          : (entry?.endOffset ?? recoveryPoint ?? 0),
       ...(isPutBack && {
         recoveryPoint: entry?.recoveryPoint,
         highWatermark: 0,
