@@ -236,6 +236,23 @@ test("after a truncation reading throws a typed error or continues where the log
   }
 });
 
+test("a second truncation is noticed right after the seek that follows the first", async () => {
+  const { model, consume, wait, end } = await start(2);
+  const log = model.log("t");
+  const consumer = consume({ onOutOfRange: "fail" });
+  for (const value of ["a", "b", "c"]) log.append([value]);
+  await wait(take(consumer, 3));
+  for (const offset of [2, 1]) {
+    log.truncateTo(offset, offset);
+    log.append(["X", "Y", "Z"]);
+    model.changed();
+    const context = { topic: "t", partition: 0, offset };
+    await assert.rejects(wait(take(consumer, 1)), { code: "LOG_TRUNCATED", context });
+    consumer.seek({ topic: "t", partition: 0 }, offset);
+  }
+  await end(consumer);
+});
+
 test("truncated records that were only prefetched are dropped without an error", async () => {
   const { model, cluster, consume, wait, end } = await start(2);
   const log = model.log("t");

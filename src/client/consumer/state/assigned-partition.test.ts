@@ -97,3 +97,12 @@ test("a commit has the leader epoch of the record before its offset, if that was
   const epochs = [1, 2, 5, 6, 8, 9].map((offset) => partition.offsetToCommit(offset).leaderEpoch);
   assert.deepEqual(epochs, [-1, 1, 1, 3, 3, -1]);
 });
+
+test("records that a further election brings back have their epoch again", () => {
+  const partition = new AssignedPartition({ topic: "t", partition: 0 }, undefined);
+  partition.onBatch(1, 5);
+  partition.moveTo(5, 1);
+  partition.reads.truncate(5, 1);
+  partition.onBatch(1, 9);
+  assert.equal(partition.epochAt(8), 1);
+});
