@@ -66,8 +66,10 @@ test("a voter that restarts without a reboot makes the records of a failed sync 
   const { quorum, node, disk } = await stoppedOnlyVoter();
   await node.start({ onFatal: () => undefined });
   await quorum.write(1);
-  disk.faults.plan({ operation: "sync", path: ".log", times: Infinity });
-  const values = ["doubtful".padEnd(900, ".")];
+  // The first sync is that of the segment before.
+  disk.faults.plan({ operation: "sync", path: ".log", skip: 1 });
+  // It fills a segment, so that no later record makes its page dirty again.
+  const values = ["doubtful".padEnd(1900, ".")];
   node.driver.propose(values);
   await quorum.world.clock.advance(100);
   node.kill();
