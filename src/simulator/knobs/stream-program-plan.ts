@@ -38,7 +38,7 @@ export function planStreamProgram(seed: number): StreamProgramPlan {
   return {
     faults: instanceFaultKinds.filter(() => random.chance(density)),
     backlogRounds: random.pick([0, 40, 120]),
-    compacts: new SimRandom(seed, "compacted changelogs").chance(0.3),
+    compacts: new SimRandom(seed, "compacted changelogs").chance(0.2),
     requestTimeoutMs: random.pick([2000, 5000, 30_000]),
     options: {
       standbys: random.pick([0, 1, 1, 2]),
