@@ -5,7 +5,6 @@ import { planClients, type ClientsPlan } from "./client-plan.ts";
 import { planFaults, type FaultKind } from "./fault-plan.ts";
 import { turnKnobs } from "./knobs.ts";
 import { shareSettings } from "./share-settings.ts";
-import type { UncleanPart } from "./unclean-plan.ts";
 
 /** The workload: actors that send single requests, programs that use the client, or both. */
 export type Cast = "requests" | "clients" | "both";
@@ -15,6 +14,19 @@ export type Cast = "requests" | "clients" | "both";
  * can resolve only `public` ones; with `all the same` the name leads to the machine itself everywhere.
  */
 export type MachineNames = "as voters" | "public" | "private" | "all the same";
+
+export const uncleanParts = [
+  "automatic elections",
+  "lost records of coordinators",
+  "power loss",
+  "lost disk",
+  "cut off leader",
+  "deleted records",
+  "compaction",
+  "transactions",
+  "transaction version 1",
+] as const;
+export type UncleanPart = (typeof uncleanParts)[number];
 
 /** Everything that a seed decides about its run. */
 export interface SeedPlan {

@@ -1,19 +1,6 @@
 import { SimRandom } from "../../platform/simulated/random.ts";
 import { FAILOVER_TIMEOUTS, nameOf, planClusterOf } from "./cluster-plan.ts";
-import { planOf, type SeedPlan } from "./seed-plan.ts";
-
-const uncleanParts = [
-  "automatic elections",
-  "lost records of coordinators",
-  "power loss",
-  "lost disk",
-  "cut off leader",
-  "deleted records",
-  "compaction",
-  "transactions",
-  "transaction version 1",
-] as const;
-export type UncleanPart = (typeof uncleanParts)[number];
+import { planOf, uncleanParts, type SeedPlan } from "./seed-plan.ts";
 
 /** The brokers with the replicas of the topics. A fourth one never fails, and neither does the controller. */
 export const REPLICA_IDS = [1, 2, 3];

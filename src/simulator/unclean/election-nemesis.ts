@@ -3,7 +3,7 @@ import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import { between, NetworkCuts } from "../faults/network-cuts.ts";
 import { REBOOT_MS_MIN } from "../faults/outages.ts";
-import type { UncleanPart } from "../knobs/unclean-plan.ts";
+import type { UncleanPart } from "../knobs/seed-plan.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { readReplica, type StoredRecord } from "./replica-records.ts";
 import { replicaOn, servedRecords, type ReplicaSet } from "./replica-set.ts";
