@@ -47,12 +47,6 @@ export async function assessLogins(
   ];
 }
 
-function nameOf({
-  user,
-  mechanism,
-}: {
-  readonly user: string;
-  readonly mechanism: string;
-}): string {
+function nameOf({ user, mechanism }: Record<"user" | "mechanism", string>): string {
   return `${user} (${mechanism})`;
 }
