@@ -99,7 +99,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     seeds: {
       isSimulated: true,
       about:
-        "new seeds of the simulator, with 1, 3 and 5 nodes, with a stream program, and with a bucket",
+        "new seeds of the simulator, with 1, 3 and 5 nodes, a stream program, a bucket, and unclean elections",
       commands: (seed) => [
         simulation(seed, 1, 100),
         simulation(seed, 3, 100),
@@ -107,6 +107,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         [...simulation(seed, 3, 20), "--streams"],
         [...simulation(seed, 3, 100), "--tiering"],
         [...simulation(seed, 1, 40), "--tiering"],
+        ["sim", "--unclean", "--seed", `${seed}`, "--seeds", "30"],
       ],
     },
     weeks: {
