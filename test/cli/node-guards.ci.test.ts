@@ -208,3 +208,30 @@ test("replacing an unknown node gives its successor no vote", async () => {
   await machines.pause(3000);
   assert.match((await machines.run("node replace 33 3 --yes")).stderr, /no node 33 to replace/);
 });
+
+test("a node that falls silent when it loses its vote has no throttle left, and is not called stopped", async () => {
+  using machines = new Machines();
+  const rates: (string | null)[] = [];
+  machines.replaceRoute = (route) => ({
+    ...route,
+    handle(request, context, broker) {
+      const leaving = machines.nodes.get(3);
+      if (route.key === ApiKey.REMOVE_RAFT_VOTER && leaving !== undefined) {
+        const { config } = leaving.broker;
+        if (config.isExplicit("leader.replication.throttled.rate"))
+          rates.push(config.text("leader.replication.throttled.rate"));
+        machines.kill(3);
+      }
+      return route.handle(request, context, broker);
+    },
+  });
+  await machines.startDynamic();
+  await machines.ok("topic create single --assign 3");
+  await machines.ok("produce single x");
+  const { stderr } = await machines.run("node remove 3 --yes --throttle 1MiB");
+  assert.match(
+    stderr,
+    /bootstrap\.servers[^]*If it still runs, stop it[^]*not part of the cluster/,
+  );
+  assert.deepEqual(rates, []);
+});

@@ -25,6 +25,7 @@ const SETTINGS = {
 interface Site {
   readonly product: Product;
   readonly nodes: MixedNodes;
+  readonly planned: ReadonlyMap<number, MixedNode>;
   readonly members: Map<number, MixedNode>;
   readonly context: TestContext;
 }
@@ -39,7 +40,10 @@ export async function growAndShrink(product: Product, context: TestContext): Pro
   const folder = scratchFolder();
   const nodes = new MixedNodes(folder.path, SETTINGS, { votersJoin: true });
   context.after(() => nodes.stopAll().then(() => folder.remove()));
-  const idle: Site = { product, nodes, members: new Map(), context };
+  // Each node must list the later controllers too: after its removal, a leader of Apache Kafka looks only there for the next one.
+  const planned = new Map<number, MixedNode>();
+  for (const id of [1, 2, 3, 4, 5, 6]) planned.set(id, await nodes.add(id, "broker,controller"));
+  const idle: Site = { product, nodes, planned, members: new Map(), context };
   await startNodes(idle, [1, 2, 3]);
   for (const id of [2, 3]) await run(idle, `node add ${id} --yes`);
   await run(idle, `topic create ${TOPIC} -p ${PARTITIONS} --replicas 2`);
@@ -75,10 +79,10 @@ export async function growAndShrink(product: Product, context: TestContext): Pro
 }
 
 async function startNodes(
-  { nodes, members, product }: Site,
+  { nodes, planned, members, product }: Site,
   ids: readonly number[],
 ): Promise<void> {
-  for (const id of ids) members.set(id, await nodes.add(id, "broker,controller"));
+  for (const id of ids) members.set(id, planned.get(id)!);
   await Promise.all(ids.map((id) => nodes.start(id, product)));
 }
 

@@ -72,6 +72,10 @@ function notesOf(step: Step): string[] {
     return [
       `The plan cordons broker ${step.id}, so that it gets no new replicas. To undo that, run: moldau broker add ${step.id}`,
     ];
+  if (step.kind === "remove-voter")
+    return [
+      "The plan removes a voter. Check that controller.quorum.bootstrap.servers names the remaining controllers on every node.",
+    ];
   if (step.kind === "uncordon") return [`The plan lifts the cordon of broker ${step.id}.`];
   return step.kind === "unregister"
     ? [`The plan unregisters broker ${step.id} once it is empty.`]
@@ -119,7 +123,18 @@ export function conclusionOf(
   const joined =
     job.kind === "nodes" && job.joining !== undefined ? [joinedText(observed, job.joining.id)] : [];
   const textOf = job.kind === "nodes" ? leftNodeText : leftBrokerText;
-  return [...joined, ...leaving.map((id) => textOf(observed, id))];
+  // A node that has only lost contact looks like one that has stopped.
+  const silent = leaving.filter(
+    (id) => brokerOf(before, id)?.isAnswering === true && brokerOf(observed, id) === undefined,
+  );
+  return [
+    ...joined,
+    ...silent.map(
+      (id) =>
+        `Node ${id} lost contact with the cluster during this command. If it still runs, stop it.`,
+    ),
+    ...leaving.map((id) => textOf(observed, id)),
+  ];
 }
 
 function leavingNodes(job: Job): readonly number[] {

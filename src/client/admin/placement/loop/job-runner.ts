@@ -185,6 +185,8 @@ export class JobRunner {
         brokers: observed.brokers.filter(({ id }) => id !== last.id),
       });
     }
+    // A leader that loses its vote may not find its successor, and then cannot change its own settings.
+    if (last?.kind === "remove-voter") await this.#release(observed);
     if (last !== undefined) return this.#changeNode(observed, last);
     for (const note of plan.notes) this.#options.onNote?.(note);
     return (await this.#confirmDeparture(observed)) ? this.#finish(observed, "reached") : undefined;
