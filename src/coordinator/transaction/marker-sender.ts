@@ -77,12 +77,10 @@ export class MarkerSender {
           return true;
         case ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT:
         case ErrorCode.UNSUPPORTED_VERSION:
-          // A partition that cannot take a marker has taken no batch of the transaction either.
-          logger.info(`${topic}-${index} needs no marker: ${errorName(error)}`);
-          return true;
         case ErrorCode.INVALID_PRODUCER_EPOCH:
-          // The partition has seen a later transaction, so no attempt can succeed. A coordinator that has lost records
-          // would block the transactional id for good. One that was replaced cannot record the completion anyway.
+          // A partition that cannot take a marker has taken no batch of the transaction either. One that has seen a later
+          // epoch never accepts this marker, so a coordinator that has lost records would block the transactional id
+          // permanently. A replaced coordinator cannot record the completion anyway.
           logger.info(`${topic}-${index} needs no marker: ${errorName(error)}`);
           return true;
         case ErrorCode.TRANSACTION_COORDINATOR_FENCED:
