@@ -84,7 +84,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
-    // Both runs limit the time of a start, so they must not share the processor.
+    // Both runs limit the time of a start, so they must not run side by side. The simulated parts give way to them.
     repairs: {
       about: "damaged files of three nodes, with every connection on a network thread",
       commands: (seed) => [["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`]],

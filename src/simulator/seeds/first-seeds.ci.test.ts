@@ -2,7 +2,8 @@
 import { testSeeds } from "./seed-tests.fixture.ts";
 
 testSeeds({ nodes: 1, first: 1, last: 5 });
-testSeeds({ nodes: 3, first: 1, last: 8 });
+testSeeds({ nodes: 3, first: 1, last: 6 });
+testSeeds({ nodes: 5, first: 1, last: 1 });
 testSeeds({ nodes: 3, streams: true, first: 1, last: 1 });
 testSeeds({ nodes: 3, tiering: true, first: 1, last: 2 });
 testSeeds({ nodes: 1, damage: true, first: 10_007, last: 10_009 });
