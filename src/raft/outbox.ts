@@ -4,6 +4,9 @@ import type { FetchedSnapshot, RaftState } from "./states.ts";
 import { progressOf } from "./leader.ts";
 import type { ReplicaKey, VoterEndpoint, VoterHistory, VoterSet } from "./voters/voter-set.ts";
 
+/** After so many requests to bootstrap servers without a success, they may all have left the quorum. */
+const BOOTSTRAP_ATTEMPTS_MAX = 6;
+
 /** The parts of the consensus that requests need. */
 export interface Sender {
   readonly self: ReplicaKey;
@@ -35,6 +38,7 @@ export class Outbox {
   readonly #destinations = new Map<number, Destination>();
   /** After a failed fetch a follower asks a bootstrap server for the leader. */
   #leaderUnreachable = false;
+  #bootstrapAttempts = 0;
 
   constructor(
     timeouts: { readonly retryBackoffMs: number; readonly fetchTimeoutMs: number },
@@ -60,7 +64,7 @@ export class Outbox {
     // A refusal comes at once, and would come again: for example from every controller until an election is over.
     if (answer?.error !== "NONE") {
       destination.notBeforeMs = Math.max(destination.notBeforeMs, nowMs + this.#retryBackoffMs);
-    }
+    } else this.#bootstrapAttempts = 0;
     this.#leaderUnreachable = answer === undefined || answer.error === "BROKER_NOT_AVAILABLE";
   }
 
@@ -146,16 +150,23 @@ export class Outbox {
 
   /**
    * Sends a fetch to one bootstrap server at a time; its answer names the leader. Without such servers it asks a voter.
+   * An observer, which no leader calls, also asks the voters in its log if its servers do not help.
    * False if no other controller is known.
    */
   #askBootstrap(sender: Sender, send: Send): boolean {
     const { self, voters } = sender;
     const servers = this.#bootstrapIds.filter((id) => id !== self.id);
-    const ids = servers.length > 0 ? servers : voters.voters.ids.filter((id) => id !== self.id);
+    const others = voters.voters.ids.filter((id) => id !== self.id);
+    const isLost =
+      voters.kraftVersion > 0 &&
+      !voters.voters.isVoter(self) &&
+      this.#bootstrapAttempts >= BOOTSTRAP_ATTEMPTS_MAX;
+    const ids = servers.length === 0 || isLost ? [...new Set([...servers, ...others])] : servers;
     if (ids.length === 0) return false;
     if (!ids.some((id) => this.#destination(id).inFlight)) {
       const to = ids[this.#random(ids.length)]!;
-      send(to, voters.voters.voter(to)?.endpoints ?? [], fetchRequest(sender));
+      if (send(to, voters.voters.voter(to)?.endpoints ?? [], fetchRequest(sender)))
+        this.#bootstrapAttempts++;
     }
     return true;
   }

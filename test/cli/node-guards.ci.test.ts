@@ -235,3 +235,23 @@ test("a node that falls silent when it loses its vote has no throttle left, and 
   );
   assert.deepEqual(rates, []);
 });
+
+test("brokers follow the quorum after all their bootstrap servers have left it", async () => {
+  using machines = new Machines();
+  await machines.startDynamic();
+  const startBroker = (): Promise<unknown> =>
+    machines.start(4, "process.roles=broker", "controller.quorum.bootstrap.servers=one:9093");
+  await startBroker();
+  const leaderAt = (id: number): number | undefined => machines.nodes.get(id)?.quorum.leaderId;
+  await machines.ok("quorum remove 1 --yes -b two:9092");
+  await machines.pause(10_000);
+  assert.ok([2, 3].includes(leaderAt(2)!));
+  assert.deepEqual([leaderAt(1), leaderAt(4)], [leaderAt(2), leaderAt(2)]);
+  const [former, last] = leaderAt(2) === 2 ? [2, 3] : [3, 2];
+  machines.kill(1, 4);
+  await machines.ok(`quorum remove ${former} --yes -b two:9092`);
+  await machines.pause(5000);
+  machines.kill(former);
+  await Promise.race([startBroker(), machines.pause(20_000)]);
+  assert.equal(leaderAt(4), last);
+});

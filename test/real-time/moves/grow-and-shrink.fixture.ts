@@ -40,9 +40,10 @@ export async function growAndShrink(product: Product, context: TestContext): Pro
   const folder = scratchFolder();
   const nodes = new MixedNodes(folder.path, SETTINGS, { votersJoin: true });
   context.after(() => nodes.stopAll().then(() => folder.remove()));
-  // Each node must list the later controllers too: after its removal, a leader of Apache Kafka looks only there for the next one.
+  // Apache Kafka looks for a leader only among its bootstrap servers, so it must list the later nodes too. Moldau need not.
   const planned = new Map<number, MixedNode>();
-  for (const id of [1, 2, 3, 4, 5, 6]) planned.set(id, await nodes.add(id, "broker,controller"));
+  for (const id of product === "kafka" ? [1, 2, 3, 4, 5, 6] : [])
+    planned.set(id, await nodes.add(id, "broker,controller"));
   const idle: Site = { product, nodes, planned, members: new Map(), context };
   await startNodes(idle, [1, 2, 3]);
   for (const id of [2, 3]) await run(idle, `node add ${id} --yes`);
@@ -82,7 +83,8 @@ async function startNodes(
   { nodes, planned, members, product }: Site,
   ids: readonly number[],
 ): Promise<void> {
-  for (const id of ids) members.set(id, planned.get(id)!);
+  for (const id of ids)
+    members.set(id, planned.get(id) ?? (await nodes.add(id, "broker,controller")));
   await Promise.all(ids.map((id) => nodes.start(id, product)));
 }
 
