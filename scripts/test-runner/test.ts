@@ -143,6 +143,9 @@ await inParallel(jobs, chosen, async (files) => {
     const times = `${seconds(result.wallMs)} ${seconds(result.cpuMs)} CPU`;
     const state = isOk ? "ok    " : "FAILED";
     console.log(`${state} ${times} ${String(result.passed).padStart(5)} ${file}`);
+    // The whole reasons come at the end, which an interrupted run never reaches.
+    for (const { name, reason } of result.failures.slice(0, 1))
+      console.log(`       ${name}: ${reason.split("\n", 1)[0]}`);
   }
   await shared.end();
 });
