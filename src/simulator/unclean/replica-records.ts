@@ -53,6 +53,7 @@ function* validBatches(
   let nextOffset: number | undefined;
   for (const path of disk.files()) {
     if (!isSegment(path) || basename(dirname(path)) !== `${topic}-0`) continue;
+    if (endsAtGap && !hasTopicId(disk, dirname(path))) return;
     const bytes = disk.readWritten(path);
     nextOffset ??= Number(basename(path, ".log"));
     for (const { batch, at } of batchesOf(bytes)) {
@@ -61,4 +62,13 @@ function* validBatches(
       yield batch;
     }
   }
+}
+
+/** A power loss can tear this file in a log that was never synced. Its records could then be those of an earlier topic of that name. */
+function hasTopicId(disk: SimDisk, folder: string): boolean {
+  const path = `${folder}/partition.metadata`;
+  return (
+    [...disk.files()].includes(path) &&
+    /topic_id: [\w-]{22}/.test(disk.readWritten(path).toString())
+  );
 }
