@@ -119,3 +119,24 @@ test("a leader that has copied a compacted log knows where its epochs begin", ()
     await orders.leave(2);
     await assertOldValueReturns(orders);
   }));
+
+for (const crash of ["kill", "losePower"] as const) {
+  test(`a replica gets such a value again after ${crash} right after its compaction`, () =>
+    Orders.run(unclean, async (orders) => {
+      write(orders, "key", "old");
+      write(orders, "other", "value");
+      await orders.areEqual();
+      await orders.leave(2, 3);
+      const { log } = orders.leader!;
+      write(orders, "key", "lost");
+      await orders.cluster.pause(200);
+      write(orders, "filler", "value");
+      while (contentOf(log).includes("old")) await orders.cluster.pause(1);
+      // The swap of the segments has to survive the power loss.
+      if (crash === "losePower")
+        await orders.cluster.until("it is synced", () => log.listing.cleanedTo > 2);
+      orders.cluster[crash](orders.node(1));
+      await orders.join(2);
+      await assertOldValueReturns(orders);
+    }));
+}

@@ -527,8 +527,8 @@ export class LeaderFetcher {
     const { partition, key } = followed;
     const { truncation, listing, logEndOffset } = partition.log;
     const isWanted = (): boolean => this.#followed.get(key) === followed;
-    // Compaction has removed older values because of the records that are lost now, and only the leader still has them.
-    const dropsAll = offset < listing.cleanedTo && !partition.isInSync;
+    // Compaction may have removed older values because of the records that are lost now, and only the leader still has them.
+    const dropsAll = offset < listing.mappedTo && !partition.isInSync;
     this.#truncations++;
     void truncation.run(offset, { keepsCommitted: true, dropsAll, isWanted }).then((isDone) => {
       if (isDone) followed.retryAtMs = 0;

@@ -75,7 +75,10 @@ export class LogCleaner implements BackgroundWork {
     // A damaged offset would let tombstones expire without removing the older records of their keys.
     for (const log of this.#logs()) {
       const offset = this.#cleanedTo.get(log.name);
-      if (offset === undefined || log.directory !== directory) continue;
+      if (log.directory !== directory) continue;
+      if (log.config.compact || offset !== undefined)
+        log.listing.mappedTo = inventory.get(log.name)?.highWatermark ?? offset ?? 0;
+      if (offset === undefined) continue;
       log.listing.cleanedTo = Math.min(offset, inventory.get(log.name)?.cleanedTo ?? offset);
       this.#cleanedTo.set(log.name, log.listing.cleanedTo);
     }
@@ -94,6 +97,7 @@ export class LogCleaner implements BackgroundWork {
     }
     let isChanged = false;
     for (const { name, listing, logEndOffset } of logs) {
+      listing.mappedTo = Math.min(listing.mappedTo, logEndOffset);
       if ((this.#cleanedTo.get(name) ?? 0) <= logEndOffset) continue;
       this.#cleanedTo.set(name, logEndOffset);
       listing.cleanedTo = Math.min(listing.cleanedTo, logEndOffset);

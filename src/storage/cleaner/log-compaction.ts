@@ -79,6 +79,8 @@ export class LogCompaction {
    */
   async run(): Promise<number> {
     const mappedTo = await this.#collectKeys();
+    this.#options.pace.throwIfStopped();
+    this.#log.listing.mappedTo = Math.max(this.#log.listing.mappedTo, mappedTo);
     const rules: CleaningRules = {
       newest: this.#newest,
       mappedTo,

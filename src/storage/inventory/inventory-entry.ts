@@ -26,7 +26,7 @@ export const inventoryEntry = message("InventoryEntry", FORMAT_TRAITS, {
   endOffset: int64("0+"),
   /** Below this offset the indexes and the producer state are synced too. */
   recoveryPoint: int64("0+"),
-  /** The high watermark at a clean stop. At other times it is outdated. */
+  /** The high watermark at a clean stop. At other times it is outdated, but not below the end of any compaction. */
   highWatermark: int64("0+"),
   /** The log was compacted at least up to this offset. */
   cleanedTo: int64("0+"),

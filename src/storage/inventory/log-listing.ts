@@ -27,6 +27,8 @@ export class LogListing {
   inventory: Inventory | undefined;
   /** The cleaner sets it. */
   cleanedTo = 0;
+  /** An upper bound, also after a crash: only committed records below this offset can have replaced older ones in a compaction. */
+  mappedTo = 0;
   readonly #log: ListedLog;
   readonly #flusher: LogFlusher;
   /** Retention is about to delete the segments below this offset. */
@@ -105,7 +107,11 @@ export class LogListing {
       this.#log.segments.find(({ baseOffset }) => baseOffset > lastBase)?.baseOffset ??
       lastBase + 1;
     const swap = { ...cleaned.summary(), toOffset };
-    this.#lower((entry) => ({ ...entry, swaps: [...entry.swaps, swap] }));
+    this.#lower((entry) => ({
+      ...entry,
+      highWatermark: Math.max(entry.highWatermark, this.mappedTo),
+      swaps: [...entry.swaps, swap],
+    }));
   }
 
   endSwap(): void {
@@ -166,7 +172,8 @@ export class LogListing {
       logStartOffset,
       endOffset,
       recoveryPoint,
-      highWatermark: this.#log.highWatermark,
+      // The value of a clean stop is served to clients, so it must be exact.
+      highWatermark: Math.max(this.#log.highWatermark, this.#log.isOffline ? 0 : this.mappedTo),
       cleanedTo: this.cleanedTo,
       epochs,
       segments,
