@@ -24,6 +24,10 @@ export function browserPath(): string {
 export async function launchBrowser(): Promise<Browser> {
   return chromium.launch({
     executablePath: browserPath(),
+    // Playwright's handlers outlive the browser, and would end this process when a later test emits a signal.
+    handleSIGINT: false,
+    handleSIGTERM: false,
+    handleSIGHUP: false,
     args: [
       "--no-sandbox",
       "--disable-gpu",
