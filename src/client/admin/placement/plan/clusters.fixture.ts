@@ -8,7 +8,8 @@ import type {
   ObservedPartition,
 } from "./plan-types.ts";
 
-export const MB = 1_000_000;
+/** The size of a usual partition in these tests. */
+export const UNIT = 10_000_000;
 
 export function logDir(path: string, fields: Partial<ObservedLogDir> = {}): ObservedLogDir {
   return {
@@ -27,7 +28,7 @@ export function broker(id: number, fields: Partial<ObservedBroker> = {}): Observ
 
 export function partitionOn(
   replicas: readonly number[],
-  sizeBytes = MB,
+  sizeBytes = UNIT,
   fields: Partial<ObservedPartition> = {},
 ): ObservedPartition {
   const isr = fields.isr ?? replicas.filter((id) => fields.adding?.includes(id) !== true);
@@ -58,8 +59,8 @@ export function clusterOf(
 }
 
 export const SIZES = {
-  equal: (): number => 10 * MB,
-  uniform: (random: SimRandom): number => random.between(MB, 100 * MB),
+  equal: (): number => 10 * UNIT,
+  uniform: (random: SimRandom): number => random.between(UNIT, 100 * UNIT),
   skewed: (random: SimRandom): number =>
     random.chance(0.3) ? 0 : Math.round(1000 * 1e6 ** random.fraction()),
 };

@@ -5,7 +5,7 @@ import {
   copiedPerSurplus,
   deviationOf,
   grown,
-  MB,
+  UNIT,
   randomCluster,
   SIZES,
   type Shape,
@@ -23,7 +23,7 @@ const base: Shape = {
   size: SIZES.skewed,
 };
 const fewHuge = (random: SimRandom): number =>
-  random.chance(3 / partitions) ? 1e6 * MB : SIZES.uniform(random);
+  random.chance(3 / partitions) ? 1e6 * UNIT : SIZES.uniform(random);
 const shapes: Record<string, Partial<Shape>> = {
   "3 to 5 brokers": {},
   "9 to 12 brokers, 3 racks, 4 directories": { brokers: 12, empty: 3, racks: 3, logDirs: 4 },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimRandom } from "../../../../platform/simulated/random.ts";
-import { applied, broker, clusterOf, logDir, MB, partitionOn } from "./clusters.fixture.ts";
+import { applied, broker, clusterOf, logDir, UNIT, partitionOn } from "./clusters.fixture.ts";
 import { decideMoves } from "./decide-moves.ts";
 import {
   checkAnyGoal,
@@ -23,21 +23,21 @@ const inRacks = (...racks: string[]): ObservedBroker[] =>
   racks.map((rack, index) => broker(index + 1, { rack }));
 const times = <T>(length: number, value: T): T[] => Array.from({ length }, () => value);
 
-function withFree(id: number, ...megabytes: number[]): ObservedBroker {
-  const logDirs = megabytes.map((free, index) =>
-    logDir(`/${index}`, { totalBytes: 10 * MB, usableBytes: free * MB }),
+function withFree(id: number, ...units: number[]): ObservedBroker {
+  const logDirs = units.map((free, index) =>
+    logDir(`/${index}`, { totalBytes: 10 * UNIT, usableBytes: free * UNIT }),
   );
   return broker(id, { logDirs });
 }
 
-/** `1 2? +3 -4` is a partition of 1 MB whose replica 2 is not in sync, and that moves from 4 to 3. */
+/** `1 2? +3 -4` is a partition of one unit whose replica 2 is not in sync, and that moves from 4 to 3. */
 function partitionOf(text: string): ObservedPartition {
   const ids = (pattern: RegExp): number[] =>
     text
       .split(" ")
       .filter((word) => pattern.test(word))
       .map((word) => Math.abs(Number.parseInt(word)));
-  return partitionOn(ids(/./), MB, {
+  return partitionOn(ids(/./), UNIT, {
     adding: ids(/^\+/),
     removing: ids(/^-/),
     isr: ids(/^-?\d$/),
@@ -99,19 +99,19 @@ for (const [behaviour, brokers, partitions, goal, expected] of cases) {
 
 test("a preferred leader that is in sync is elected", () => {
   assert.equal(
-    summaryOf(clusterOf([1, 2], [partitionOn([1, 2], MB, { leader: 2 })]), BALANCE),
+    summaryOf(clusterOf([1, 2], [partitionOn([1, 2], UNIT, { leader: 2 })]), BALANCE),
     "election",
   );
 });
 
 test("a new broker gets its share of bytes and of replicas", () => {
-  const partitions = [0, 3 * MB].flatMap((bytes) =>
+  const partitions = [0, 3 * UNIT].flatMap((bytes) =>
     [1, 2].flatMap((id) => times(3, partitionOn([id], bytes))),
   );
   const plan = decideMoves(clusterOf([1, 2, 3], partitions), { kind: "add", brokers: [3] });
   assert.deepEqual(
     plan.loads.map(({ after }) => after),
-    times(3, { bytes: 6 * MB, replicas: 4, leaders: 4 }),
+    times(3, { bytes: 6 * UNIT, replicas: 4, leaders: 4 }),
   );
   assert.equal(plan.moves.length, 4);
 });
@@ -137,7 +137,7 @@ test("a refusal names the broker whose return would help", () => {
 });
 
 test("without any sizes replicas are counted, and with only some the plan waits", () => {
-  const partitions = times(2, partitionOn([1], MB, { logs: [] }));
+  const partitions = times(2, partitionOn([1], UNIT, { logs: [] }));
   const blind = clusterOf([silent(1), silent(2)], partitions);
   assert.equal(summaryOf(blind, BALANCE), "2, unknown-sizes");
   const { moves, loads } = decideMoves(blind, BALANCE);
@@ -188,7 +188,7 @@ test("only balancing empties a cordoned directory, and it names the replicas tha
   ] as const) {
     const logDirs = [
       logDir("/0", { isCordoned: true }),
-      logDir("/1", { totalBytes: 10 * MB, usableBytes: free * MB }),
+      logDir("/1", { totalBytes: 10 * UNIT, usableBytes: free * UNIT }),
     ];
     const { logs } = partitionOn([1, 2]);
     const cluster = clusterOf(
@@ -206,9 +206,9 @@ test("only balancing empties a cordoned directory, and it names the replicas tha
 });
 
 test("a disk that is too small for its share gives up replicas once, even if their space is not free yet", () => {
-  const full = logDir("/0", { totalBytes: 10 * MB, usableBytes: 0 });
-  const inSecond = partitionOn([1], MB, {
-    logs: [{ brokerId: 1, logDir: "/1", sizeBytes: MB, isFuture: false }],
+  const full = logDir("/0", { totalBytes: 10 * UNIT, usableBytes: 0 });
+  const inSecond = partitionOn([1], UNIT, {
+    logs: [{ brokerId: 1, logDir: "/1", sizeBytes: UNIT, isFuture: false }],
   });
   for (const [brokers, other] of [
     [[broker(1, { logDirs: [full] }), 2], partitionOn([2])],
@@ -242,3 +242,14 @@ for (const [behaviour, check, seeds] of [
       assert.doesNotThrow(() => check(new SimRandom(seed)), `seed ${seed}`);
   });
 }
+
+test("a tiny volume takes no replica with less free space than its broker needs", () => {
+  for (const [usableBytes, isRefused] of [
+    [2 * 2 ** 20, true],
+    [2 * 2 ** 20 + 1000, false],
+  ] as const) {
+    const target = broker(2, { logDirs: [logDir("/0", { totalBytes: 4 * 2 ** 20, usableBytes })] });
+    const plan = decideMoves(clusterOf([1, target], [partitionOn([1], 1000)]), remove(1));
+    assert.equal(plan.refusal !== undefined, isRefused);
+  }
+});

@@ -18,6 +18,8 @@ export const RESERVE = 0.2;
 /** With less free space than both of these, a broker treats a directory as full, and its replicas do not catch up. */
 const FULL_BELOW_BYTES = 64 * 1024 * 1024;
 const FULL_BELOW_SHARE = 0.05;
+/** Even on a tiny volume, a broker needs the space for its reserve and one batch. */
+const FULL_BELOW_BYTES_MIN = 2 * 1024 * 1024;
 
 export interface DraftLogDir extends Location {
   readonly path: string;
@@ -96,7 +98,8 @@ function isTight({ totalBytes, usableBytes }: ObservedLogDir): boolean {
 }
 
 function marginBytes({ totalBytes }: ObservedLogDir): number {
-  return Math.min(FULL_BELOW_BYTES, FULL_BELOW_SHARE * (totalBytes ?? 0));
+  if (totalBytes === null) return 0;
+  return Math.max(FULL_BELOW_BYTES_MIN, Math.min(FULL_BELOW_BYTES, FULL_BELOW_SHARE * totalBytes));
 }
 
 /** A full directory does not even take an empty replica. */
