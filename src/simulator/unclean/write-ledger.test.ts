@@ -26,3 +26,13 @@ for (const [behaviour, elected, log, flaw] of [
     assert.match(ledger.findFlaw(logOf(log)) ?? "none", flaw);
   });
 }
+
+test("compaction may remove a committed record as aborted only if an election has lost its marker", () => {
+  for (const first of ["open", "visible"] as const) {
+    const ledger = new WriteLedger("table", { isCompacted: true });
+    ledger.add({ ...RECORD, offset: 0, outcome: "committed" });
+    for (const state of [first, "aborted"] as const)
+      ledger.elect([{ ...RECORD, id: 0, offset: 0, state }], []);
+    assert.match(ledger.findFlaw([]) ?? "none", first === "open" ? /^none$/ : /lacks record 0/);
+  }
+});

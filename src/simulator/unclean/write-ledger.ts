@@ -36,7 +36,7 @@ export class WriteLedger {
 
   /** Notes an election of a replica with the records `kept`. `written` has those whose acknowledgement may be on its way. */
   elect(kept: readonly StoredRecord[], written: readonly StoredRecord[]): number {
-    const settled = new Set(kept.filter(({ state }) => state !== "open").map(({ id }) => id));
+    const settled = new Set(kept.filter((record) => this.#hasMarker(record)).map(({ id }) => id));
     const writtenIds = new Set(written.map(({ id }) => id));
     let count = 0;
     for (const write of this.#writes) {
@@ -47,6 +47,12 @@ export class WriteLedger {
       count++;
     }
     return count;
+  }
+
+  /** An abort in the place of a lost marker does not bring that marker back, and compaction removes the aborted record. */
+  #hasMarker({ id, state }: StoredRecord): boolean {
+    if (state === "aborted" && this.isCompacted) return this.#writes[id]!.wasForfeited !== true;
+    return state !== "open";
   }
 
   delete(records: readonly StoredRecord[]): void {
