@@ -182,15 +182,19 @@ test("the broker in the controller's process is asked without a connection", asy
   assert.deepEqual([run.asked, run.records], [[3], [elected(4)]]);
 });
 
-test("the log says if the most complete replica brings deleted records back", async () => {
-  const run = new Run({ orders: [lost] });
+test("the log names every partition whose most complete replica brings deleted records back", async () => {
+  const orders = Array.from({ length: 12 }, () => lost);
+  const run = new Run({ orders });
   run.ends = { 1: 10, 2: 40 };
   await run.look(100);
-  run.recoveries.takeLogs(run.state.image.brokers.get(3)!, [{ ...reported, startOffset: 5 }]);
+  run.recoveries.takeLogs(
+    run.state.image.brokers.get(3)!,
+    orders.map((_, partition) => ({ ...reported, partition, startOffset: 5 })),
+  );
   await run.look(1);
   assert.match(
     run.lines.join(),
-    /led by broker 2 .*below offset 5 that another replica had deleted/,
+    /orders-11 is led by broker 2 .*below offset 5 that another replica had deleted/,
   );
 });
 

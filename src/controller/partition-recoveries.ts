@@ -156,13 +156,18 @@ export class PartitionRecoveries {
     const findingsOf: FindingsOf = (topic, id) => this.#findings(image, topic, id);
     const records = recoverPartitions(state, findingsOf);
     const elected: string[] = [];
+    const revived: string[] = [];
     for (const { value } of records) {
       const topic = image.topicById(value.topicId)!;
       const { logs } = findingsOf(topic, value.partitionId);
       if (!this.#waiting.delete(keyOf(topic, value.partitionId))) continue;
       const name = topicPartitionName(topic.name, value.partitionId);
-      elected.push(
-        `${name} is led by broker ${value.leader} (${describeLogs(logs, value.leader)})`,
+      elected.push(`${name} is led by broker ${value.leader} (${describeLogs(logs)})`);
+      const start = latestStart(logs.values());
+      if (start <= (logs.get(value.leader)?.startOffset ?? start)) continue;
+      revived.push(
+        `unclean recovery: ${name} is led by broker ${value.leader} and has records below offset ${start} that another replica had deleted. ` +
+          "If you had deleted them, do so again with moldau kafka-delete-records",
       );
     }
     this.#reportWaiting(image);
@@ -170,7 +175,12 @@ export class PartitionRecoveries {
       this.#lookAfter(this.#pauseMs);
       this.#pauseMs = Math.min(PAUSE_MS_MAX, this.#pauseMs * 2);
     }
-    return { records, reply: () => this.#warn("unclean recovery", elected) };
+    const reply = (): void => {
+      this.#warn("unclean recovery", elected);
+      // The operator needs each of these offsets, and the line above names only the first partitions.
+      for (const line of revived) this.#options.logger.warn(line);
+    };
+    return { records, reply };
   }
 
   /** Notes the partitions that wait, and asks their replicas. Returns whether the answer of an active broker is missing. */
@@ -298,14 +308,10 @@ function epochKey({ topicId, partition, leaderEpoch }: Omit<AskedPartition, "top
   return `${topicId} ${partition} ${leaderEpoch}`;
 }
 
-function describeLogs(logs: Findings["logs"], leader: number): string {
+function describeLogs(logs: Findings["logs"]): string {
   const ends = Array.from(logs, ([id, log]) => {
     const state = isDamaged(log) ? "is damaged and ends" : "ends";
     return `broker ${id} ${state} at offset ${log.endOffset} in epoch ${log.lastEpoch}`;
   });
-  const start = latestStart(logs.values());
-  if (start > (logs.get(leader)?.startOffset ?? start)) {
-    ends.push(`the leader has records below offset ${start} that another replica had deleted`);
-  }
   return ends.length === 0 ? "no replica has answered" : ends.join(", ");
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { UNKNOWN_LOG_END } from "../../src/storage/damage/damage-marker.ts";
 import { LOSSES, RECORDS, TwoDisks } from "./lost-directory.fixture.ts";
+import { BROKERS, Orders } from "./orders.fixture.ts";
 
 for (const [loss, lose] of Object.entries(LOSSES)) {
   test(`if the directory of an only replica ${loss}, it waits for the operator and skips its offsets`, () =>
@@ -77,4 +78,19 @@ test("an incomplete copy on a new disk is damaged until the former disk returns"
     it.logDirs.push("/old");
     await it.start();
     await it.assertContinuesAt(RECORDS);
+  }));
+
+test("a leader warns that offsets are used again only if all replicas have lost their disks", () =>
+  Orders.run({}, async (orders) => {
+    const { cluster } = orders;
+    orders.append();
+    await orders.areEqual();
+    for (const ids of [[1], BROKERS]) {
+      await orders.leave(...ids);
+      for (const id of ids) cluster.world.host(cluster.hostOf(id)).disk.removeTree("/data");
+      await Promise.all(ids.map((id) => orders.start(id)));
+      await orders.areEqual();
+      const lines = cluster.warnings.filter((line) => line.includes("starts again at offset 0"));
+      assert.equal(lines.length, ids === BROKERS ? 1 : 0);
+    }
   }));

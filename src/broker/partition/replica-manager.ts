@@ -1,6 +1,7 @@
 import { MoldauError } from "../../core/errors.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import { DIRECTORY_UNASSIGNED, type Uuid } from "../../core/uuid.ts";
+import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { restoreOrderOf } from "../../metadata/restore-order.ts";
 import { sealOf } from "../../metadata/topic-notes.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
@@ -97,6 +98,8 @@ export class ReplicaManager {
    * and a leader with an empty log in another directory would lose them.
    */
   readonly #mayHaveRecords = new Set<string>();
+  /** Replicas that began empty because their directory is gone, and have not been in sync since. */
+  readonly #emptied = new WeakSet<Partition>();
   /** For topics without settings of their own. */
   #defaultLogConfig: LogConfig | undefined;
   #reopenTimer: Timer | undefined;
@@ -232,6 +235,7 @@ export class ReplicaManager {
     const epochBefore = known.leaderEpoch;
     this.#syncIfReliedOn(known, state);
     known.update(state);
+    this.#warnOfEmptyLeader(known);
     // A deleted file stays readable while it is open.
     if (this.checksFiles && known.isLeader && !wasLeader) known.log.checks.checkFiles();
     this.#options.replication.update(known);
@@ -344,6 +348,12 @@ export class ReplicaManager {
       });
       if (found === undefined)
         partition.folderState = this.#mayHaveRecords.has(name) ? "missing" : "new";
+      if (
+        partition.folderState === "missing" &&
+        isDirectoryGone(logManager.directories(), assigned)
+      )
+        this.#emptied.add(partition);
+      this.#warnOfEmptyLeader(partition);
       partition.sealToken = sealOf(image, partition.topicId)?.token;
       partition.isRestoring = restoreOrderOf(image, topic.name) !== undefined;
       if (partition.isLeader) partition.startLeading();
@@ -389,6 +399,18 @@ export class ReplicaManager {
     return (
       this.#mayHaveRecords.has(topicPartitionName(name, index)) &&
       isDirectoryGone(logManager.directories(), directories[0])
+    );
+  }
+
+  /** Backups and tiered storage report such a loss themselves. */
+  #warnOfEmptyLeader(partition: Partition): void {
+    const { log, state } = partition;
+    if (state.leader === NO_LEADER || !partition.isInSync) return;
+    if (!this.#emptied.delete(partition) || !partition.isLeader || log.logEndOffset > 0) return;
+    if (log.config.tiered || this.#options.hasBackups?.() === true) return;
+    this.#options.logger.warn(
+      `${log.name} starts again at offset 0, because its leader has lost its log directory. ` +
+        "If the partition had records, reset the offsets of its groups, or they will skip new records",
     );
   }
 
