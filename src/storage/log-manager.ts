@@ -581,6 +581,7 @@ export class LogManager {
     this.#logs.set(name, moved);
     this.#inventories.adopt(moved);
     if (moved.damage.isDamaged) moved.damage.update();
+    moved.listing.basis = log.listing.basis;
     moved.space.usesReserve = log.space.usesReserve;
     moved.tiering.onRoll = log.tiering.onRoll;
     moved.tiering.confirmedBelow = log.tiering.confirmedBelow;

@@ -66,6 +66,8 @@ export class LogTruncation {
     options: {
       readonly keepsCommitted: boolean;
       readonly dropsAll?: boolean;
+      /** For the log line: the leader has some of the records from `offset` on. */
+      readonly hasOtherGaps?: boolean;
       readonly isWanted: () => boolean;
     },
   ): Promise<boolean> {
@@ -73,22 +75,15 @@ export class LogTruncation {
     const { truncations } = this.#environment;
     const goesOn = (): boolean => !log.isOffline && options.isWanted();
     if (this.#isUnderWay || !goesOn()) return false;
-    if (offset >= log.logEndOffset) return true;
+    if (offset >= log.logEndOffset && options.dropsAll !== true) return true;
     this.#isUnderWay = true;
     try {
       // Without this check each attempt on a full disk would leave another folder of kept records.
       this.#copyFor(offset)?.checkSpace();
-      const keep = (): Promise<boolean> => this.#cutRecords.keep(log, offset, goesOn);
+      const keep = (): Promise<boolean> =>
+        this.#cutRecords.keep(log, offset, goesOn, options.hasOtherGaps);
       if (options.keepsCommitted && !(await truncations.run(keep))) return false;
-      if (options.dropsAll === true) {
-        const start = Math.min(offset, log.logStartOffset);
-        await this.lowerCheckpoints(start);
-        if (!goesOn()) return false;
-        // In one step, because a follower could not tell a prefix of this log from a whole one.
-        log.truncateFullyAndStartAt(start);
-        this.#cutRecords.truncated(start);
-        return !log.isOffline;
-      }
+      if (options.dropsAll === true) return await this.#dropAll(offset, goesOn);
       // Below its local start a tiered log is emptied down to its start.
       await this.lowerCheckpoints(
         offset < log.localStartOffset ? Math.min(offset, log.logStartOffset) : offset,
@@ -142,6 +137,23 @@ export class LogTruncation {
     if (offset < localStartOffset) listing.dropAll();
     else listing.dropEnd(offset);
     await Promise.all([listing.save(), this.#environment.lowerCheckpoints(this.#log)]);
+  }
+
+  /** The log forgets its compaction basis only when the removal of its records is on the disk. */
+  async #dropAll(offset: number, goesOn: () => boolean): Promise<boolean> {
+    const log = this.#log;
+    const { logStartOffset } = log;
+    if (logStartOffset < log.logEndOffset) {
+      await this.lowerCheckpoints(logStartOffset);
+      const cut = (): Promise<boolean> => this.#cut(logStartOffset, goesOn);
+      if (!(await this.#environment.truncations.run(cut))) return false;
+    }
+    const start = Math.min(offset, logStartOffset);
+    await this.lowerCheckpoints(start);
+    if (!goesOn()) return false;
+    log.truncateFullyAndStartAt(start);
+    this.#cutRecords.truncated(start);
+    return !log.isOffline;
   }
 
   async #cut(offset: number, goesOn: () => boolean): Promise<boolean> {

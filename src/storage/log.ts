@@ -11,6 +11,7 @@ import type {
   LargeBatch,
   RefusedAppend,
 } from "./append.ts";
+import { basisAt, NO_BASIS } from "./cleaner/compaction-basis.ts";
 import { LogSpace } from "./disk-space/log-space.ts";
 import { CutSync } from "./flushing/cut-sync.ts";
 import { LogAppender } from "./log-appender.ts";
@@ -274,6 +275,15 @@ export class Log implements TopicPartition {
   assignLeaderEpoch(epoch: number): void {
     this.tiering.abortStart();
     this.#guard(undefined, () => this.#epochs.assign(epoch, this.#logEndOffset));
+    const { endOffset } = this.listing.basis;
+    // A damaged leader must not make its followers give up their records.
+    if (endOffset <= this.#logEndOffset || this.damage.isDamaged) return;
+    this.#environment.logger.warn(
+      `${this.name} leads with an unfinished copy of a compacted log: the offsets ${this.#logEndOffset} to ${endOffset - 1} ` +
+        "are lost, and their keys may also lack earlier values",
+    );
+    this.listing.setBasis(basisAt(this, this.#logEndOffset, epoch));
+    this.#guard(undefined, () => this.listing.saveNow());
   }
 
   /**
@@ -437,6 +447,7 @@ export class Log implements TopicPartition {
       this.#queries.invalidate();
       this.listing.dropAll();
       this.listing.saveNow();
+      this.listing.basis = NO_BASIS;
       if (keepsStart) this.#unlink(this.#segments.active.handOverTo(offset), 0);
       // From the end on, or a crash would leave a later log start, which the other replicas would adopt.
       else

@@ -4,8 +4,12 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { writeFileAtomically } from "../../src/platform/disk.ts";
 import { SimWorld } from "../../src/platform/simulated/platform.ts";
+import { codecOf } from "../../src/protocol/codec.ts";
+import { Reader } from "../../src/protocol/reader.ts";
 import { batchesIn } from "../../src/records/record-batch.ts";
 import { readDamageMarker } from "../../src/storage/damage/damage-marker.ts";
+import { FORMAT_VERSION, readCheckedFile } from "../../src/storage/inventory/checked-file.ts";
+import { inventoryEntry, inventoryHeader } from "../../src/storage/inventory/inventory-entry.ts";
 import { temporaryFolder } from "../../src/streams/state/state.fixture.ts";
 import { runningNodeOf, type TestBroker } from "../../src/testing/test-broker.ts";
 import { openBroker, START_MS, unpack } from "../streams/state/sample-files.fixture.ts";
@@ -73,4 +77,16 @@ test("a stored damage marker names the lost offsets that uploads have passed", (
   assert.partialDeepStrictEqual(readDamageMarker(disk, "")?.filled, [
     { baseOffset: 0, fromOffset: 3, toOffset: 5, reason: "it has invalid batches" },
   ]);
+});
+
+test("a stored inventory has the compaction basis of a log", () => {
+  const { disk } = new SimWorld({ seed: 1 }).host("node").start().platform;
+  const sample = readFileSync(join(SAMPLES, "../inventory-basis.txt"), "utf8");
+  writeFileAtomically(disk, "/moldau-inventory", Buffer.from(sample, "base64"));
+  const bytes = readCheckedFile(disk, "/moldau-inventory");
+  assert.ok(typeof bytes !== "string");
+  const reader = new Reader(bytes);
+  codecOf(inventoryHeader, FORMAT_VERSION).decode(reader);
+  const { basis } = codecOf(inventoryEntry, FORMAT_VERSION).decode(reader);
+  assert.deepEqual(basis, { endOffset: 50, lastEpoch: 7, incompleteSince: 3 });
 });

@@ -2,34 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { contentOf } from "../../src/broker/partition/replica-host.fixture.ts";
 import { ACKS_LEADER } from "../../src/broker/partition/waiting-appends.ts";
-import { buildBatch, type BatchOptions } from "../../src/records/build.ts";
 import { anyBatchesIn } from "../../src/records/legacy.ts";
 import { marker } from "../../src/storage/storage.fixture.ts";
+import { assertOldValueReturns, set, unclean, write } from "./compaction.fixture.ts";
 import { BROKERS, Orders } from "./orders.fixture.ts";
-
-const set = [
-  "log.cleanup.policy=compact",
-  "log.cleaner.delete.retention.ms=500",
-  "log.cleaner.backoff.ms=200",
-  "log.cleaner.min.cleanable.ratio=0.01",
-  "log.roll.ms=100",
-  "log.flush.interval.messages=1",
-];
-
-function write(
-  orders: Orders,
-  key: string,
-  value: string | null,
-  options: BatchOptions = {},
-): void {
-  const timestamp = orders.cluster.world.clock.nowMs();
-  const record = {
-    timestamp,
-    key: Buffer.from(key),
-    value: value === null ? null : Buffer.from(value),
-  };
-  assert.ok(orders.append(buildBatch([record], options)));
-}
 
 /** Writes to one key for ten times `delete.retention.ms`, so that the log is compacted again and again. */
 async function compactOften(orders: Orders): Promise<void> {
@@ -83,8 +59,6 @@ for (const [name, { options, end }] of Object.entries(endings)) {
     }));
 }
 
-const unclean = { set: [...set, "unclean.leader.election.enable=true"] };
-
 /** Broker 1 alone gets a new value, and compacts its log if asked to. Then broker 2 is elected. */
 async function loseNewValue(orders: Orders, { compacts = false } = {}): Promise<void> {
   write(orders, "key", "old");
@@ -95,14 +69,6 @@ async function loseNewValue(orders: Orders, { compacts = false } = {}): Promise<
   if (compacts) await compactOften(orders);
   await orders.leave(1);
   await orders.join(2);
-}
-
-async function assertOldValueReturns(orders: Orders): Promise<void> {
-  await orders.join(1);
-  const batches = [...anyBatchesIn(contentOf(orders.replicaOn(1)!.log))];
-  const records = batches.flatMap((batch) => [...batch.records()]);
-  assert.equal(String(records.findLast(({ key }) => String(key) === "key")?.value), "old");
-  for (const line of orders.cluster.errors.splice(0)) assert.match(line, /were committed/);
 }
 
 test("a replica gets a value again that it has compacted away for a record which an election has lost", () =>

@@ -1,5 +1,6 @@
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
+import type { ReportedBasis } from "../../protocol/compaction-report.ts";
 import { UNDEFINED_EPOCH } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { FetchResponseInput } from "../../protocol/messages/fetch.ts";
@@ -69,6 +70,8 @@ export interface Reading {
   lacksMemory: boolean;
   /** Set if a partition waits for the bucket. */
   bucket: BucketReads<FetchPartition> | undefined;
+  /** Set if a follower gets compacted records. */
+  bases?: ReportedBasis[] | undefined;
   /** The fetch has waited: its offsets are no news of the follower. */
   readonly isRepeated: boolean;
 }
@@ -110,6 +113,7 @@ export function* readAll(
     failed: false,
     lacksMemory: false,
     bucket: undefined,
+    bases: undefined,
     isRepeated: options.isRepeated,
   };
   const active = plan.session?.active;
@@ -370,12 +374,19 @@ function readRecords(
     if (isThrottled) quota.record(result.sizeBytes);
     if (result.nextOffset < upToOffset && left <= wanted.partitionMaxBytes) reading.isFull = true;
     if (result.sizeBytes > 0) answer.records = chunks;
+    if (follower !== undefined) reportBasis(reading, partition, fetchOffset);
     if (committed) answer.abortedTransactions = result.aborted ?? [];
     return answer;
   };
   return read instanceof Promise
     ? { ...seen, fetchOffset, result: read, answerWith }
     : answerWith(read);
+}
+
+function reportBasis(reading: Reading, { log, topicId }: Partition, fetchOffset: number): void {
+  const { basis } = log.listing;
+  if (fetchOffset < basis.endOffset || basis.incompleteSince >= 0)
+    (reading.bases ??= []).push({ topicId, partitionIndex: log.partition, basis });
 }
 
 /** Adds the records of a partition to a reading, which releases them later. Returns them as a value for the response. */

@@ -1,6 +1,8 @@
 import { shortLived } from "../../core/short-lived.ts";
+import type { fetchWithBasesResponse } from "../../protocol/compaction-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { FetchResponseInput } from "../../protocol/messages/fetch.ts";
+import type { InputOf } from "../../protocol/schema.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { Observer } from "../observer/observer.ts";
 import type { ClientQuotas } from "../quotas/client-quotas.ts";
@@ -34,7 +36,7 @@ export function* respond(
   reading: Reading,
   context: RequestContext,
   { metadata, fetchMemory, fetchRegions, fetchSessions, observer, quotas, blockedClients }: Parts,
-): Steps<FetchResponseInput> {
+): Steps<InputOf<typeof fetchWithBasesResponse>> {
   const throttleTimeMs = plan.follower === undefined ? quotas.fetched(context, reading.bytes) : 0;
   if (throttleTimeMs > 0) {
     if (reading.bytes > quotas.fetchBytesMax(context)) {
@@ -68,6 +70,7 @@ export function* respond(
   const responses = yield* collect(plan, reading);
   const sessionId = plan.session?.id ?? NO_SESSION;
   const response = { errorCode: ErrorCode.NONE, sessionId, responses };
+  if (reading.bases !== undefined) return { ...response, bases: reading.bases };
   // A follower knows the addresses of the leaders.
   if (!reading.failed || plan.follower !== undefined) return response;
   return { ...response, nodeEndpoints: leaderEndpoints(metadata, context, reading) };

@@ -1,8 +1,8 @@
 import { shortLived } from "../../core/short-lived.ts";
 import { setDeadline } from "../../platform/clock.ts";
+import { fetchWithBasesResponse } from "../../protocol/compaction-report.ts";
 import {
   fetchRequest,
-  fetchResponse,
   type FetchRequest,
   type FetchResponseInput,
 } from "../../protocol/messages/fetch.ts";
@@ -157,4 +157,4 @@ function* readAgain(
   wait.pending.complete(yield* respond(plan, again, context, broker));
 }
 
-export const fetch = route(fetchRequest, fetchResponse, handle);
+export const fetch = route(fetchRequest, fetchWithBasesResponse, handle);

@@ -1,10 +1,14 @@
-import { ErrorCode } from "../../protocol/error-code.ts";
 import {
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-  type OffsetForLeaderEpochRequest,
-  type OffsetForLeaderEpochResponseInput,
+  epochEndsWithBasesRequest,
+  epochEndsWithBasesResponse,
+  type ReportedBasis,
+} from "../../protocol/compaction-report.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import type {
+  OffsetForLeaderEpochRequest,
+  OffsetForLeaderEpochResponseInput,
 } from "../../protocol/messages/offset-for-leader-epoch.ts";
+import type { InputOf, ValueOf } from "../../protocol/schema.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
 
@@ -21,18 +25,18 @@ type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];
  * v4 flexible.
  */
 function handle(
-  request: OffsetForLeaderEpochRequest,
+  request: ValueOf<typeof epochEndsWithBasesRequest>,
   _context: RequestContext,
   broker: Parts,
-): OffsetForLeaderEpochResponseInput {
-  return {
-    topics: request.topics.map((topic) => ({
-      topic: topic.topic,
-      partitions: topic.partitions.map((wanted) =>
-        endOffset(broker, topic.topic, wanted, request.replicaId),
-      ),
-    })),
-  };
+): InputOf<typeof epochEndsWithBasesResponse> {
+  const bases: ReportedBasis[] | undefined = request.includeBases ? [] : undefined;
+  const topics = request.topics.map(({ topic, partitions }) => ({
+    topic,
+    partitions: partitions.map((wanted) =>
+      endOffset(broker, topic, wanted, request.replicaId, bases),
+    ),
+  }));
+  return bases === undefined ? { topics } : { topics, bases };
 }
 
 function endOffset(
@@ -40,6 +44,7 @@ function endOffset(
   topic: string,
   wanted: Wanted,
   replicaId: number,
+  bases: ReportedBasis[] | undefined,
 ): PartitionAnswer {
   const partition = broker.replicas.partitionOf(topic, wanted.partition);
   if (partition === undefined) {
@@ -54,7 +59,12 @@ function endOffset(
   if (partition.isEndUnknown && partition.hasFollower(replicaId)) {
     return { partition: wanted.partition, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
   }
-  const { log } = partition;
+  const { log, topicId } = partition;
+  // The follower could give up its log because of the answer, and a damaged leader could not replace it.
+  if (bases !== undefined && log.damage.isDamaged) {
+    return { partition: wanted.partition, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
+  }
+  bases?.push({ topicId, partitionIndex: wanted.partition, basis: log.listing.basis });
   // The current epoch reaches up to the log end.
   const end =
     wanted.leaderEpoch === partition.leaderEpoch
@@ -69,7 +79,7 @@ function endOffset(
 }
 
 export const offsetForLeaderEpoch = route(
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
+  epochEndsWithBasesRequest,
+  epochEndsWithBasesResponse,
   handle,
 );

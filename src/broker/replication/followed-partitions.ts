@@ -18,6 +18,8 @@ export class Followed implements PartitionWatcher {
   isAsked = false;
   /** The replica is out of sync, and this leader has not yet accepted the end of its log. */
   isUnconfirmed: boolean;
+  /** The compaction basis of its log fits the log of this leader. */
+  isBasisChecked = false;
   readonly #active: Map<string, Followed>;
 
   constructor(partition: Partition, active: Map<string, Followed>) {

@@ -3,8 +3,13 @@ import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Network } from "../../platform/network.ts";
 import type { Random } from "../../platform/random.ts";
 import { ApiKey } from "../../protocol/apis.ts";
+import {
+  fetchWithBasesResponse,
+  type FetchWithBasesResponse,
+  type ReportedBasis,
+} from "../../protocol/compaction-report.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { fetchRequest, fetchResponse, type FetchResponse } from "../../protocol/messages/fetch.ts";
+import { fetchRequest, type FetchResponse } from "../../protocol/messages/fetch.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { SummedLines } from "../../logging/summed-lines.ts";
 import type { BrokerAddress } from "../../wire/address.ts";
@@ -17,6 +22,7 @@ import { FINAL_EPOCH, NO_SESSION, fetchPartitionKey } from "../fetch/session.ts"
 import type { Partition } from "../partition/partition.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
+import { findMismatch, needsBasisCheck, type Mismatch } from "./basis-check.ts";
 import { FetcherSession, type SessionFields } from "./fetcher-session.ts";
 import { FollowedPartitions, type Followed } from "./followed-partitions.ts";
 import {
@@ -31,7 +37,7 @@ import {
 import { EARLIEST, LATEST, LeaderOffsets } from "./leader-offsets.ts";
 import { TieredStarts, type TieredSegments } from "./tiered-start.ts";
 
-const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
+const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchWithBasesResponse);
 /**
  * The pause after the first failure; later ones double up to `replica.fetch.backoff.ms`. A new leader often has the
  * metadata some milliseconds after its followers, and until they fetch, producers wait.
@@ -73,6 +79,11 @@ function hasOffsetOutside({ responses }: FetchResponse): boolean {
   for (const { partitions } of responses) {
     for (const { errorCode } of partitions) if (outsideLocalLog.has(errorCode)) return true;
   }
+  return false;
+}
+
+function hasUncheckedBasis(due: ReadonlyMap<string, Followed>): boolean {
+  for (const followed of due.values()) if (needsBasisCheck(followed)) return true;
   return false;
 }
 
@@ -331,6 +342,7 @@ export class LeaderFetcher {
     try {
       const connection =
         this.#connection?.isOpen === true ? this.#connection : await this.#connect();
+      if (hasUncheckedBasis(due)) await this.#checkBases(connection, due);
       // Another fetcher may have had a partition meanwhile, and may have appended records that are not flushed.
       for (const [key, followed] of due) if (this.#followed.get(key) !== followed) due.delete(key);
       if (due.size === 0 && !this.#followed.hasIdle) return;
@@ -358,8 +370,11 @@ export class LeaderFetcher {
         if (this.#leavesOutRecords(response)) this.#followed.rotate();
         this.#resetSession();
       }
+      if (response.bases.length > 0) await this.#adoptBases(response.bases);
       const taking = inTurns(this.#options.clock, this.#take(response));
       if (taking instanceof Promise) await taking;
+      // A log that was emptied for the first of these records has forgotten their basis.
+      if (response.bases.length > 0) await this.#adoptBases(response.bases);
       if (hasOffsetOutside(response)) await this.#resetOffsets(connection, response);
     } catch (thrown) {
       if (!(thrown instanceof WireError)) throw thrown;
@@ -376,6 +391,43 @@ export class LeaderFetcher {
     }
   }
 
+  /** Leaves out the compacted replicas that may not fetch yet, and empties those that have to be copied again. */
+  async #checkBases(connection: BrokerConnection, due: Map<string, Followed>): Promise<void> {
+    const unchecked = [...due.values()].filter(needsBasisCheck);
+    const answers = await new LeaderOffsets(connection, this.#options).compareBases(unchecked);
+    for (const followed of unchecked) {
+      const {
+        key,
+        partition: { log },
+      } = followed;
+      const answer = answers.get(log.name);
+      if (this.#followed.get(key) !== followed || log.damage.ranges.length > 0) continue;
+      if (followed.partition.isInSync) continue;
+      // A damaged leader learns from the fetch whether this replica can take over.
+      if (answer?.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) continue;
+      if (answer?.errorCode === ErrorCode.NONE) {
+        const mismatch = findMismatch(log, answer);
+        if (mismatch === undefined) followed.isBasisChecked = true;
+        else this.#truncate(followed, mismatch);
+      } else this.#takeError(followed, answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+      if (!followed.isBasisChecked) due.delete(key);
+    }
+  }
+
+  /** Saves what fetched records depend on, which changes once for each compaction of the leader. If that fails, they are ignored. */
+  async #adoptBases(bases: readonly ReportedBasis[]): Promise<void> {
+    const saving = bases.map(async (reported) => {
+      const followed = this.#current(reported.topicId, reported);
+      if (followed === undefined) return;
+      const isSaved = await followed.partition.log.listing.adoptBasis(reported.basis);
+      if (isSaved || this.#followed.get(followed.key) !== followed) return;
+      followed.isAsked = false;
+      followed.changed();
+      this.#postpone(followed);
+    });
+    await Promise.all(saving);
+  }
+
   #request(
     connection: BrokerConnection,
     {
@@ -385,7 +437,7 @@ export class LeaderFetcher {
       forgottenTopicsData = [],
     }: SessionFields,
     maxWaitMs: number,
-  ): Promise<FetchResponse> {
+  ): Promise<FetchWithBasesResponse> {
     const { config, nodeId, brokerEpochOf } = this.#options;
     // The records of the last fetch are written.
     connection.releaseResponses();
@@ -459,7 +511,10 @@ export class LeaderFetcher {
     );
   }
 
-  #current(topicId: string, { partitionIndex }: FetchedPartition): Followed | undefined {
+  #current(
+    topicId: string,
+    { partitionIndex }: FetchedPartition | ReportedBasis,
+  ): Followed | undefined {
     const followed = this.#followed.get(fetchPartitionKey(topicId, partitionIndex));
     // A replica that has just found damage is removed in a later turn.
     const isWanted =
@@ -477,10 +532,7 @@ export class LeaderFetcher {
       return;
     }
     if (errorCode !== ErrorCode.NONE) {
-      // With a fenced epoch the leader has newer metadata than this broker, which will get them too.
-      if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) followed.retryAtMs = Infinity;
-      else this.#postpone(followed);
-      if (!passing.has(errorCode)) this.#warnOnce(followed, "cannot fetch", errorName(errorCode));
+      this.#takeError(followed, errorCode);
       return;
     }
     if (divergingEpoch.epoch >= 0 || divergingEpoch.endOffset >= 0) {
@@ -513,24 +565,33 @@ export class LeaderFetcher {
     partition.followLeader(answer);
   }
 
+  #takeError(followed: Followed, errorCode: number): void {
+    // With a fenced epoch the leader has newer metadata than this broker, which will get them too.
+    if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) followed.retryAtMs = Infinity;
+    else this.#postpone(followed);
+    if (!passing.has(errorCode)) this.#warnOnce(followed, "cannot fetch", errorName(errorCode));
+  }
+
   #takeDivergence(followed: Followed, { divergingEpoch, logStartOffset }: FetchedPartition): void {
     const { log } = followed.partition;
     const { epoch, endOffset } = divergingEpoch;
     const isEmptied = followed.isUnconfirmed && log.logStartOffset === log.logEndOffset;
     const offset = isEmptied ? Math.max(0, logStartOffset) : divergingOffset(log, divergingEpoch);
     if (isEmptied && offset >= log.logEndOffset) followed.isUnconfirmed = false;
-    else this.#truncate(followed, offset, `ends epoch ${epoch} at offset ${endOffset}`);
+    else
+      this.#truncate(followed, { offset, leaderLog: `ends epoch ${epoch} at offset ${endOffset}` });
   }
 
   /** Begins a truncation. The other partitions are fetched meanwhile. */
-  #truncate(followed: Followed, offset: number, leaderLog: string): void {
+  #truncate(followed: Followed, { offset, leaderLog, hasOtherGaps = false }: Mismatch): void {
     const { partition, key } = followed;
     const { truncation, listing, logEndOffset } = partition.log;
     const isWanted = (): boolean => this.#followed.get(key) === followed;
     // Compaction may have removed older values because of the records that are lost now, and only the leader still has them.
-    const dropsAll = offset < listing.mappedTo && !partition.isInSync;
+    const dropsAll = hasOtherGaps || (offset < listing.basis.endOffset && !partition.isInSync);
+    const options = { keepsCommitted: true, dropsAll, hasOtherGaps, isWanted };
     this.#truncations++;
-    void truncation.run(offset, { keepsCommitted: true, dropsAll, isWanted }).then((isDone) => {
+    void truncation.run(offset, options).then((isDone) => {
       if (isDone) followed.retryAtMs = 0;
       else this.#postpone(followed);
       // A replica that leads by now may have grown.
@@ -575,7 +636,7 @@ export class LeaderFetcher {
         const { logEndOffset } = followed.partition.log;
         const range = `starts at offset ${start} and ends at ${end}`;
         if (start === undefined || end === undefined) this.#postpone(followed);
-        else if (logEndOffset > end) this.#truncate(followed, end, range);
+        else if (logEndOffset > end) this.#truncate(followed, { offset: end, leaderLog: range });
         else {
           moveIntoRange(followed.partition.log, { start, end });
           this.#logTruncation(followed.partition, logEndOffset, range);

@@ -1,21 +1,23 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { ApiKey } from "../../protocol/apis.ts";
+import {
+  epochEndsWithBasesRequest,
+  epochEndsWithBasesResponse,
+} from "../../protocol/compaction-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { listOffsetsRequest, listOffsetsResponse } from "../../protocol/messages/list-offsets.ts";
-import {
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-} from "../../protocol/messages/offset-for-leader-epoch.ts";
+import type { EpochEndOffset } from "../../storage/leader-epoch-cache.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
+import { fetchPartitionKey } from "../fetch/session.ts";
 import type { Followed } from "./followed-partitions.ts";
 
 const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
 const epochEndCall = apiCall(
   ApiKey.OFFSET_FOR_LEADER_EPOCH,
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
+  epochEndsWithBasesRequest,
+  epochEndsWithBasesResponse,
 );
 
 /** Timestamps of ListOffsets. */
@@ -23,6 +25,13 @@ export const LATEST = -1;
 export const EARLIEST = -2;
 export const EARLIEST_LOCAL = -4;
 export const EARLIEST_PENDING_UPLOAD = -6;
+
+/** Where the last epoch of a follower's compaction basis ends in the leader's log. */
+export interface BasisAnswer extends EpochEndOffset {
+  readonly errorCode: number;
+  /** From the leader's own basis. */
+  readonly incompleteSince: number;
+}
 
 /** Asks a leader about its logs. Answers are by the names of the partitions, and lack those that it refuses. */
 export class LeaderOffsets {
@@ -62,6 +71,37 @@ export class LeaderOffsets {
       }
     }
     return offsets;
+  }
+
+  /** These answers include the refusals. */
+  async compareBases(wanted: readonly Followed[]): Promise<Map<string, BasisAnswer>> {
+    const byTopic = Map.groupBy(wanted, ({ partition }) => partition.topic);
+    const topics = Array.from(byTopic, ([topic, followed]) => ({
+      topic,
+      partitions: followed.map(({ partition: { partition, log }, leaderEpoch: current }) => {
+        const { lastEpoch } = log.listing.basis;
+        const leaderEpoch = lastEpoch < 0 ? current : lastEpoch;
+        return { partition, currentLeaderEpoch: current, leaderEpoch };
+      }),
+    }));
+    const response = await this.#connection.request(
+      epochEndCall,
+      { replicaId: this.#replicaId, topics, includeBases: true },
+      { timeoutMs: this.#timeoutMs },
+    );
+    const bases = new Map(
+      response.bases.map((one) => [fetchPartitionKey(one.topicId, one.partitionIndex), one.basis]),
+    );
+    const answers = new Map<string, BasisAnswer>();
+    for (const { topic, partitions } of response.topics) {
+      const topicId = byTopic.get(topic)?.[0]?.partition.topicId ?? "";
+      for (const { partition, errorCode, leaderEpoch: epoch, endOffset } of partitions) {
+        const { incompleteSince = -1 } = bases.get(fetchPartitionKey(topicId, partition)) ?? {};
+        const answer = { errorCode, epoch, endOffset, incompleteSince };
+        answers.set(topicPartitionName(topic, partition), answer);
+      }
+    }
+    return answers;
   }
 
   /** Where an epoch ends in the leader's log; `undefined` if the log does not have it. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
+import { buildBatch } from "../../records/build.ts";
 import { transactional, ending } from "../producers/producer-batches.fixture.ts";
 import { CompactedLog, compactedLog } from "./compacted-log.fixture.ts";
 import { TOPIC_ID } from "../storage.fixture.ts";
@@ -378,3 +379,38 @@ for (const [topic, isRolled] of [
     assert.equal(await keysAfter("aa"), "bcdea");
   });
 }
+
+test("the basis of a compaction stays exact over a crash, a clean stop and a move", async () => {
+  const setting = new CompactedLog();
+  const open = (): Promise<void> => setting.open({}, ["/data", "/other"]);
+  await open();
+  await write(setting, "a");
+  await round(setting);
+  await write(setting, "b");
+  setting.host.kill();
+  await open();
+  await setting.world.clock.wait(setting.manager.close());
+  setting.host.kill();
+  await open();
+  const { manager, log } = setting;
+  const other = manager.directories().find((one) => one !== log.directory)!;
+  const moved = manager.replaceLog(log, manager.createFutureLog(log, other));
+  assert.deepEqual(moved.listing.basis, { endOffset: 2, lastEpoch: 0, incompleteSince: -1 });
+});
+
+test("a kill keeps a copied batch after a gap, unless the gap ends beyond the basis", async () => {
+  for (const [baseOffset, endOffset] of [
+    [3, 4],
+    [5, 6],
+    [6, 0],
+  ] as const) {
+    const setting = await compactedLog();
+    const basis = { endOffset: 5, lastEpoch: 0, incompleteSince: -1 };
+    assert.ok(await setting.world.clock.wait(setting.log.listing.adoptBasis(basis)));
+    const record = { timestamp: 0, key: Buffer.from("key"), value: null };
+    setting.replicate(buildBatch([record], { baseOffset, partitionLeaderEpoch: 0 }));
+    setting.host.kill();
+    await setting.open();
+    assert.equal(setting.log.logEndOffset, endOffset);
+  }
+});

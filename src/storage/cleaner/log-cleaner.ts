@@ -6,6 +6,7 @@ import type { Log } from "../log.ts";
 import { PeriodicTask } from "../periodic-task.ts";
 import { cleanableRange, isDue, rangeHold, type CleanableRange } from "./cleanable-range.ts";
 import { CleanerPace, CleaningStoppedError } from "./cleaner-pace.ts";
+import { basisAt } from "./compaction-basis.ts";
 import { isEarlyRollDue } from "./early-roll.ts";
 import { LogCompaction } from "./log-compaction.ts";
 import { guarded } from "../log-failures.ts";
@@ -76,10 +77,16 @@ export class LogCleaner implements BackgroundWork {
     for (const log of this.#logs()) {
       const offset = this.#cleanedTo.get(log.name);
       if (log.directory !== directory) continue;
-      if (log.config.compact || offset !== undefined)
-        log.listing.mappedTo = inventory.get(log.name)?.highWatermark ?? offset ?? 0;
+      const entry = inventory.get(log.name);
+      if (entry !== undefined && entry.topicId === log.topicId && entry.basis.endOffset >= 0) {
+        log.listing.basis = entry.basis;
+      } else if (offset !== undefined || (log.config.compact && entry !== undefined)) {
+        // Earlier versions and Apache Kafka save no basis, so these offsets stand in for it.
+        const committedTo = entry?.highWatermark ?? offset ?? 0;
+        log.listing.basis = basisAt(log, Math.min(committedTo, log.logEndOffset));
+      }
       if (offset === undefined) continue;
-      log.listing.cleanedTo = Math.min(offset, inventory.get(log.name)?.cleanedTo ?? offset);
+      log.listing.cleanedTo = Math.min(offset, entry?.cleanedTo ?? offset);
       this.#cleanedTo.set(log.name, log.listing.cleanedTo);
     }
     // Recovery may have truncated logs.
@@ -97,7 +104,6 @@ export class LogCleaner implements BackgroundWork {
     }
     let isChanged = false;
     for (const { name, listing, logEndOffset } of logs) {
-      listing.mappedTo = Math.min(listing.mappedTo, logEndOffset);
       if ((this.#cleanedTo.get(name) ?? 0) <= logEndOffset) continue;
       this.#cleanedTo.set(name, logEndOffset);
       listing.cleanedTo = Math.min(listing.cleanedTo, logEndOffset);

@@ -23,6 +23,7 @@ import { batchWindows } from "./batch-windows.ts";
 import type { CleanableRange } from "./cleanable-range.ts";
 import { CleanedTransactions } from "./cleaned-transactions.ts";
 import { CleaningStoppedError, type CleanerPace } from "./cleaner-pace.ts";
+import { basisAt } from "./compaction-basis.ts";
 import { OffsetMap } from "./offset-map.ts";
 import { hasUsableOffsets } from "../segments/batch-scan.ts";
 import { addHeader } from "../segments/header-digest.ts";
@@ -80,7 +81,9 @@ export class LogCompaction {
   async run(): Promise<number> {
     const mappedTo = await this.#collectKeys();
     this.#options.pace.throwIfStopped();
-    this.#log.listing.mappedTo = Math.max(this.#log.listing.mappedTo, mappedTo);
+    const { listing } = this.#log;
+    if (mappedTo > listing.basis.endOffset)
+      listing.basis = basisAt(this.#log, mappedTo, listing.basis.incompleteSince);
     const rules: CleaningRules = {
       newest: this.#newest,
       mappedTo,

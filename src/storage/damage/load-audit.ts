@@ -184,6 +184,8 @@ export class LoadAudit {
     if (!isGap) return true;
     const later = this.#parts.segments.all.find((one) => one.baseOffset > segment.baseOffset);
     if (later !== undefined) return lastOffset < later.baseOffset;
+    // Compaction explains this gap, and the batch may be the last copy of its records.
+    if (baseOffset <= (this.#log.entry?.basis.endOffset ?? -1)) return true;
     // Only a follower appends after a gap, and it can fetch that batch again.
     return !isListed || digest.regularBytes < Infinity || lastOffset + 1 === this.#reachedOffset;
   }

@@ -3,6 +3,7 @@ import { basename } from "node:path";
 import type { Uuid } from "../../core/uuid.ts";
 import type { Disk } from "../../platform/disk.ts";
 import { offsetOfFileName, segmentFileName, SegmentSuffix } from "../file-names.ts";
+import { NO_BASIS } from "../cleaner/compaction-basis.ts";
 import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogEnvironment } from "../log-environment.ts";
@@ -88,6 +89,7 @@ export function entryOfLostSegments(
     recoveryPoint: endOffset,
     highWatermark: endOffset,
     cleanedTo: 0,
+    basis: NO_BASIS,
     epochs: [],
     swaps: [],
   };

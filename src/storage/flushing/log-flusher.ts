@@ -64,8 +64,8 @@ export class LogFlusher {
   /** The least base offset of segments that were removed and never synced. */
   #removedBase = Infinity;
   #isAbandoned = false;
-  /** The log was never truncated and never lost a segment. */
-  #isUncut = true;
+  /** The log was never truncated, never lost a segment, and expects no records. */
+  #isUnused = true;
 
   constructor(
     environment: LogEnvironment,
@@ -125,7 +125,7 @@ export class LogFlusher {
    * failure it is created again.
    */
   get isUnwritten(): boolean {
-    return this.#logEndOffset() === 0 && this.#isUncut;
+    return this.#logEndOffset() === 0 && this.#isUnused;
   }
 
   /** Whether names of files or leader epochs may not be on the disk. */
@@ -145,6 +145,11 @@ export class LogFlusher {
     this.#isAbandoned = true;
   }
 
+  /** From now on flushes sync the folder, even if the log has no record yet. */
+  expectRecords(): void {
+    this.#isUnused = false;
+  }
+
   appended(bytes: number): void {
     this.#unflushedBytes += bytes;
   }
@@ -162,7 +167,7 @@ export class LogFlusher {
 
   /** Segments were removed. Until the folder is synced, a power failure may restore them. */
   removed(segments: readonly LogSegment[]): void {
-    this.#isUncut = false;
+    this.#isUnused = false;
     this.#removals++;
     for (const segment of segments) {
       if (!this.#unsynced.delete(segment)) continue;
@@ -194,7 +199,7 @@ export class LogFlusher {
   }
 
   #lowerTo(offset: number): void {
-    this.#isUncut = false;
+    this.#isUnused = false;
     this.#removals++;
     this.#recoveryPoint = Math.min(this.#recoveryPoint, offset);
     this.#requestedTo = Math.min(this.#requestedTo, offset);

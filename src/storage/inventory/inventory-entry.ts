@@ -1,8 +1,10 @@
+import { compactionBasis } from "../../protocol/compaction-report.ts";
 import {
   array,
   int32,
   int64,
   message,
+  nested,
   string,
   struct,
   uuid,
@@ -26,7 +28,7 @@ export const inventoryEntry = message("InventoryEntry", FORMAT_TRAITS, {
   endOffset: int64("0+"),
   /** Below this offset the indexes and the producer state are synced too. */
   recoveryPoint: int64("0+"),
-  /** The high watermark at a clean stop. At other times it is outdated, but not below the end of any compaction. */
+  /** The high watermark at a clean stop. At other times it is outdated. */
   highWatermark: int64("0+"),
   /** The log was compacted at least up to this offset. */
   cleanedTo: int64("0+"),
@@ -34,6 +36,8 @@ export const inventoryEntry = message("InventoryEntry", FORMAT_TRAITS, {
   segments: array("0+", segmentSummary),
   /** Compacted segments that may have replaced the segments from their base offset up to `toOffset`. */
   swaps: array("0+", struct("Swap", { ...segmentSummary.fields, toOffset: int64("0+") })),
+  /** It is saved before the log loses or skips an older value. Its offset is -1 in the files of earlier versions. */
+  basis: nested("0+", compactionBasis, { tag: 0, taggedVersions: "0+" }),
 });
 export type InventoryEntry = ValueOf<typeof inventoryEntry>;
 

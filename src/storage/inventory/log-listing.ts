@@ -1,4 +1,6 @@
 import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
+import type { CompactionBasis } from "../../protocol/compaction-report.ts";
+import { extendedBasis, NO_BASIS } from "../cleaner/compaction-basis.ts";
 import type { LogFlusher } from "../flushing/log-flusher.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
@@ -27,8 +29,10 @@ export class LogListing {
   inventory: Inventory | undefined;
   /** The cleaner sets it. */
   cleanedTo = 0;
-  /** An upper bound, also after a crash: only committed records below this offset can have replaced older ones in a compaction. */
-  mappedTo = 0;
+  /** It outlasts a truncation, because the rest of the log still lacks the older values. */
+  basis = NO_BASIS;
+  /** The last basis that {@link adoptBasis} has saved. */
+  #savedBasis: CompactionBasis | undefined;
   readonly #log: ListedLog;
   readonly #flusher: LogFlusher;
   /** Retention is about to delete the segments below this offset. */
@@ -94,6 +98,7 @@ export class LogListing {
 
   dropAll(): void {
     this.#keptFrom = 0;
+    this.#savedBasis = undefined;
     this.#lower(() => undefined);
   }
 
@@ -107,15 +112,36 @@ export class LogListing {
       this.#log.segments.find(({ baseOffset }) => baseOffset > lastBase)?.baseOffset ??
       lastBase + 1;
     const swap = { ...cleaned.summary(), toOffset };
-    this.#lower((entry) => ({
-      ...entry,
-      highWatermark: Math.max(entry.highWatermark, this.mappedTo),
-      swaps: [...entry.swaps, swap],
-    }));
+    this.#lower((entry) => ({ ...entry, basis: this.basis, swaps: [...entry.swaps, swap] }));
   }
 
   endSwap(): void {
     this.#swapping = undefined;
+  }
+
+  /** Adds the basis of a leader's records. They may be appended only if the result is true, because the file has it then. */
+  async adoptBasis(added: CompactionBasis): Promise<boolean> {
+    const { name } = this.#log;
+    const basis = extendedBasis(this.basis, added);
+    if (basis === this.#savedBasis) return true;
+    this.setBasis(basis);
+    if (this.inventory?.get(name) === undefined) {
+      // Only a log whose folder is on the disk can be listed. The log directory handles a failure.
+      this.#flusher.expectRecords();
+      await this.#flusher.flush({ complete: true }).catch(() => undefined);
+      this.refresh();
+      this.setBasis(this.basis);
+    }
+    await this.save();
+    if (this.inventory?.get(name) === undefined || this.inventory.isAhead(name)) return false;
+    this.#savedBasis = basis;
+    return true;
+  }
+
+  /** {@link save} or {@link saveNow} follows. */
+  setBasis(basis: CompactionBasis): void {
+    this.basis = basis;
+    this.#lower((entry) => ({ ...entry, basis }));
   }
 
   /** `undefined` if the log may change at once. */
@@ -172,8 +198,8 @@ export class LogListing {
       logStartOffset,
       endOffset,
       recoveryPoint,
-      // The value of a clean stop is served to clients, so it must be exact.
-      highWatermark: Math.max(this.#log.highWatermark, this.#log.isOffline ? 0 : this.mappedTo),
+      highWatermark: this.#log.highWatermark,
+      basis: this.basis,
       cleanedTo: this.cleanedTo,
       epochs,
       segments,
@@ -190,6 +216,7 @@ function isSame(old: InventoryEntry, entry: InventoryEntry): boolean {
     old.endOffset === entry.endOffset &&
     old.recoveryPoint === entry.recoveryPoint &&
     old.cleanedTo === entry.cleanedTo &&
+    old.basis === entry.basis &&
     old.swaps.length === 0 &&
     old.segments.length === entry.segments.length &&
     old.segments.every((summary, i) => summary === entry.segments[i]) &&

@@ -37,14 +37,20 @@ export class CutRecords {
    * Copies the records from `offset` on, if they may be committed. Returns whether they may be cut now, which is not so
    * once `goesOn` is false, or if the log has lost segments meanwhile. Rejects if the copy fails.
    */
-  async keep(log: CutLog, offset: number, goesOn: () => boolean): Promise<boolean> {
+  async keep(
+    log: CutLog,
+    offset: number,
+    goesOn: () => boolean,
+    hasOtherGaps = false,
+  ): Promise<boolean> {
     const { logger } = this.#environment;
     const { highWatermark } = log;
     const from = Math.max(offset, log.localStartOffset);
     if (!goesOn()) return false;
     if (from >= log.logEndOffset) return true;
     if (from >= Math.max(highWatermark, this.#loadedEndOffset)) return true;
-    const cut = `${log.name}: the leader lacks the offsets ${from} to ${log.logEndOffset - 1}`;
+    const lacks = hasOtherGaps ? "may lack some of" : "lacks";
+    const cut = `${log.name}: the leader ${lacks} the offsets ${from} to ${log.logEndOffset - 1}`;
     let folder: string | undefined;
     try {
       folder = await keepRecords(this.#environment, log, from, goesOn);
