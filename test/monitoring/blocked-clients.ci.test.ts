@@ -411,3 +411,34 @@ test("a client without a permission is named only to users who may see the clien
     await scene.assertWarnings(hidden);
   });
 });
+
+test("dead letters that wait for their topic are reported until they are written", () =>
+  StallScene.run(
+    {
+      roles: ["broker", "broker,controller"],
+      set: [
+        "share.coordinator.state.topic.num.partitions=1",
+        "share.coordinator.state.topic.min.isr=1",
+      ],
+    },
+    async (scene) => {
+      const { kafka, cluster } = scene;
+      const configs = { "errors.deadletterqueue.group.enable": "true" };
+      await kafka.admin.createTopic({ name: "dlq.mail", assignments: [[1]], configs });
+      await kafka.admin.alterConfigs(
+        { type: "group", name: "mail" },
+        { "errors.deadletterqueue.topic.name": "dlq.mail", "share.auto.offset.reset": "earliest" },
+      );
+      await kafka.producer().send("orders", { value: "job" });
+      cluster.kill(1);
+      await scene.passMinutes(0.3);
+      await using worker = kafka.share("orders", { group: "mail", fetchWaitMs: 20_000 });
+      void worker.forEach((job) => job.reject());
+      await scene.passMinutes(6);
+      await scene.assertWarnings(/dead letters for dlq.mail, .*has no leader.*Start the brokers/);
+      await cluster.start(1);
+      await scene.passMinutes(1);
+      await scene.assertWarnings();
+      assert.equal((await kafka.admin.topicOffsets("dlq.mail"))[0]?.latest, 1);
+    },
+  ));

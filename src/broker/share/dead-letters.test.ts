@@ -209,7 +209,7 @@ for (const [name, options, reason] of [
     const beganMs = node.world.clock.monotonicMs();
     const offsets = Array.from({ length: 11 }, (_, offset) => offset);
     await write(...offsets);
-    const fields = { groupId, topic: "jobs", partition: 3, offsets: offsets.slice(0, 10) };
+    const fields = { groupId, topic: "jobs", partition: 3, offsets };
     assert.deepEqual(warnings, [[`dead letters are lost: ${reason}`, fields]]);
     assert.deepEqual([produced, node.world.clock.monotonicMs()], [[], beganMs]);
   });

@@ -24,6 +24,7 @@ import {
 } from "../../records/dead-letter-forms.ts";
 import { CompressionError } from "../../records/errors.ts";
 import { batchesIn } from "../../records/record-batch.ts";
+import type { BackgroundWork, HeldWork } from "../../logging/background-work.ts";
 import type { LogFields, Logger } from "../../logging/logger.ts";
 import type { ReadResult } from "../../storage/reading/log-reader.ts";
 import type { TieredReader } from "../../tiering/reading/tiered-reader.ts";
@@ -77,11 +78,18 @@ const HEADER_PREFIX = "__dlq.errors.";
 const CONTROLLER_DEFAULT = -1;
 
 /** Writes the dead letters of all share partitions that this broker leads. */
-export class DeadLetters {
+export class DeadLetters implements BackgroundWork {
+  readonly lastSuccessMs = undefined;
   readonly #options: DeadLettersOptions;
+  /** The calls of {@link write} whose last attempt has failed, by their letters. */
+  readonly #holds = new Map<readonly DeadLetter[], HeldWork>();
 
   constructor(options: DeadLettersOptions) {
     this.#options = options;
+  }
+
+  holds(): HeldWork[] {
+    return [...this.#holds.values()];
   }
 
   /** Whether the group has a dead letter queue. */
@@ -100,6 +108,19 @@ export class DeadLetters {
     letters: readonly DeadLetter[],
     handOver: () => boolean,
   ): Promise<void> {
+    try {
+      await this.#writeAll(groupId, source, letters, handOver);
+    } finally {
+      this.#holds.delete(letters);
+    }
+  }
+
+  async #writeAll(
+    groupId: string,
+    source: Partition,
+    letters: readonly DeadLetter[],
+    handOver: () => boolean,
+  ): Promise<void> {
     const { clock, logger, tieredReader } = this.#options;
     const { leaderEpoch } = source;
     let left = letters;
@@ -110,19 +131,28 @@ export class DeadLetters {
       if (typeof problem === "number") {
         left = left.slice(problem);
         failures = 0;
+        this.#holds.delete(letters);
         continue;
       }
       if ((problem === TOO_LARGE || problem === INVALID) && countMax > 1) {
         countMax = Math.ceil(countMax / 2);
         continue;
       }
+      const topic = this.#topicOf(groupId);
+      this.#holds.set(letters, {
+        subject: `share groups with dead letters for ${topic}`,
+        topic,
+        cause: problem === NOT_DOWNLOADED ? "bucket" : "replication",
+        detail: `the letters cannot be written (${problem.message})`,
+      });
       if (problem === NOT_DOWNLOADED) {
         // The letters wait for the bucket as long as it takes. A later leader goes on with them.
         if (source.leaderEpoch !== leaderEpoch || tieredReader?.isClosed === true) return;
         continue;
       }
       failures++;
-      const offsets = left.slice(0, 10).map(({ offset }) => offset);
+      // Only the log tells the operator which jobs to look up, so it names them all.
+      const offsets = left.map(({ offset }) => offset);
       const fields = { groupId, topic: source.topic, partition: source.partition, offsets };
       if (failures >= problem.attemptsMax)
         return logger.warn(`dead letters are lost: ${problem.message}`, fields);

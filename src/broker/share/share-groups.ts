@@ -27,7 +27,7 @@ export interface ShareGroupsOptions extends DeadLettersOptions {
 export class ShareGroups {
   readonly sessions = new ShareSessions();
   readonly #options: ShareGroupsOptions;
-  readonly #deadLetters: DeadLetters;
+  readonly deadLetters: DeadLetters;
   #isClosed = false;
   #pruning: Timer | undefined;
   /** One request needs the settings of its group several times. */
@@ -40,7 +40,7 @@ export class ShareGroups {
 
   constructor(options: ShareGroupsOptions) {
     this.#options = options;
-    this.#deadLetters = new DeadLetters(options);
+    this.deadLetters = new DeadLetters(options);
     options.config.onChange(() => (this.#last = undefined));
   }
 
@@ -59,7 +59,7 @@ export class ShareGroups {
       locksMax: groupValue(config, overrides, "share.partition.max.record.locks"),
       isCommittedOnly: groupValue(config, overrides, "share.isolation.level") === "read_committed",
       mayRenew: groupValue(config, overrides, "share.renew.acknowledge.enable"),
-      hasDeadLetters: this.#deadLetters.isEnabled(groupId),
+      hasDeadLetters: this.deadLetters.isEnabled(groupId),
     };
   }
 
@@ -217,7 +217,7 @@ export class ShareGroups {
       records,
       tieredReader: this.#options.tieredReader,
       settings: () => this.settings(groupId),
-      writeDeadLetters: (letters) => this.#deadLetters.write(groupId, partition, letters, handOver),
+      writeDeadLetters: (letters) => this.deadLetters.write(groupId, partition, letters, handOver),
       store: async (change) => {
         const error = leaderErrorOf(await state.write(key, change));
         if (outdating.has(error)) drop();

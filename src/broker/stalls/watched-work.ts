@@ -58,7 +58,7 @@ export function watchedWork(broker: Broker, snapshots: BackgroundWork): WatchedW
       ),
       toleratedMs: () => MINUTE_MS,
     },
-    { name: CLIENTS, parts: [reads(broker)], toleratedMs },
+    { name: CLIENTS, parts: [reads(broker), broker.shareGroups.deadLetters], toleratedMs },
   ];
 }
 
