@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Consumer } from "../../src/client/consumer/consumer.ts";
-import type { Kafka } from "../../src/client/kafka.ts";
+import { Kafka } from "../../src/client/kafka.ts";
+import type { Transaction } from "../../src/client/producer/transactions/transaction.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
 import { testBroker, type TestBroker } from "../../src/testing/index.ts";
 
 interface Scene {
   readonly broker: TestBroker;
   readonly kafka: Kafka;
-  readonly warnings: readonly string[];
+  readonly warnings: string[];
   readonly consumer: Consumer<"in">;
   /** Copies up to two records in a transaction, and throws `failure` after that. Returns those of each attempt. */
   readonly copy: (failure?: (attempt: number) => Error | undefined) => Promise<string[][]>;
@@ -130,24 +131,134 @@ for (const [end, next] of [
   });
 }
 
-for (const reaction of ["reads on", "seeks back", "tries again"]) {
-  const count = reaction === "reads on" ? 1 : 0;
-  test(`a loop that ${reaction} after a failed transaction gets ${count} warnings`, async (t) => {
-    const { kafka, consumer, warnings } = await start(t);
-    let calls = 0;
-    const commit = (): Promise<void> =>
-      kafka.transaction("copier", async (transaction) => {
-        if (calls++ === 0) throw new Error("a bug of the program");
+for (const kind of ["records", "batches"]) {
+  test(`an iterator over ${kind} that outlives a transaction gives each attempt the same records`, async (t) => {
+    const { broker, kafka, consumer, copied } = await start(t);
+    const iterator =
+      kind === "records" ? consumer[Symbol.asyncIterator]() : consumer.batches({ max: 1 });
+    for (let round = 0; round < 2; round++) {
+      broker.faults.answer("EndTxn", "TRANSACTION_ABORTABLE", { times: 1 });
+      await kafka.transaction("copier", async (transaction) => {
+        const next = await iterator.next();
+        assert.ok(next.done !== true);
+        for (const { value } of [next.value].flat()) await transaction.send("out", { value });
         await transaction.commitOffsets(consumer);
       });
-    for await (const record of consumer) {
-      if (String(record.value) === "c") continue;
-      await commit().catch(async () => {
-        if (reaction === "seeks back") consumer.seek(record, record.offset);
-        if (reaction === "tries again") await commit();
-      });
-      if (String(record.value) === "d") break;
     }
-    assert.equal(warnings.filter((text) => text.includes("earlier records")).length, count);
+    await iterator.return?.();
+    assert.deepEqual(await copied(), ["a", "b"]);
   });
+}
+
+type Work = (transaction: Transaction) => Promise<void>;
+
+const WAYS: Readonly<Record<string, (kafka: Kafka, work: Work) => Promise<void>>> = {
+  "a function": (kafka, work) => kafka.transaction("copier", work),
+  "a function that aborts and returns": (kafka, work) =>
+    kafka.transaction("copier", (transaction) =>
+      work(transaction).catch(() => transaction.abort()),
+    ),
+  async "begin and abort"(kafka, work) {
+    await using producer = kafka.transactionalProducer("copier");
+    const transaction = await producer.begin();
+    await work(transaction).then(
+      () => transaction.commit(),
+      () => transaction.abort(),
+    );
+  },
+  async "begin and a new producer"(kafka, work) {
+    const transaction = await kafka.transactionalProducer("copier").begin();
+    await work(transaction);
+    await transaction.commit();
+  },
+};
+
+/** The reactions to a failure at record b, each with the committed results and the number of warnings. */
+const REACTIONS = [
+  ["reads on", "acd", 1],
+  ["keeps the record for the next transaction", "abcd", 1],
+  ["commits the record", "acd", 0],
+  ["seeks back", "abcd", 0],
+  ["tries again", "abcd", 0],
+] as const;
+
+for (const [way, transact] of Object.entries(WAYS)) {
+  test(`with ${way}, a loop gets no duplicates, and a warning if it may skip a record`, async (t) => {
+    const { broker, kafka, warnings, copied } = await start(t);
+    const writer = await broker.connect();
+    for (const choosesOffsets of [false, true]) {
+      for (const [reaction, , count] of REACTIONS) {
+        const group = `${reaction} ${choosesOffsets}`;
+        await using consumer = kafka.consume("in", { group, commit: "manual", until: "end" });
+        let calls = 0;
+        let values: string[] = [];
+        for await (const record of consumer) {
+          const { topic, partition, offset, leaderEpoch } = record;
+          const offsets = [{ topic, partition, offset: offset + 1, leaderEpoch }];
+          const work: Work = async (transaction) => {
+            for (const value of values) await transaction.send("out", { value });
+            if (++calls === 2) throw new Error("a bug of the program");
+            await transaction.commitOffsets(
+              choosesOffsets ? { metadata: consumer.groupMetadata(), offsets } : consumer,
+            );
+          };
+          values.push(String(record.value));
+          await transact(writer, work).catch((thrown: unknown) =>
+            assert.match(String(thrown), /a bug/),
+          );
+          if (calls === 2) {
+            if (reaction === "keeps the record for the next transaction") continue;
+            if (reaction === "commits the record") await consumer.commit();
+            if (reaction === "seeks back") consumer.seek(record, offset);
+            if (reaction === "tries again") await transact(writer, work);
+          }
+          values = [];
+        }
+        assert.equal(countSkips(warnings), count, group);
+      }
+    }
+    assert.equal(
+      (await copied()).join(""),
+      REACTIONS.map(([, results]) => results)
+        .join("")
+        .repeat(2),
+    );
+  });
+}
+
+test("a commit outside of transactions warns if it passes the records of a failed one", async (t) => {
+  const { kafka, consumer, copy, warnings } = await start(t);
+  await copy();
+  await consumer.poll(1_000, { max: 1 });
+  await assert.rejects(kafka.transaction("copier", () => assert.fail()));
+  await consumer.poll(1_000, { max: 1 });
+  await consumer.commit();
+  assert.equal(countSkips(warnings), 1);
+});
+
+test("only a client without a logger gives a warning of the process, and only once", async (t) => {
+  const { broker } = await start(t);
+  const emitted = t.mock.method(process, "emitWarning", () => undefined);
+  for (const [logger, count] of [
+    ["silent", 0],
+    [undefined, 1],
+  ] as const) {
+    const group = `logger-${logger}`;
+    await using kafka = await Kafka.connect({
+      platform: broker.platform(group),
+      bootstrap: broker.bootstrap.split(","),
+      logger,
+    });
+    const consumer = kafka.consume("in", { group, commit: "manual", until: "end" });
+    for await (const { offset } of consumer) {
+      if (offset % 2 === 0) await kafka.transaction("copier", (transaction) => transaction.abort());
+      else await kafka.transaction("copier", (transaction) => transaction.commitOffsets(consumer));
+    }
+    assert.equal(emitted.mock.callCount(), count);
+  }
+});
+
+/** Counts the warnings about skipped records since the last call. */
+function countSkips(warnings: string[]): number {
+  return warnings.splice(0).filter((text) => text.includes("earlier records")).length;
 }

@@ -19,6 +19,7 @@ import {
   kafkaErrorOf,
   throwOnError,
 } from "../errors.ts";
+import { processWarnings } from "./loss-warnings.ts";
 import { loggerOf } from "../logger.ts";
 import { addressOf, addressText, type BrokerAddress } from "../../wire/address.ts";
 import type { ApiCall } from "../../wire/api-call.ts";
@@ -121,6 +122,7 @@ export class Cluster {
     this.#login = loginIn(options);
     this.platform = platform;
     this.logger = loggerOf(options.logger, () => platform.clock.nowMs());
+    if (options.logger === undefined) processWarnings.set(this, new Set());
     this.requestTimeoutMs = requestTimeoutMs;
     this.rack = options.rack;
     this.#clientId = clientId;

@@ -44,6 +44,7 @@ import {
   type WebReadableOptions,
 } from "./loops/streams.ts";
 import { assignTopics, checkGroupTopics } from "./core/topic-assignment.ts";
+import { offsetWatchers } from "../reading/failed-transactions.ts";
 import { TransactionReads } from "../reading/transaction-reads.ts";
 import {
   TopicSelection,
@@ -362,6 +363,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
       instanceId,
     };
     renewalLocks.set(metadata, this.#committer.queue.lock);
+    offsetWatchers.set(metadata, (offsets) => this.#transactionOffsets.watch(offsets));
     return metadata;
   }
 

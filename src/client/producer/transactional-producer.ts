@@ -8,7 +8,12 @@ import { abortSignal, callback, count, text, wireDuration } from "../options/kin
 import { checkArgument, declareOptions, without } from "../options/options.ts";
 import { closeOptions, ProducerEngine, type CloseOptions } from "./engine/engine.ts";
 import { producerOptions, resolveOptions, type ResolvedOptions } from "./producer-options.ts";
-import { failedTransactions, TransactionReads } from "../reading/transaction-reads.ts";
+import {
+  countingFailure,
+  failedTransactions,
+  offsetWatchers,
+} from "../reading/failed-transactions.ts";
+import { TransactionReads } from "../reading/transaction-reads.ts";
 import { errorOf, invalidOption } from "./records/producer-error.ts";
 import {
   endOptions,
@@ -55,6 +60,9 @@ const worthAnotherTry: ReadonlySet<string> = new Set([
   "OUT_OF_ORDER_SEQUENCE_NUMBER",
   "INVALID_TXN_STATE",
 ]);
+
+/** For each client, the ids with a transaction of `begin` that has not ended. A program may abandon one for a new producer. */
+const begunIds = new WeakMap<Cluster, Set<string>>();
 
 /** For stream programs, which wait for acknowledgements within a transaction, and give a producer up without an abort. */
 export let engineOf: (
@@ -161,9 +169,7 @@ export class TransactionalProducer implements AsyncDisposable {
     checkArgument(transactionBody, run, "run");
     const read = transactionOptions.read(options);
     const done = this.#turn.then(() => this.#runWhole(run, read));
-    this.#turn = done.catch(() => {
-      failedTransactions.set(this.#cluster, (failedTransactions.get(this.#cluster) ?? 0) + 1);
-    });
+    this.#turn = done.catch(() => failedTransactions.count++);
     return await done;
   }
 
@@ -181,6 +187,7 @@ export class TransactionalProducer implements AsyncDisposable {
       try {
         const result = await reads.during(() => run(transaction));
         if (!transaction.isOver) await transaction.commit({ signal });
+        if (this.#aborted === transaction) failedTransactions.count++;
         return result;
       } catch (reason) {
         thrown = reason;
@@ -225,15 +232,26 @@ export class TransactionalProducer implements AsyncDisposable {
       const { transactionalId } = this;
       const message = `transactional id ${transactionalId}: another transaction is open`;
       const context = { transactionalId };
+      failedTransactions.count++;
       throw kafkaError(message, { code: "INVALID_TXN_STATE", context });
     }
-    return await this.#begin(1, bounds);
+    const transaction = await countingFailure(this.#begin(1, bounds));
+    const ids = begunIds.get(this.#cluster) ?? new Set();
+    begunIds.set(this.#cluster, ids.add(this.transactionalId));
+    return transaction;
+  }
+
+  /** Counts an open transaction of {@link begin} as failed. */
+  #failBegun(): void {
+    if (begunIds.get(this.#cluster)?.delete(this.transactionalId) === true)
+      failedTransactions.count++;
   }
 
   async #begin(attempt: number, options: EndOptions): Promise<Transaction> {
     if (this.#isClosed) {
       throw clientError("CLOSED", `transactional id ${this.transactionalId}: it was closed`);
     }
+    this.#failBegun();
     await this.#manager.init(this.#deadline(options));
     this.#manager.begin();
     return this.#newTransaction(attempt);
@@ -260,9 +278,11 @@ export class TransactionalProducer implements AsyncDisposable {
     const metadata = isConsumer ? source.groupMetadata() : source.metadata;
     const offsets = isConsumer ? source.positionsToCommit() : source.offsets;
     if (offsets.length === 0) return;
+    const onCommitted = offsetWatchers.get(metadata)?.(offsets);
     const deadline = this.#deadline(options);
     const send = (): Promise<void> => this.#manager.commitOffsets(metadata, offsets, deadline);
     await (renewalLocks.get(metadata)?.send(send) ?? send());
+    if (onCommitted !== undefined) this.#withOffsets.push(onCommitted);
     if (isConsumer) this.#withOffsets.push(() => source.committed?.(offsets));
   }
 
@@ -272,12 +292,14 @@ export class TransactionalProducer implements AsyncDisposable {
     await this.#engine.drain();
     await this.#manager.end(true, deadline);
     this.#open = undefined;
+    begunIds.get(this.#cluster)?.delete(this.transactionalId);
     for (const tell of this.#withOffsets.splice(0)) tell();
   }
 
   async #abort(options: EndOptions): Promise<void> {
     this.#withOffsets.length = 0;
     this.#aborted = this.#open;
+    this.#failBegun();
     const { cause } = this.#manager;
     this.#manager.beginAbort();
     const deadline = this.#deadline(options);
@@ -297,6 +319,7 @@ export class TransactionalProducer implements AsyncDisposable {
     if (this.#isClosed) return;
     this.#isClosed = true;
     const open = this.#open;
+    if (open !== undefined) this.#failBegun();
     try {
       if (open !== undefined && !open.isOver && this.#manager.fatal === undefined) {
         await open.abort({ signal: bounds.signal });

@@ -120,6 +120,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
     if (!this.#hasBegun) await this.taker.begin(this);
     this.#hasBegun = true;
     this.taker.check(this);
+    this.taker.joinTransaction();
     this.isGathering = true;
     const batch = await this.#gather();
     this.taker.check(this);

@@ -66,6 +66,7 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
     if (!this.#hasBegun && this.bodyLocation === "") this.bodyLocation = callerLocation(this.next);
     if (this.#busy > 0 || !isOurs || !this.#hasBegun) return this.#nextInTurn();
     this.#finishCurrent();
+    this.#taker.joinTransaction();
     try {
       const record = this.#isOpen ? this.#taker.takeNow() : undefined;
       if (record === undefined) return this.#nextInTurn();
@@ -125,6 +126,7 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
       if (!this.#hasBegun) await this.#taker.begin(this);
       this.#hasBegun = true;
       this.#taker.check(this);
+      this.#taker.joinTransaction();
       const record = await this.#taker.take();
       if (record === undefined) return await this.#end();
       this.#taker.acknowledge(this);

@@ -98,7 +98,7 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
    */
   async begin(loop: RecordLoop<P>): Promise<void> {
     const core = this.#core;
-    this.#reads = core.readAgain === undefined ? undefined : TransactionReads.current;
+    this.joinTransaction();
     const before = core.loop;
     if (before !== undefined && before !== loop) {
       if (before.isConcurrent && before.isAtWork) {
@@ -112,6 +112,11 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
     this.#isAbandoned = false;
     await this.#owner.start();
     core.retry();
+  }
+
+  /** Adds the next records to the reads of the calling transaction. An iterator may outlive the transaction in which it began. */
+  joinTransaction(): void {
+    this.#reads = this.#core.readAgain === undefined ? undefined : TransactionReads.current;
   }
 
   /** Puts back records that have not reached the program. */

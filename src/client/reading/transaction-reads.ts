@@ -12,9 +12,6 @@ export interface Rereader<P> {
 
 const running = sharedByCopies("transaction-reads", new AsyncLocalStorage<TransactionReads>());
 
-/** How many calls of `transaction` have failed, by the cluster object of their client. */
-export const failedTransactions = new WeakMap<object, number>();
-
 /**
  * The records that the function of a transaction takes from consumers. If the transaction fails, its results are lost,
  * so the consumers read these records again.

@@ -4,6 +4,7 @@ import { alterConfigs, describeConfigsCall, type ConfigResource } from "../admin
 import { valuesOf } from "../admin/outcome.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clientError, isRetriableError, KafkaError, throwOnError } from "../errors.ts";
+import { warnOfLoss } from "../cluster/loss-warnings.ts";
 
 const SETTING = "share.isolation.level";
 /** How long a change of a setting usually needs at most to reach a broker. */
@@ -139,7 +140,8 @@ export class ShareIsolation {
     this.#isRefused = true;
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    this.#cluster.logger.warn(
+    warnOfLoss(
+      this.#cluster,
       `jobs of aborted transactions may run, because this worker cannot read or set ${SETTING} of its group; set it to read_committed, and give the worker the permission DescribeConfigs on the group`,
       { group: this.#group.name, reason: thrown.message },
     );

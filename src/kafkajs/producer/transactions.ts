@@ -5,6 +5,7 @@ import {
   type TransactionalProducer,
 } from "../../client/producer/transactional-producer.ts";
 import type { Transaction as ClientTransaction } from "../../client/producer/transactions/transaction.ts";
+import { countingFailure, failedTransactions } from "../../client/reading/failed-transactions.ts";
 import { messageOf } from "../../core/errors.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import type { Logger } from "../logger.ts";
@@ -68,6 +69,9 @@ export class Transactions {
         }),
       );
       return this.#last.methods();
+    } catch (thrown) {
+      failedTransactions.count++;
+      throw thrown;
     } finally {
       this.#isBeginning = false;
     }
@@ -142,10 +146,14 @@ class OpenTransaction {
       sendBatch: (batch) => this.#add(() => this.#send(batch)),
       sendOffsets: (offsets) => this.#add(() => this.#sendOffsets(offsets)),
       commit: async () => {
-        await this.#end(() => this.#commit());
+        await countingFailure(this.#end(() => this.#commit()));
         for (const onCommitted of this.#offsetListeners) onCommitted();
       },
-      abort: () => this.#end(() => this.#transaction.abort()),
+      abort: () => {
+        // After a disconnect or a fatal error, the client's producer does not count the abort.
+        if (this.#state !== "ended") failedTransactions.count++;
+        return this.#end(() => this.#transaction.abort());
+      },
       isActive: () => this.#state === "open" && this.isOngoing,
     };
   }

@@ -149,20 +149,24 @@ test("a new member of a group that began at the end reads an added partition fro
   assert.deepEqual(await scene.rest({ from: "latest" }), []);
 });
 
-test("a new member warns if the program's metadata hides that a partition was added", async (t) => {
-  await using scene = await startScene();
-  const { cluster, admin } = scene.kafka;
-  const warn = t.mock.method(cluster.logger, "warn");
-  const own = [{ ...at(0), leaderEpoch: -1, metadata: "mine" }];
-  await commitOffsets(cluster, "g", own, { memberId: "", generationId: -1 }, cluster.deadline());
-  // The first member commits its start, which tells the second one.
-  for (const count of [2, 3]) {
-    await admin.createPartitions("t", count);
-    await scene.rest({ from: "latest" });
-    const texts = warn.mock.calls.map(({ arguments: [text] }) => text);
-    assert.equal(texts.filter((text) => text.includes("skips their first records")).length, 1);
-  }
-});
+for (const metadata of ["mine", ""]) {
+  test(`a new member warns if the metadata "${metadata}" hides that a partition was added`, async (t) => {
+    await using scene = await startScene();
+    const { cluster, admin } = scene.kafka;
+    const warn = t.mock.method(cluster.logger, "warn");
+    const emitted = t.mock.method(process, "emitWarning", () => undefined);
+    const own = [{ ...at(0), leaderEpoch: -1, metadata }];
+    await commitOffsets(cluster, "g", own, { memberId: "", generationId: -1 }, cluster.deadline());
+    // The first member commits its start, which tells the second one.
+    for (const count of [2, 3]) {
+      await admin.createPartitions("t", count);
+      await scene.rest({ from: "latest" });
+      const texts = warn.mock.calls.map(({ arguments: [text] }) => text);
+      assert.equal(texts.filter((text) => text.includes("skips their first records")).length, 1);
+      assert.equal(emitted.mock.callCount(), 1);
+    }
+  });
+}
 
 test("a running member that began at the end reads a later topic from its beginning", async () => {
   await using scene = await startScene();

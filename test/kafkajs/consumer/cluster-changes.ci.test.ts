@@ -219,3 +219,43 @@ test("a later run of a consumer commits no offset that an earlier run has read i
   assert.deepEqual(await scene.committed(), [-1]);
   assert.match(scene.warnings.join(), /offset of a deleted topic/);
 });
+
+for (const [reaction, failing, count] of [
+  ["reads on", "1", 1],
+  ["reads on", "2", 1],
+  ["tries again", "1", 0],
+  ["throws", "1", 0],
+] as const) {
+  test(`a handler that ${reaction} after it has aborted the transaction of record ${failing} gets ${count} warnings`, async () => {
+    await using scene = await startScene();
+    await scene.produce(3);
+    const kafka = scene.kafka("copier");
+    const producer = kafka.producer({ transactionalId: "copier" });
+    const consumer = kafka.consumer({ groupId: GROUP });
+    await producer.connect();
+    const transact = async (message: KafkaMessage, end: "commit" | "abort"): Promise<void> => {
+      const transaction = await producer.transaction();
+      const partitions = [{ partition: 0, offset: String(Number(message.offset) + 1) }];
+      if (end === "commit")
+        await transaction.sendOffsets({
+          consumerGroupId: GROUP,
+          topics: [{ topic: TOPIC, partitions }],
+        });
+      await transaction[end]();
+    };
+    let failures = 0;
+    await scene.run(consumer, {
+      async eachMessage({ message }) {
+        if (message.offset === failing && failures++ === 0) {
+          await transact(message, "abort");
+          if (reaction === "throws") throw new Error("a bug of the program");
+          if (reaction === "reads on") return;
+        }
+        await transact(message, "commit");
+      },
+    });
+    await scene.until("all is committed", async () => (await scene.committed())[0] === 3);
+    await Promise.all([consumer.disconnect(), producer.disconnect()]);
+    assert.equal(scene.warnings.filter((text) => text.includes("earlier records")).length, count);
+  });
+}

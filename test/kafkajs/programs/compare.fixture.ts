@@ -108,7 +108,9 @@ function violations(program: Program, theirs: Result, ours: Result): string[] {
   );
   if (skipped !== "") found.push(`it skips ${skipped}`);
   const unread = lacking(theirs.run.processed, ours.run.processed);
+  // A program that stops gets as far as its timing allows. The check above finds the rest in `left`.
   if (program.stopsAt === undefined && unread !== "") found.push(`it does not get to ${unread}`);
+  // A program that crashes kafkajs must be able to crash its replacement too.
   if (theirs.run.endings.length === 0)
     for (const ending of ours.run.endings) found.push(`it crashes: ${ending}`);
   for (const [action, outcome] of ours.run.outcomes) {

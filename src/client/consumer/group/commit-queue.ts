@@ -11,6 +11,7 @@ import { topicIdOf } from "../../reading/leaders.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
 import { startNoteOf } from "../positions/added-partitions.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
+import { warnIfSkipping } from "./skipped-records.ts";
 
 /** A crash has no last commit, so offsets are renewed at this age. Brokers keep them for a week by default. */
 const RENEWAL_AGE_MS = 3_600_000;
@@ -60,6 +61,7 @@ export class CommitQueue {
       const isManual = this.#core.options.commit === "manual";
       if (offsets.length === 0 && isManual) return offsets;
       this.#mayCommitElsewhere = false;
+      if (this.lock.isUsed) this.#warnIfSkipping(offsets);
       await this.#send(isManual ? offsets : this.#withStarts(offsets), deadlineOf());
       if (isManual) this.saveStarts();
       return offsets;
@@ -137,6 +139,16 @@ export class CommitQueue {
     return this.#renew(due, deadlineOf);
   }
 
+  /** A program that commits in transactions may also commit outside of them, for example before it exits. */
+  #warnIfSkipping(offsets: readonly OffsetToCommit[]): void {
+    const core = this.#core;
+    for (const { topic, partition, offset } of offsets) {
+      const known = core.find(topic, partition);
+      if (known !== undefined)
+        warnIfSkipping(core, known, Math.min(offset, core.doneOffset(known)));
+    }
+  }
+
   #withTopicId(offset: OffsetToCommit, readId: Uuid | undefined): OffsetToCommit | undefined {
     const { cluster, history } = this.#core;
     const partition = this.#core.find(offset.topic, offset.partition);
@@ -195,6 +207,7 @@ export class CommitQueue {
       known.mayCommitBack = known.reads.isTruncated(stored);
       if (offset > known.uncommittedFrom)
         known.uncommittedFrom = offset < known.position ? offset : -1;
+      known.endPending(offset);
       this.#onStored?.(known);
     }
     if (core.watchesProgress) core.progressed();

@@ -1,8 +1,9 @@
 import type { OffsetToCommit } from "../../group/membership.ts";
-import { failedTransactions, TransactionReads } from "../../reading/transaction-reads.ts";
+import { TransactionReads } from "../../reading/transaction-reads.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { CommitQueue } from "./commit-queue.ts";
+import { checkChosenOffset, warnIfSkipping } from "./skipped-records.ts";
 
 /** Gives a consumer's positions to transactions, and keeps the consumer from delivering records that a transaction has committed. */
 export class TransactionOffsets {
@@ -13,15 +14,11 @@ export class TransactionOffsets {
     OffsetToCommit,
     { partition: AssignedPartition; seeks: number }
   >();
-  /** The client's number of failed transactions when a transaction last committed the partition. */
-  readonly #failuresAtCommit = new WeakMap<AssignedPartition, number>();
-  readonly #failuresAtStart: number;
   #hasWarned = false;
 
   constructor(core: ConsumerCore, queue: CommitQueue) {
     this.#core = core;
     this.#queue = queue;
-    this.#failuresAtStart = this.#failures;
   }
 
   offer(positions: readonly OffsetToCommit[]): OffsetToCommit[] {
@@ -30,7 +27,7 @@ export class TransactionOffsets {
       const partition = this.#core.assigned(offset);
       this.#offered.set(offset, { partition, seeks: partition.seeks });
       this.#warnIfBehind(partition, offset.offset);
-      this.#warnIfSkipping(partition);
+      warnIfSkipping(this.#core, partition, this.#doneOffset(partition));
     }
     return offsets;
   }
@@ -39,7 +36,6 @@ export class TransactionOffsets {
     this.#queue.storedByTransaction(offsets);
     for (const stored of offsets) {
       const { partition, seeks } = this.#offered.get(stored) ?? {};
-      if (partition !== undefined) this.#failuresAtCommit.set(partition, this.#failures);
       if (
         partition === undefined ||
         partition.seeks !== seeks ||
@@ -52,27 +48,26 @@ export class TransactionOffsets {
     }
   }
 
-  get #failures(): number {
-    return failedTransactions.get(this.#core.cluster) ?? 0;
+  /** Checks offsets that the program has chosen. Returns the function to call when they are committed. */
+  watch(offsets: readonly OffsetToCommit[]): () => void {
+    const core = this.#core;
+    for (const chosen of offsets) {
+      const partition = core.find(chosen.topic, chosen.partition);
+      if (partition === undefined || this.#offered.has(chosen)) continue;
+      checkChosenOffset(core, partition, {
+        offset: chosen.offset,
+        doneOffset: this.#doneOffset(partition),
+      });
+    }
+    return () => {
+      for (const { topic, partition, offset } of offsets)
+        core.find(topic, partition)?.endPending(offset);
+    };
   }
 
-  /** Only the program knows whether it has dealt with such records. Delivering them again could repeat a bad one for ever. */
-  #warnIfSkipping(partition: AssignedPartition): void {
-    if (this.#failures === (this.#failuresAtCommit.get(partition) ?? this.#failuresAtStart)) return;
-    const { uncommittedFrom: fromOffset, name } = partition;
-    const toOffset =
-      TransactionReads.current?.firstOf(partition) ?? this.#core.doneOffset(partition);
-    if (fromOffset < 0 || fromOffset >= toOffset) return;
-    this.#core.cluster.logger.warn(
-      "a transaction has failed, and the next one commits earlier records too; if their results were in the failed one, they are lost",
-      {
-        group: this.#core.options.group,
-        partition: name,
-        fromOffset,
-        toOffset,
-        remedy: "Let the error of a transaction end the loop, or seek back to its records.",
-      },
-    );
+  /** Where the records of the calling transaction begin. */
+  #doneOffset(partition: AssignedPartition): number {
+    return TransactionReads.current?.firstOf(partition) ?? this.#core.doneOffset(partition);
   }
 
   #warnIfBehind(partition: AssignedPartition, offset: number): void {

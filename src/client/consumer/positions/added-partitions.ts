@@ -6,6 +6,7 @@
 import { largest } from "../../../core/lists.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
+import { warnOfLoss } from "../../cluster/loss-warnings.ts";
 import { topicIdOf } from "../../reading/leaders.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
@@ -67,7 +68,7 @@ export async function findAdded(
   );
 }
 
-/** A program's metadata replaces the note. An old partition may lack a commit too, and must not be read from its beginning. */
+/** Commits of other clients and those with a program's metadata lack the note. An old partition may lack a commit too, and must not be read from its beginning. */
 function warnOfUnknownAge(
   context: ReadingContext,
   partitions: readonly AssignedPartition[],
@@ -76,20 +77,22 @@ function warnOfUnknownAge(
   const commitsByTopic = Map.groupBy(offsets, ({ topic }) => topic);
   for (const [topic, ofTopic] of Map.groupBy(partitions, (partition) => partition.topic)) {
     const commits = commitsByTopic.get(topic) ?? [];
-    const notes = commits.map(({ metadata = "" }) => metadata);
-    if (notes.some(isStartNote) || notes.every((note) => note === "")) continue;
+    if (commits.length === 0 || commits.some(({ metadata = "" }) => isStartNote(metadata)))
+      continue;
     const lastCommitted = largest(commits.map(({ partition }) => partition));
     const count = firstPartitionsOf(context, topic);
     const unknown = ofTopic.filter(
       ({ partition }) => partition > lastCommitted && partition < count,
     );
     if (unknown.length === 0) continue;
-    context.cluster.logger.warn(
+    warnOfLoss(
+      context.cluster,
       "partitions without a commit begin at their end; if they were added after the start of the group, it skips their first records",
       {
         group: context.options.group,
         partitions: unknown.map(({ name }) => name),
-        remedy: 'Use from: "earliest" once a group has committed your own metadata.',
+        remedy:
+          'Once the group has committed each partition, use from: "earliest", or fromBeginning in the drop-in.',
       },
     );
   }

@@ -9,6 +9,9 @@ import type { Deadline } from "../../cluster/deadline.ts";
 import { requestTopics } from "../../cluster/metadata-refresher.ts";
 import { leaderEpochOf } from "../../reading/leaders.ts";
 
+/** How long a reset waits for other brokers, so that one that is down does not hold it up. */
+const NEWER_LEADERS_MS_MAX = 1_000;
+
 /** Whether records of this epoch were written after the cached leader was elected. */
 function isAfterLeader(cluster: Cluster, partition: TopicPartition, epoch: number): boolean {
   const leaderEpoch = leaderEpochOf(cluster, partition);
@@ -44,6 +47,23 @@ export async function withFormerLeaders<P extends TopicPartition>(
   });
   const answers = await Promise.race([Promise.all(asking), allFound.promise]);
   return answers?.every((hasAnswered) => hasAnswered) === true ? former : new Set(doubted);
+}
+
+/** Puts the newer leaders into the cache that any reachable broker knows. */
+export async function learnNewerLeaders(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (cluster.brokers.size < 2) return;
+  const epochs = new Map(partitions.map((one) => [one, Infinity]));
+  // A short timeout of the requests themselves would close connections that others share.
+  const asking = withFormerLeaders(cluster, epochs, cluster.deadline({ signal }));
+  try {
+    await cluster.deadline({ timeoutMs: NEWER_LEADERS_MS_MAX, signal }).within(asking);
+  } catch (thrown) {
+    if (!(thrown instanceof MoldauError) || thrown.code !== "TIMED_OUT") throw thrown;
+  }
 }
 
 /** The partitions of which one broker knows a newer leader epoch than the given one. */

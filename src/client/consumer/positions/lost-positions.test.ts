@@ -364,3 +364,19 @@ policyTest("a consumer that is closed does not wait for a silent broker", "fail"
   await scene.pass(1);
   assert.equal(scene.fetcherWakes, 1, "the round has ended");
 });
+
+for (const [refusedIn, knows, position] of [
+  [5, [5, 6], 99],
+  [4, [5, 5], 99],
+  [5, [5, 5], 50],
+  [5, [5, "closes"], 50],
+  [5, [5, "silent"], 50],
+] satisfies [number, Knows[], number][]) {
+  const name = `the leader of epoch ${refusedIn} refuses a seek to 99, brokers know ${knows.join()}: reading continues at ${position}`;
+  policyTest(name, "latest", async (scene) => {
+    letKnow(scene, knows);
+    const partition = Object.assign(outOfRange(scene), { leaderEpoch: refusedIn });
+    await scene.place(1_500);
+    assert.deepEqual([partition.position, partition.wanted], [position, undefined]);
+  });
+}

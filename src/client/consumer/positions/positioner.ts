@@ -11,7 +11,7 @@ import { askOffsets, OffsetSpec, type PartitionOffset } from "./list-offsets.ts"
 import { findAdded, readStartNotes } from "./added-partitions.ts";
 import { findCommonEnd, lacksEpoch, type AskedLeader } from "./common-end.ts";
 import { askEpochEnds, type EpochEnd } from "./epoch-ends.ts";
-import { withFormerLeaders } from "./former-leaders.ts";
+import { learnNewerLeaders, withFormerLeaders } from "./former-leaders.ts";
 import { retryPauseMs } from "../../reading/partition-retry.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
 
@@ -259,6 +259,7 @@ export class Positioner {
     if (before.committedOffset !== committedOffset && !before.isMovedAway) return;
     this.#begin(partition, before.position, before.positionEpoch);
     partition.start = before.start;
+    partition.pending = before.pending;
     partition.mayCommitBack = before.mayCommitBack || before.isMovedAway;
   }
 
@@ -343,12 +344,24 @@ export class Positioner {
 
   async #resetTo(partitions: readonly AssignedPartition[], place: StartPlace): Promise<boolean> {
     const found = await this.#find(partitions, place);
+    const { cluster, closing } = this.#context;
+    const pastEnd = [...found].flatMap(([one, { offset }]) =>
+      offset < one.fetchOffset && lacksLeaderCheck(one) ? [one] : [],
+    );
+    if (pastEnd.length > 0) await learnNewerLeaders(cluster, pastEnd, closing);
     for (const [partition, { offset }] of found) {
       if (!isStill(partition, "reset")) continue;
+      if (
+        lacksLeaderCheck(partition) &&
+        leaderEpochOf(cluster, partition) > partition.leaderEpoch
+      ) {
+        // The new leader may have the offset, and a reset would then repeat or skip records.
+        partition.wanted = undefined;
+        continue;
+      }
       const { topic, partition: index, fetchOffset } = partition;
-      const { logger } = this.#context.cluster;
       const details = { topic, partition: index, offset: fetchOffset, goesOnAt: offset };
-      logger.warn("offset is not in the log", details);
+      cluster.logger.warn("offset is not in the log", details);
       this.#begin(partition, offset, NO_EPOCH);
       this.#context.rules?.onReset?.(partition);
       if (!movesWithTime(place) || partition.committedOffset !== fetchOffset) continue;
@@ -527,6 +540,16 @@ export class Positioner {
     }
     return Map.groupBy(led, (partition) => leaderOf(cluster, partition)?.leaderId ?? -1);
   }
+}
+
+/** Whether a leader has refused an offset without an epoch, as after a seek. Nothing has then shown that it still is the leader. */
+function lacksLeaderCheck({
+  position,
+  fetchOffset,
+  fetchEpoch,
+  leaderEpoch,
+}: AssignedPartition): boolean {
+  return position === fetchOffset && fetchEpoch < 0 && leaderEpoch >= 0;
 }
 
 /** A time counts too, because programs compute it at their start. */

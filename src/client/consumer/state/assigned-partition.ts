@@ -3,6 +3,7 @@ import { ZERO_UUID, type Uuid } from "../../../core/uuid.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import type { KafkaError } from "../../errors.ts";
 import type { StartPlace } from "../consumer-options.ts";
+import { failedTransactions } from "../../reading/failed-transactions.ts";
 import type { ChunkOwner } from "../../reading/record-chunk.ts";
 import type { FetchedChunk } from "./fetched-chunk.ts";
 import { PartitionReads } from "./partition-reads.ts";
@@ -23,6 +24,15 @@ export interface DamagedBatch {
   /** When it first arrived, on the monotonic clock. */
   readonly sinceMs: number;
   fetches: number;
+}
+
+/** Records whose results a failed transaction may have lost. */
+interface PendingRecords {
+  readonly fromOffset: number;
+  /** The count of failed transactions when the first of them was due. */
+  readonly failures: number;
+  /** The last offset that the program has chosen for a transaction. */
+  sentOffset?: number;
 }
 
 const NO_EPOCH = -1;
@@ -121,6 +131,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   committedAtMs = -Infinity;
   /** Offset of the first record that the program got and has not committed; -1 without one. */
   uncommittedFrom = -1;
+  /** Unlike `uncommittedFrom`, this also follows the offsets that the program chooses for transactions. */
+  pending: PendingRecords | undefined;
   /** Whether a commit may go back, because the program moved the position back. */
   mayCommitBack = false;
 
@@ -156,6 +168,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   moveTo(offset: number, epoch: number): void {
     this.position = offset;
     if (offset <= this.uncommittedFrom) this.uncommittedFrom = -1;
+    if (offset <= (this.pending?.fromOffset ?? -1)) this.pending = undefined;
     this.positionEpoch = epoch;
     this.fetchOffset = offset;
     this.fetchEpoch = epoch;
@@ -164,6 +177,18 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
     this.retryAtMs = 0;
     // `reset` and `validate` were about the old position.
     if (this.wanted?.kind !== "start") this.wanted = undefined;
+  }
+
+  /** The program gets the record at this offset. */
+  onTaken(offset: number): void {
+    if (this.uncommittedFrom < 0) this.uncommittedFrom = offset;
+    this.pending ??= pendingFrom(offset);
+  }
+
+  /** The records before this offset are committed. */
+  endPending(offset: number): void {
+    if (this.pending === undefined || offset <= this.pending.fromOffset) return;
+    this.pending = offset < this.position ? pendingFrom(offset) : undefined;
   }
 
   /** The end of the records that this consumer can read, as of the last response; -1 before the first. */
@@ -190,4 +215,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
     const { topic, partition, topicId } = this;
     return { topic, partition, offset, leaderEpoch: this.epochAt(offset), topicId };
   }
+}
+
+function pendingFrom(fromOffset: number): PendingRecords {
+  return { fromOffset, failures: failedTransactions.count };
 }

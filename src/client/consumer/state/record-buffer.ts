@@ -161,7 +161,7 @@ export class RecordBuffer {
       try {
         const record = chunk.next();
         if (record !== undefined) {
-          if (partition.uncommittedFrom < 0) partition.uncommittedFrom = record.offset;
+          partition.onTaken(record.offset);
           return record;
         }
       } catch (thrown) {

@@ -9,7 +9,10 @@ interface Reading {
   readonly ahead: Set<number>;
   /** Whether a record came since the last seek. */
   hasBegun?: boolean;
-  /** A former leader may not have the offset of the seek, and the consumer then starts at the first record. */
+  /**
+   * A former leader may lack the offset of a seek, which has no epoch that would expose it. If no other broker answers, the consumer
+   * cannot tell that from a wrong offset, and starts at the first record.
+   */
   readonly mayReset?: boolean;
   /** The program left its loop at this record, which comes again unless it was committed. */
   leftAt?: number | undefined;
@@ -50,7 +53,7 @@ export class Polls implements Checker {
     this.#fail = fail;
   }
 
-  /** A partition was assigned or revoked. The consumer may start anywhere. */
+  /** A partition was assigned or revoked. The consumer may start anywhere, because other members may have read it. `group-progress` checks the start. */
   rebalanced(reader: ClientReader, partition: ClientPartition): void {
     reader.partitions.delete(partition);
   }
