@@ -1,5 +1,7 @@
 /** The topic with all schemas, as Confluent's registry names and writes it. */
 export const SCHEMAS_TOPIC = "_schemas";
+/** The ids that a registry skips for each deletion of that topic, because it may not know the highest one. */
+export const DELETED_TOPIC_IDS = 1_000_000;
 
 export interface RegisteredSchema {
   readonly subject: string;

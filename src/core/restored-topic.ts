@@ -13,6 +13,8 @@ export const CLEANUP_NOTE = `${NOTE_PREFIX}cleanup`;
 export const REPLACED_NOTE = `${NOTE_PREFIX}replaced`;
 /** Keeps producers from a topic that is about to be replaced. */
 export const SEAL_NOTE = `${NOTE_PREFIX}seal`;
+/** The first leader epoch of the next topic `_schemas`, after one was deleted. */
+export const SCHEMAS_EPOCH_NOTE = `${NOTE_PREFIX}schemas-epoch`;
 /** A seal that is not renewed ends after this time, which is well below the delivery timeout of producers. */
 export const SEAL_MS = 20_000;
 /** In a request for a restore: the id of the topic to replace, a space, and the token of its seal. */
@@ -102,7 +104,8 @@ export function isCleanupSetting(name: string): boolean {
 
 /**
  * The leader epochs of a restored topic begin this far above the saved ones, because running clients may have seen
- * later epochs than the point has, and ignore lower ones. The epochs of any other new topic begin at 0.
+ * later epochs than the point has, and ignore lower ones. The epochs of any other new topic begin at 0, except
+ * those of a re-created `_schemas`.
  */
 export const TOPIC_EPOCH_GAP = 10_000;
 

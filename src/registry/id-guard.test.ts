@@ -44,6 +44,20 @@ broker.test(
   },
 );
 
+broker.test("a node gives no id of a deleted topic that it has never read", async (first) => {
+  await using kafka = await broker.connect();
+  const [second, third] = [broker.start(), broker.start()];
+  const ids = [await first.register("a", A)];
+  for (const registry of [second, first, third]) {
+    await kafka.admin.deleteTopic(SCHEMAS_TOPIC);
+    ids.push(await registry.register("b", B));
+    assert.match(registry.errors.join(), LOST);
+  }
+  const later = broker.start();
+  ids.push(await later.register(":.stage:c", C));
+  assert.deepEqual([ids, later.errors], [[1, 1_050_001, 2_050_001, 3_050_001, 3_050_001], []]);
+});
+
 broker.test("a node remembers the ids that it has read, also over a restart", async (registry) => {
   const idFile = newFile();
   await registry.register("a", A);

@@ -1,4 +1,6 @@
 import { largest } from "../core/lists.ts";
+import { DELETED_TOPIC_IDS } from "../core/registered-schemas.ts";
+import { TOPIC_EPOCH_GAP } from "../core/restored-topic.ts";
 import type { Logger } from "../logging/logger.ts";
 import { DiskError, writeFileAtomicallyAsync, type Disk } from "../platform/disk.ts";
 import { objectOf } from "./data-contract.ts";
@@ -70,6 +72,14 @@ export class IdGuard {
     this.#save();
   }
 
+  /** The leader epoch of an empty topic shows how many topics it follows, also to a node that has read none of them. */
+  checkEpoch(state: RegistryState, leaderEpoch: number): void {
+    const earlierTopics = Math.floor(leaderEpoch / TOPIC_EPOCH_GAP);
+    if (earlierTopics <= 0 || state.highestIds.size > 0 || state.markOf(ALL_CONTEXTS) > 0) return;
+    // Other losses and restores skip whole gaps, so half a gap avoids the ids that have followed them.
+    this.#raiseFloor(earlierTopics * DELETED_TOPIC_IDS + GAP / 2, state);
+  }
+
   /** Takes note of the first offset of the topic. Each record that was cut off before it may have given an id. */
   checkStart(state: RegistryState, startOffset: number): void {
     if (startOffset > 0) this.#skipBehind(startOffset, state);
@@ -103,7 +113,10 @@ export class IdGuard {
   }
 
   #skipBehind(id: number, state: RegistryState): void {
-    const floor = Math.ceil(id / GAP + 0.5) * GAP;
+    this.#raiseFloor(Math.ceil(id / GAP + 0.5) * GAP, state);
+  }
+
+  #raiseFloor(floor: number, state: RegistryState): void {
     if (floor <= Math.max(this.#floor, state.markOf(ALL_CONTEXTS))) return;
     this.#floor = floor;
     this.#save();

@@ -214,6 +214,7 @@ export class RegistryLog {
     const end = await this.#offset(OffsetSpec.latest, true);
     const read = await this.#readingOf(topic, end);
     await read.committed.readTo(Math.max(end, this.#awaited));
+    this.#ids.checkEpoch(read.state, topic.partitions[0]?.leaderEpoch ?? 0);
     this.#ids.check(read.state, seen);
     return read;
   }

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import type { NewTopic } from "../client/admin/topics.ts";
 import { Kafka } from "../client/kafka.ts";
+import { SCHEMAS_EPOCH_NOTE } from "../core/restored-topic.ts";
+import { ZERO_UUID } from "../core/uuid.ts";
 // Simulated time does not wait for a module that is loaded on first use.
 import "../schemas/compatibility/comparable-avro.ts";
 import "../schemas/compatibility/comparable-json.ts";
@@ -175,9 +177,14 @@ export class RegistryBroker {
     await kafka.producer().sendAll(SCHEMAS_TOPIC, records);
   }
 
+  /** Leaves no trace of the topic in the cluster, like the controller of Apache Kafka. */
   async deleteTopic(): Promise<void> {
     if (this.node.broker.image.topic(SCHEMAS_TOPIC) === undefined) return;
     this.#admin ??= await this.connect();
     await this.#admin.admin.deleteTopic(SCHEMAS_TOPIC);
+    await this.#admin.admin.alterConfigs(
+      { type: "broker", name: "" },
+      { [`${SCHEMAS_EPOCH_NOTE}.${ZERO_UUID}`]: null },
+    );
   }
 }

@@ -38,8 +38,8 @@ export function createCorrection(
  * Skips schema ids, because clients may have cached ids that were assigned after the point. It writes the
  * registry's marker for used ids.
  */
-export function skipSchemaIds(generations: number): Correction {
-  let highest = 0;
+export function skipSchemaIds(generations: number, { usedId = 0 } = {}): Correction {
+  let highest = usedId;
   return {
     read(batch) {
       for (const { value } of batch.records()) {

@@ -95,6 +95,7 @@ for (const damage of ["missing", "changed"]) {
 for (const [name, saved, leaderEpoch, idMax] of [
   ["its point", {}, 5, 600_000],
   ["the same point again", {}, 6, 700_000],
+  ["a point after many elections", {}, 9999, 10_000_000],
   ["the origin of a restore", {}, 100_005, 2_600_000],
   ["a point that lacks it", { partition: 1 }, 5, 600_000],
   ["a damaged pack", {}, 5, 600_000],

@@ -4,9 +4,12 @@ import { skipSchemaIds } from "../../backup/restore/corrections.ts";
 import type { BucketReader } from "../../backup/topic-restore/saved-point.ts";
 import { savedBatches } from "../../backup/topic-restore/saved-schemas.ts";
 import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
-import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
+import { DELETED_TOPIC_IDS, SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
 import type { Partition } from "../partition/partition.ts";
 import { TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
+
+/** Ids end at 2^31, so a refill must not use them up for all elections in the life of the topic. */
+const COUNTED_ELECTIONS_MAX = 100;
 
 /**
  * The records that keep the registry from reusing the ids that it gave after the point. Other topics
@@ -19,15 +22,18 @@ export async function skippedSchemaIds(
   saved: PartitionBackup,
 ): Promise<StoredRecord[]> {
   if (topic !== SCHEMAS_TOPIC) return [];
+  const earlierTopics = Math.floor(leaderEpoch / TOPIC_EPOCH_GAP);
+  // The last of them may have followed a deletion.
+  const usedId = Math.max(0, earlierTopics - 1) * DELETED_TOPIC_IDS;
   // Twice as far, because a registry that has noticed the loss has skipped ids itself.
-  const correction = skipSchemaIds(2 * Math.floor(leaderEpoch / TOPIC_EPOCH_GAP));
+  const correction = skipSchemaIds(2 * earlierTopics, { usedId });
   for await (const batch of savedBatches(reader, [saved])) correction.read(batch);
   return correction.records();
 }
 
 /**
- * The same for a refill, which passes over damaged packs. Each election skips
- * further, because an earlier refill or restore may have started from the same point.
+ * The same for a refill, which passes over damaged packs. Neighbouring elections skip
+ * to different ids, because an earlier refill or restore may have started from the same point.
  */
 export async function skippedSchemaIdsOfRefill(
   reader: BucketReader,
@@ -35,7 +41,7 @@ export async function skippedSchemaIdsOfRefill(
   saved: PartitionBackup,
 ): Promise<StoredRecord[]> {
   if (topic !== SCHEMAS_TOPIC) return [];
-  const elections = leaderEpoch % TOPIC_EPOCH_GAP;
+  const elections = leaderEpoch % COUNTED_ELECTIONS_MAX;
   const correction = skipSchemaIds(2 * Math.floor(leaderEpoch / TOPIC_EPOCH_GAP) + elections + 1);
   const read = async (copies: PartitionBackup["copies"]): Promise<void> => {
     for await (const batch of savedBatches(reader, [{ ...saved, copies }])) correction.read(batch);

@@ -35,6 +35,7 @@ import {
   newPartitions,
   type AssignmentOutcome,
 } from "../rules/assignment.ts";
+import { firstLeaderEpoch } from "../rules/schemas-topic.ts";
 import { invalidTopicName, TopicNameCollisions } from "../rules/topic-names.ts";
 import { partitionToRestore } from "../rules/topic-restore.ts";
 import { decideRestore, type RestoreSteps } from "./restore-topic.ts";
@@ -181,9 +182,10 @@ function* createTopic(
     ...notes.map(({ name, value }) => noteRecord(id, name, value)),
   ];
   const metadataVersion = metadataVersionOf(state.image);
+  const leaderEpoch = Math.max(order?.leaderEpoch ?? 0, firstLeaderEpoch(state.image, topic.name));
   for (const [index, partition] of newPartitions(state.image, assigned.assignments).entries()) {
     const created = order === undefined ? partition : partitionToRestore(partition, order);
-    records.push(partitionRecord(id, index, created, metadataVersion));
+    records.push(partitionRecord(id, index, { ...created, leaderEpoch }, metadataVersion));
     if (index % PARTITIONS_PER_STEP === PARTITIONS_PER_STEP - 1) yield;
   }
   const result: TopicResult = {

@@ -20,6 +20,7 @@ import {
 import { quotaExceeded, type MutationQuota } from "../rules/mutation-quota.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 import { refusedDeletion } from "../rules/remote-log-metadata.ts";
+import { deletionNotes } from "../rules/schemas-topic.ts";
 
 type TopicResult = DeleteTopicsResponse["responses"][number];
 
@@ -104,6 +105,7 @@ export function decideDeleteTopics(
       continue;
     }
     pushAll(records, removalRecords(state.image, topicId));
+    pushAll(records, deletionNotes(state.image, name));
     responses.push(result(name, topicId, noError));
   }
   return { records, reply: { throttleTimeMs: quota?.throttleTimeMs ?? 0, responses } };
