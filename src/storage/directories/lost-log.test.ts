@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import {
   DIRECTORY_LOST,
@@ -7,6 +8,7 @@ import {
   fullDirectoryId,
 } from "../../core/uuid.ts";
 import { silentLogger } from "../../logging/logger.ts";
+import { writeFileAtomically } from "../../platform/disk.ts";
 import { SimWorld, type SimHost } from "../../platform/simulated/platform.ts";
 import type { LogManager } from "../log-manager.ts";
 import { logConfig, openWithInventory, settings, TOPIC_ID } from "../storage.fixture.ts";
@@ -35,6 +37,18 @@ test("only the id of another directory, or the mark of a loss, shows that a dire
     [...gone, ...others].filter((id) => isDirectoryGone(directories, id)),
     gone,
   );
+});
+
+test("the stored sample of two accepted losses makes a third one skip further", () => {
+  const host = new SimWorld({ seed: 1 }).host("node");
+  const manager = open(host);
+  const sample = new URL("../../../test/fixtures/continued-logs/format-1.json", import.meta.url);
+  const files: Record<string, string> = JSON.parse(readFileSync(sample, "utf8"));
+  for (const [path, text] of Object.entries(files))
+    writeFileAtomically(host.disk, path, Buffer.from(text));
+  const topicId = "NuI-LhACSf24-c0CIv4MVw";
+  const log = manager.createLog(ORDERS, { topicId, config: logConfig({}), isLost: true });
+  assert.equal(log.logEndOffset, 6_000_000_000);
 });
 
 for (const crash of ["kill", "losePower"] as const) {
