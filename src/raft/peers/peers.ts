@@ -182,6 +182,10 @@ export class Peers {
       this.#ofOtherClusters.add(address);
       logger.warn(
         `the controller at ${address} belongs to a cluster other than ${clusterId}, the one of this node`,
+        {
+          remedy:
+            "Check the addresses of the controllers. If this node is new and has never joined, start it with an empty disk and their CLUSTER_ID. After a restore, the former id works only while the node can reach the bucket.",
+        },
       );
     }
     return response;

@@ -50,6 +50,13 @@ test("unknown objects stay, and each page of them lengthens the pause", async ()
   assert.deepEqual([await sweeps(4000, 7999, 1), objects.size], [[true, false, true], 1000]);
 });
 
+test("an unknown object that should have expired stays, and is reported once", async () => {
+  const { scene, sweeps } = await setUp();
+  for (const offset of [0, 10]) await scene.upload(tenRecords(offset));
+  assert.deepEqual([await sweeps(4000, 4000), scene.objectStore.objects.size], [[true, true], 2]);
+  scene.lines.expect(/do not expire.*"objects":1,"keys":"orders-\S+\/0{20}-/, /deleted objects/);
+});
+
 test("a stop aborts the calls to the bucket", async () => {
   for (const method of ["list", "delete"] as const) {
     const { scene, sweeps } = await setUp();

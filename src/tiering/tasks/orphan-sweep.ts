@@ -9,6 +9,7 @@ import type { TaskContext } from "./task-context.ts";
 const INTERVALS_PER_PAGE = 4;
 /** Maximum time between the deletion of a segment and the completion of a late upload. */
 const LATE_UPLOAD_MS_MAX = 24 * 60 * 60 * 1000;
+const LOGGED_KEYS_MAX = 30;
 
 /**
  * Deletes the objects of one partition whose upload completed after their segment was deleted. It lists the
@@ -20,6 +21,7 @@ export class OrphanSweep {
   #sweptDeletionMs: number | undefined;
   #earliestAtMs: number;
   #repeatAtMs = 0;
+  #reportedObjects = 0;
 
   constructor(context: TaskContext) {
     this.#context = context;
@@ -57,12 +59,22 @@ export class OrphanSweep {
     signal: AbortSignal,
   ): Promise<{ readonly listed: number; readonly kept: number }> {
     const { store, policy, counts, logger } = this.#context;
-    const found = { listed: 0, kept: 0, deleted: 0 };
+    const found = { listed: 0, kept: 0, deleted: 0, unknown: 0 };
+    const unknownKeys: string[] = [];
     for await (const key of listKeys(store, partitionPrefix(catalogue), { signal })) {
       found.listed++;
       const segment = parseObjectKey(key)?.segment;
       if (segment === undefined) continue;
-      if (!isOrphan(catalogue.stateOf(segment.id), topic)) continue;
+      const state = catalogue.stateOf(segment.id);
+      if (!isOrphan(state, topic)) {
+        const isLeftOver =
+          state === undefined &&
+          !catalogue.awaitsSearch &&
+          segment.startOffset <= catalogue.expiredOffset &&
+          !(await policy.keeps(segment));
+        if (isLeftOver && found.unknown++ < LOGGED_KEYS_MAX) unknownKeys.push(key);
+        continue;
+      }
       if (await policy.keeps(segment)) {
         found.kept++;
         continue;
@@ -72,8 +84,20 @@ export class OrphanSweep {
       found.deleted++;
       counts.sweptObjects++;
     }
+    const name = topicPartitionName(catalogue.topic, catalogue.partition);
+    if (found.unknown > 0 && found.unknown !== this.#reportedObjects) {
+      logger.warn(
+        `${name}: objects in ${store.url} do not expire, because the list of tiered segments lacks them`,
+        {
+          objects: found.unknown,
+          keys: unknownKeys.join(" "),
+          remedy:
+            "Retention has passed their first offsets. Delete them if `moldau cluster health` reports no missing records.",
+        },
+      );
+    }
+    this.#reportedObjects = found.unknown;
     if (found.deleted > 0) {
-      const name = topicPartitionName(catalogue.topic, catalogue.partition);
       logger.info(`${name}: deleted objects that belong to no segment`, { objects: found.deleted });
     }
     return found;
