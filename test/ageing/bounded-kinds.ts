@@ -21,7 +21,7 @@ export const BOUNDED_KINDS: readonly BoundedKinds[] = [
   { kinds: /^rows of NodeFigures\.latencies$/, countMax: 3 * 100 * 16 },
   { kinds: /^rows of RecentGrowth\.#samples$/, countMax: 3 * 100 * 33 },
 
-  // These grow without a limit, as they do in Apache Kafka.
+  // These grow without a limit, for the reasons in the README.
   // A log whose start never moves keeps a leader epoch for each election, and the inventory has a copy of it.
   { kinds: / (LeaderEpochCache|Inventory)\.#entries$/, countMax: 600 },
   { kinds: /^256 bytes in \/data\/moldau-inventory$/, countMax: 80 },
