@@ -68,6 +68,17 @@ test("without backups, an empty leader continues after the tiered segments that 
     await tiered.stop(2);
   }));
 
+test("without backups, a partition that is lost with its list of segments is reported, and its objects expire", () =>
+  TieredCluster.run({ set }, async (tiered) => {
+    await tierSegments(tiered, 2);
+    await tiered.stop();
+    tiered.loseLogs();
+    await tiered.start();
+    await untilHealth(tiered, "bucket", /^warning: .*orders-0 continues at offset 20/);
+    await tiered.alter({ "retention.ms": 1 });
+    await tiered.until("the objects have expired", () => tiered.objects().length === 0);
+  }));
+
 test("segments below the log start and those of a later leader do not count as lost", () =>
   TieredCluster.run({ set }, async (tiered) => {
     await tierSegments(tiered, 2);

@@ -74,6 +74,8 @@ test("records are not served while a later transaction index is missing or damag
       () => undefined,
       (bytes: Buffer) => bytes.fill(0),
       (bytes: Buffer) => bytes.fill(0x7f, bytes.length - 32),
+      // Another producer id leaves a valid entry.
+      (bytes: Buffer) => bytes.fill(6, bytes.length - 25, bytes.length - 24),
     ]) {
       const repair = changeObject(tiered, 2, "indexes", change);
       const { error, offsets } = await reader.fetch(0, { ...COMMITTED, maxWaitMs: 3000 });

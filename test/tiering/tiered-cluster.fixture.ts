@@ -115,6 +115,14 @@ export class TieredCluster {
     this.cluster.kill(this.node(id));
   }
 
+  /** Removes all logs of the stopped broker 1, and the files that know of them. The metadata stay. */
+  loseLogs(): void {
+    const { disk } = this.cluster.world.host(this.cluster.hostOf(1));
+    for (const name of disk.list("/data"))
+      if (/(?<!^__cluster_metadata)-\d+$|offset-checkpoint$|^moldau-inventory$/.test(name))
+        disk.removeTree(`/data/${name}`);
+  }
+
   /** Cuts a broker off from the controller, but not from the other brokers. Returns a function that ends this. */
   cutFromController(id: number): () => void {
     const { network } = this.cluster.world;

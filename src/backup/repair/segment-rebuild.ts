@@ -62,7 +62,11 @@ export async function rebuildSegment(
       read: joinFiles(pieces),
     });
     await context.beforeUpload(sizeBytes);
-    const files = { log: source, indexes: joinIndexes(pieces, startOffset) };
+    const files = {
+      log: source,
+      indexes: joinIndexes(pieces, startOffset),
+      lost: log.damage.filledWithin(segment),
+    };
     await uploadSegment(store, segment, files, { chunkBytes, signal, isReplacement: true });
     return true;
   } finally {

@@ -1,9 +1,10 @@
 /** Brings the saved state of a partition up to date with what was tiered or expired after it. */
 import { listKeys, type ObjectStore } from "../../platform/object-store.ts";
+import type { DamagedRange } from "../../storage/damage/log-damage.ts";
 import { parseLeaderEpochs } from "../../storage/leader-epoch-cache.ts";
 import { SegmentState, type RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
 import { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
-import { decodeSegmentOfManifest } from "../../tiering/objects/manifest.ts";
+import { decodeManifest, decodeSegmentOfManifest } from "../../tiering/objects/manifest.ts";
 import { objectKey, parseObjectKey, partitionPrefix } from "../../tiering/objects/object-keys.ts";
 import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
 import { findForeignSegments } from "../claim/foreign-segments.ts";
@@ -14,6 +15,8 @@ import type { PartitionBackup } from "../format/schemas.ts";
 export interface SavedPartition extends PartitionBackup {
   /** The generation of the point that has this state. */
   readonly generation?: number;
+  /** The offsets after the point that were uploaded without their records. */
+  readonly lost?: readonly DamagedRange[];
 }
 
 /**
@@ -25,8 +28,8 @@ export async function withLaterSegments(
   saved: SavedPartition,
   catalogue: SegmentCatalogue,
   signal: AbortSignal,
-): Promise<PartitionBackup> {
-  const later = await listLater(store, saved, catalogue, signal);
+): Promise<SavedPartition> {
+  const { later, lostById } = await listLater(store, saved, catalogue, signal);
   const last = later.finished
     .toSorted((a, b) => lastEpoch(a) - lastEpoch(b) || a.endOffset - b.endOffset)
     .at(-1);
@@ -52,14 +55,21 @@ export async function withLaterSegments(
     tiered.push(range.segment);
     next = range.endOffset + 1;
   }
+  // No point is made of a damaged log, so an operator has accepted the losses below its end.
+  const lost = tiered
+    .flatMap(({ id }) => lostById.get(id) ?? [])
+    .filter(({ toOffset }) => toOffset > saved.endOffset);
+  // A snapshot has its own checksum. If its damage counted here, the offsets of these segments would be used again.
+  const { position, size } = indexes.producerSnapshot;
   return {
     ...saved,
+    ...(lost.length > 0 && { lost }),
     logStartOffset,
     copyStartOffset: endOffset,
     endOffset,
     leaderEpochs: entries,
     tiered,
-    openTransactions: await readIndex(store, last, indexes.producerSnapshot, { signal }),
+    openTransactions: await readIndex(store, last, { position, size }, { signal }),
     copies: [],
   };
 }
@@ -84,7 +94,7 @@ async function listLater(
   saved: SavedPartition,
   catalogue: SegmentCatalogue,
   signal: AbortSignal,
-): Promise<SegmentCatalogue> {
+): Promise<{ later: SegmentCatalogue; lostById: Map<string, DamagedRange[]> }> {
   const fromOffset = saved.tiered.at(-1)?.startOffset ?? 0;
   const isForeign = await findForeignSegments(
     store,
@@ -92,6 +102,7 @@ async function listLater(
     { signal },
   );
   const later = new SegmentCatalogue(catalogue);
+  const lostById = new Map<string, DamagedRange[]>();
   for await (const key of listKeys(store, partitionPrefix(catalogue), { signal })) {
     const object = parseObjectKey(key);
     if (object?.kind !== "rsm-manifest" || object.segment.startOffset < fromOffset) continue;
@@ -101,12 +112,23 @@ async function listLater(
       object.segment.startOffset > catalogue.expiredOffset
     )
       continue;
-    const segment = decodeSegmentOfManifest(await store.get(key, { signal }), object.segment);
+    const manifest = await store.get(key, { signal });
+    const segment = decodeSegmentOfManifest(manifest, object.segment);
     if (isForeign?.(segment) === true && catalogue.stateOf(segment.id) === undefined) continue;
+    lostById.set(segment.id, lostRanges(segment, manifest, key));
     later.apply({ kind: "add", segment });
     later.apply({ ...segment, kind: "update", segment, state: SegmentState.COPY_FINISHED });
   }
-  return later;
+  return { later, lostById };
+}
+
+function lostRanges(segment: RemoteSegment, manifest: Buffer, key: string): DamagedRange[] {
+  return (decodeManifest(manifest, key).lost ?? []).map((span) => ({
+    ...span,
+    baseOffset: segment.startOffset,
+    path: objectKey(segment, "log"),
+    reason: "they were lost before its upload",
+  }));
 }
 
 function isExpired(catalogue: SegmentCatalogue, id: string): boolean {

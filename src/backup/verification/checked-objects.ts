@@ -6,6 +6,7 @@ import { decodeProducerSnapshot } from "../../storage/producers/producer-snapsho
 import { CheckedSource } from "../../tiering/objects/checked-source.ts";
 import { damagedObject, decodeManifest, type IndexPlace } from "../../tiering/objects/manifest.ts";
 import { objectKey } from "../../tiering/objects/object-keys.ts";
+import { checkIndex } from "../../tiering/objects/segment-objects.ts";
 import { checkFrame, damagedBackup } from "../format/framing.ts";
 import type { RecordCopy } from "../format/schemas.ts";
 import type { BucketAccess, Item, SegmentItem } from "./item.ts";
@@ -61,6 +62,7 @@ async function openSegment(bucket: BucketAccess, segment: SegmentItem): Promise<
     indexes.subarray(position, position + size);
   decodeProducerSnapshot(file(places.producerSnapshot), indexesKey);
   parseLeaderEpochs(file(places.leaderEpoch).toString(), indexesKey);
+  for (const place of Object.values(places)) checkIndex(file(place), place, indexesKey);
   return [
     { key: objectKey(segment, "log"), content: checkedRecords(store, segment, signal) },
     { key: indexesKey, content: indexes },

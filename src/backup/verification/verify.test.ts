@@ -73,6 +73,12 @@ for (const [name, kind, edit, showsWithoutReading] of [
   ["a change in the last range of a pack", ".pack", flipBit(-1), false],
   ["a changed producer snapshot", ".indexes", flipBit(3), false],
   ["a changed leader epoch file", ".indexes", flipBit(-2), false],
+  [
+    "an index that differs from its checksum",
+    ".rsm-manifest",
+    (bytes: Buffer) => Buffer.from(String(bytes).replace(/(?<="leaderEpoch":\[)\d+/, "0")),
+    false,
+  ],
   ["a short index object", ".indexes", shorten, false],
   ["a short manifest", ".rsm-manifest", shorten, false],
   [

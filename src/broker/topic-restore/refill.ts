@@ -1,6 +1,5 @@
 /** A leader that was elected with an empty disk continues behind the records in the bucket. */
 import { unlessLost } from "../../backup/format/framing.ts";
-import type { PartitionBackup } from "../../backup/format/schemas.ts";
 import {
   withLaterSegments,
   withoutExpired,
@@ -14,7 +13,7 @@ import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import type { Partition } from "../partition/partition.ts";
 import { LogFill } from "./log-fill.ts";
 import { removeRefillMark, writeRefillMark } from "./refill-mark.ts";
-import { loadCatalogue, type FillContext } from "./restore-context.ts";
+import { loadCatalogue, restoreStalled, type FillContext } from "./restore-context.ts";
 import { skippedSchemaIdsOfRefill } from "./skipped-schema-ids.ts";
 
 /** Even a topic that allows unclean elections must not lose its records to a short outage. */
@@ -56,6 +55,9 @@ export async function refillPartition(
     if (!fill.hasOtherRecords) await fill.finish(leaderEpoch, context.clock.nowMs(), added);
   }
   checkRunning(signal);
+  // Empty batches cover these offsets, and consumers would skip them without an error.
+  if (isUsable && found.lost !== undefined && !log.damage.setFilled(found.lost))
+    throw restoreStalled(`${log.folder} cannot be written`, "Check the disk and its free space.");
   await removeRefillMark(context.disk, log);
 }
 
@@ -105,7 +107,7 @@ async function adoptSegments(
   partition: Partition,
   atPoint: SavedState,
   signal: AbortSignal,
-): Promise<PartitionBackup> {
+): Promise<SavedPartition> {
   const catalogue = await loadCatalogue(context, partition, signal);
   const extended = atPoint.isOrigin
     ? atPoint
@@ -127,7 +129,7 @@ async function adoptSegments(
     signal,
   );
   const reading = withTieredProducers(context.store, saved, partition.topic, signal);
-  return (await unlessDamaged(context, partition, reading)) ?? saved;
+  return { ...extended, ...((await unlessDamaged(context, partition, reading)) ?? saved) };
 }
 
 /** The partition continues with the records that can be read, which is better than none. */

@@ -87,9 +87,18 @@ export class LogDamage {
     return this.#marker?.filled ?? NO_RANGES;
   }
 
+  /** The part of {@link filled} that is in a tiered segment, whose end is inclusive. */
+  filledWithin({
+    startOffset,
+    endOffset,
+  }: Record<"startOffset" | "endOffset", number>): DamagedRange[] {
+    return clip(this.filled, startOffset, endOffset + 1);
+  }
+
   /** Replaces {@link filled}. False if the disk refuses. */
   setFilled(filled: readonly DamagedRange[]): boolean {
-    if (this.#marker !== undefined) this.#save({ ...this.#marker, filled });
+    const marker = this.#marker ?? newMarker(this.#parts.environment.clock.nowMs());
+    if (this.isDamaged || filled.length > 0) this.#save({ ...marker, filled });
     this.update();
     return this.#isSaved;
   }
@@ -147,13 +156,7 @@ export class LogDamage {
     const damaged = [...segments.filter(({ loss }) => loss !== undefined), ...this.#replaced];
     const before = this.#ranges;
     const holes = damaged.flatMap((segment) => rangesOf(segment, logStartOffset)).sort(byOffset);
-    const filled = this.filled
-      .map((range) => ({
-        ...range,
-        fromOffset: Math.max(range.fromOffset, logStartOffset),
-        toOffset: Math.min(range.toOffset, logEndOffset),
-      }))
-      .filter(({ fromOffset, toOffset }) => fromOffset < toOffset);
+    const filled = clip(this.filled, logStartOffset, logEndOffset);
     this.#holes = holes;
     this.#ranges = [...holes, ...filled.filter((range) => !isCoveredBy(holes, range))].sort(
       byOffset,
@@ -423,6 +426,16 @@ export class LogDamage {
     });
     reserveRest?.();
   }
+}
+
+function clip(ranges: readonly DamagedRange[], from: number, to: number): DamagedRange[] {
+  return ranges
+    .map((range) => ({
+      ...range,
+      fromOffset: Math.max(range.fromOffset, from),
+      toOffset: Math.min(range.toOffset, to),
+    }))
+    .filter(({ fromOffset, toOffset }) => fromOffset < toOffset);
 }
 
 function byOffset(a: DamagedRange, b: DamagedRange): number {

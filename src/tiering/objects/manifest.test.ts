@@ -38,6 +38,19 @@ test("manifests of the plugin are read, and written again with the same content"
   }
 });
 
+test("stored checksums and lost offsets are read, and a copy of the segment keeps them", () => {
+  const text = OF_PLUGIN.replace(
+    '"txnIdxEmpty":false',
+    `$&,"moldauLost":[{"fromOffset":3,"toOffset":5}],
+    "moldauChecksums":{"offset":[1],"timestamp":[2],"producerSnapshot":[3],"leaderEpoch":[4],"transaction":[4294967295]}`,
+  );
+  const manifest = decode(text);
+  assert.deepEqual(manifest.lost, [{ fromOffset: 3, toOffset: 5 }]);
+  const written = encodeManifest({ ...segment, sizeBytes: manifest.sizeBytes }, manifest);
+  assert.deepEqual(JSON.parse(written.toString()), JSON.parse(text));
+  assert.throws(() => decode(text.replace('"transaction"', '"transactiom"')), /is damaged/);
+});
+
 test("a manifest gives the description of its segment, unless no event could have it", () => {
   const { topic, topicId, partition, id, startOffset } = segment;
   const describe = (text: string): unknown =>

@@ -1,5 +1,6 @@
-/** The `.rsm-manifest` of Aiven's plugin. The plugin cannot read a manifest with unknown top-level fields. */
+/** The `.rsm-manifest` of Aiven's plugin. The plugin cannot read a manifest with unknown fields, except in `remoteLogSegmentMetadata`. */
 import { MoldauError } from "../../core/errors.ts";
+import type { OffsetSpan } from "../../storage/mending/offset-span.ts";
 import type { RemoteSegment, SegmentName } from "../catalogue/remote-segment.ts";
 import { objectKey } from "./object-keys.ts";
 
@@ -9,6 +10,8 @@ export type IndexKind = "offset" | "timestamp" | "producerSnapshot" | "leaderEpo
 export interface IndexPlace {
   readonly position: number;
   readonly size: number;
+  /** The CRC-32C of each page. The plugin and earlier versions write none. */
+  readonly checksums?: readonly number[];
 }
 
 export interface SegmentManifest {
@@ -21,16 +24,21 @@ export interface SegmentManifest {
   readonly chunkBytes: number;
   /** A segment without aborted transactions has a transaction index of size 0. */
   readonly indexes: Readonly<Record<IndexKind, IndexPlace>>;
+  /** Offsets that empty batches cover, and whose loss no operator had accepted at the upload. */
+  readonly lost?: readonly OffsetSpan[];
 }
 
 const VERSION = "1";
+const METADATA = "remoteLogSegmentMetadata";
 const INT32_MAX = 2 ** 31 - 1;
 
 export function encodeManifest(
   segment: RemoteSegment,
-  { chunkBytes, indexes }: Omit<SegmentManifest, "sizeBytes">,
+  { chunkBytes, indexes, lost = [] }: Omit<SegmentManifest, "sizeBytes">,
 ): Buffer {
   const { id, topic, topicId, partition, sizeBytes } = segment;
+  const byKind = (valueOf: (place: IndexPlace) => unknown): object =>
+    Object.fromEntries(Object.entries(indexes).map(([kind, place]) => [kind, valueOf(place)]));
   const manifest = {
     version: VERSION,
     chunkIndex: {
@@ -41,8 +49,8 @@ export function encodeManifest(
       finalTransformedChunkSize: ((sizeBytes - 1) % chunkBytes) + 1,
     },
     segmentIndexes: {
-      ...indexes,
-      transaction: indexes.transaction.size === 0 ? null : indexes.transaction,
+      ...byKind(({ position, size }) => ({ position, size })),
+      ...(indexes.transaction.size === 0 && { transaction: null }),
     },
     compression: false,
     remoteLogSegmentMetadata: {
@@ -59,6 +67,11 @@ export function encodeManifest(
         segment.leaderEpochs.map(({ epoch, startOffset }) => [epoch, startOffset]),
       ),
       txnIdxEmpty: segment.isTransactionIndexEmpty,
+      moldauChecksums: indexes.offset.checksums && byKind(({ checksums }) => checksums),
+      moldauLost:
+        lost.length === 0
+          ? undefined
+          : lost.map(({ fromOffset, toOffset }) => ({ fromOffset, toOffset })),
     },
   };
   return Buffer.from(JSON.stringify(manifest));
@@ -70,15 +83,22 @@ export function encodeManifest(
  */
 export function decodeManifest(bytes: Buffer, key: string): SegmentManifest {
   const { at, count } = parse(bytes, key);
+  const itemPaths = (...path: string[]): string[][] =>
+    Object.keys(at(METADATA, ...path) ?? []).map((index) => [METADATA, ...path, index]);
   const place = (kind: IndexKind): IndexPlace => ({
     position: count("segmentIndexes", kind, "position"),
     size: count("segmentIndexes", kind, "size"),
+    ...(at(METADATA, "moldauChecksums") !== undefined && {
+      checksums: itemPaths("moldauChecksums", kind).map((path) => count(...path)),
+    }),
   });
   if (at("version") === undefined) throw damagedObject(key, "it has no version");
   if (at("version") !== VERSION) throw unsupported(key, "a later version of the manifest");
   if (at("compression") === true) throw unsupported(key, "rsm.config.compression.enabled");
   if (at("encryption") !== undefined) throw unsupported(key, "rsm.config.encryption.enabled");
-  const hasTransactions = at("segmentIndexes", "transaction") !== undefined;
+  const hasTransactions =
+    at("segmentIndexes", "transaction") !== undefined ||
+    itemPaths("moldauChecksums", "transaction").length > 0;
   return {
     sizeBytes: count("chunkIndex", "originalFileSize"),
     chunkBytes: count("chunkIndex", "originalChunkSize"),
@@ -89,6 +109,10 @@ export function decodeManifest(bytes: Buffer, key: string): SegmentManifest {
       leaderEpoch: place("leaderEpoch"),
       transaction: hasTransactions ? place("transaction") : { position: 0, size: 0 },
     },
+    lost: itemPaths("moldauLost").map((path) => ({
+      fromOffset: count(...path, "fromOffset"),
+      toOffset: count(...path, "toOffset"),
+    })),
   };
 }
 
@@ -99,7 +123,7 @@ export function decodeManifest(bytes: Buffer, key: string): SegmentManifest {
 export function decodeSegmentOfManifest(bytes: Buffer, name: SegmentName): RemoteSegment {
   const key = objectKey(name, "rsm-manifest");
   const { sizeBytes, indexes } = decodeManifest(bytes, key);
-  const { at, count } = parse(bytes, key, "remoteLogSegmentMetadata");
+  const { at, count } = parse(bytes, key, METADATA);
   if (at("remoteLogSegmentId", "id") !== name.id || at("startOffset") !== name.startOffset)
     throw damagedObject(key, "it describes another segment");
   const epochs = Object.keys(at("segmentLeaderEpochs") ?? {}).map(Number);

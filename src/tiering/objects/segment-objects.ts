@@ -1,3 +1,4 @@
+import { crc32c } from "../../core/crc32c.ts";
 import type { CallOptions, ObjectSource, ObjectStore } from "../../platform/object-store.ts";
 import type { RemoteSegment, SegmentName } from "../catalogue/remote-segment.ts";
 import {
@@ -10,8 +11,11 @@ import {
 } from "./manifest.ts";
 import { OBJECT_KINDS, objectKey } from "./object-keys.ts";
 
+/** Each page of an index has a stored checksum. This size is a multiple of the sizes of all entries. */
+export const INDEX_PAGE_BYTES = 524_280;
+
 /** The files of a segment, in Kafka's formats. */
-export interface SegmentFiles {
+export interface SegmentFiles extends Pick<SegmentManifest, "lost"> {
   readonly log: ObjectSource | Uint8Array;
   readonly indexes: Readonly<Record<IndexKind, Uint8Array | undefined>>;
 }
@@ -34,7 +38,7 @@ export async function uploadSegment(
     const position = files.reduce((sum, { length }) => sum + length, 0);
     const file = content.indexes[kind] ?? new Uint8Array();
     files.push(file);
-    return { position, size: file.length };
+    return { position, size: file.length, checksums: checksumsOf(file) };
   };
   const indexes = {
     offset: add("offset"),
@@ -43,7 +47,7 @@ export async function uploadSegment(
     leaderEpoch: add("leaderEpoch"),
     transaction: add("transaction"),
   };
-  const manifest = encodeManifest(segment, { chunkBytes, indexes });
+  const manifest = encodeManifest(segment, { chunkBytes, indexes, lost: content.lost ?? [] });
   await store.put(objectKey(segment, "log"), content.log, call);
   if (isReplacement) await store.delete(objectKey(segment, "rsm-manifest"), call);
   await store.put(objectKey(segment, "indexes"), Buffer.concat(files), call);
@@ -73,12 +77,26 @@ export async function readManifest(
 export async function readIndex(
   store: ObjectStore,
   segment: SegmentName,
-  { position, size }: IndexPlace,
+  place: IndexPlace,
   call: CallOptions = {},
 ): Promise<Buffer> {
+  const { position, size } = place;
   if (size === 0) return Buffer.alloc(0);
   const key = objectKey(segment, "indexes");
   const bytes = await store.get(key, { ...call, range: { position, length: size } });
   if (bytes.length < size) throw damagedObject(key, "it is shorter than its manifest says");
+  checkIndex(bytes, place, key);
   return bytes;
+}
+
+/** @throws MoldauError REMOTE_SEGMENT_DAMAGED */
+export function checkIndex(index: Uint8Array, { checksums }: IndexPlace, key: string): void {
+  if (checksums !== undefined && checksums.join() !== checksumsOf(index).join())
+    throw damagedObject(key, "the checksum of an index is wrong");
+}
+
+function checksumsOf(index: Uint8Array): number[] {
+  return Array.from({ length: Math.ceil(index.length / INDEX_PAGE_BYTES) }, (_, page) =>
+    crc32c(index.subarray(page * INDEX_PAGE_BYTES, (page + 1) * INDEX_PAGE_BYTES)),
+  );
 }

@@ -1,4 +1,5 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
+import { crc32c } from "../../core/crc32c.ts";
 import type { ByteRange, ObjectStore } from "../../platform/object-store.ts";
 import type { RemoteSegment } from "../catalogue/remote-segment.ts";
 import {
@@ -8,13 +9,12 @@ import {
   type SegmentManifest,
 } from "../objects/manifest.ts";
 import { objectKey, type ObjectKind } from "../objects/object-keys.ts";
+import { INDEX_PAGE_BYTES } from "../objects/segment-objects.ts";
 import { TaskPool } from "../tasks/task-pool.ts";
 import { LruCache } from "./lru-cache.ts";
 
 /** Size of the cache for manifests and index pages. */
 const INDEX_CACHE_BYTES = 16 * 1024 * 1024;
-/** An index is downloaded and searched in pages of at most this size. */
-const INDEX_PAGE_BYTES = 512 * 1024;
 /** Minimum size that is charged for a manifest or a small page. */
 const ENTRY_BYTES_MIN = 2048;
 
@@ -74,7 +74,10 @@ export class Downloads {
     }
   }
 
-  /** The entries of an index, a page at a time. */
+  /**
+   * The entries of an index, a page at a time. A time index ends before a page with a wrong checksum, because a search
+   * also works without it.
+   */
   async *pages(
     segment: RemoteSegment,
     kind: IndexKind,
@@ -83,14 +86,19 @@ export class Downloads {
     // A repair moves the indexes within their object, so an index and the manifest that locates it are
     // downloaded together. The offset index always comes first in the object, and its entries are checked.
     const owner = kind === "offset" ? undefined : kind;
-    const { position, size } = (await this.manifest(segment, owner)).indexes[kind];
+    const { position, size, checksums } = (await this.manifest(segment, owner)).indexes[kind];
     if (size % entryBytes !== 0) throw this.damagedIndex(segment, kind);
-    const pageBytes = INDEX_PAGE_BYTES - (INDEX_PAGE_BYTES % entryBytes);
-    for (let at = 0; at < size; at += pageBytes) {
-      yield await this.#cached(segment, "indexes", owner, {
+    for (let at = 0; at < size; at += INDEX_PAGE_BYTES) {
+      const page = await this.#cached(segment, "indexes", owner, {
         position: position + at,
-        length: Math.min(pageBytes, size - at),
+        length: Math.min(INDEX_PAGE_BYTES, size - at),
       });
+      const isChecked = kind !== "offset" && checksums !== undefined;
+      if (isChecked && crc32c(page) !== checksums[at / INDEX_PAGE_BYTES]) {
+        if (kind === "timestamp") return;
+        throw this.damagedIndex(segment, kind);
+      }
+      yield page;
     }
   }
 

@@ -159,7 +159,11 @@ export class SegmentCopier {
       await uploadSegment(
         store,
         segment,
-        { log, indexes: { ...content.indexes, ...attempt.state } },
+        {
+          log,
+          indexes: { ...content.indexes, ...attempt.state },
+          lost: this.#replica.log.damage.filledWithin(segment),
+        },
         { chunkBytes, signal },
       );
       attempt.isUploaded = true;
