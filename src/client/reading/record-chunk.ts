@@ -36,6 +36,8 @@ export interface ChunkOwner {
   readonly untilOffset: number;
   /** Called before the position moves through a batch. */
   onBatch?(leaderEpoch: number, nextOffset: number): void;
+  /** Called before the position passes offsets whose records compaction has removed. They lie before `end`. */
+  readonly onGap?: ((end: number) => void) | undefined;
 }
 
 export interface ChunkOptions {
@@ -232,6 +234,10 @@ export abstract class RecordChunk<R> {
     const batch = new WideBatchView(this.#bytes, at, this.#end);
     const { partitionLeaderEpoch, timestampType } = batch;
     this.#batchNext = batch.nextOffset;
+    if (owner.onGap !== undefined && batch.nextOffset > owner.position) {
+      if (batch.count < batch.nextOffset - batch.baseOffset) owner.onGap(batch.nextOffset);
+      else if (batch.baseOffset > owner.position) owner.onGap(batch.baseOffset);
+    }
     const isWanted = this.#isWanted(batch) && batch.nextOffset > owner.position;
     if (!isWanted) {
       if (batch.nextOffset > owner.position && this.firstSkipped === Infinity) {
@@ -282,6 +288,8 @@ export abstract class RecordChunk<R> {
     this.#origin = originOf(this.owner, this.#bytes, 0, 0, timestampType, NO_LEADER_EPOCH);
     if (batch.nextOffset <= this.owner.position) return false;
     this.#legacy = batch.records(this.#decompressedMaxBytes);
+    if (this.#legacy.length < batch.nextOffset - this.owner.position)
+      this.owner.onGap?.(batch.nextOffset);
     this.#legacyAt = 0;
     this.batch = undefined;
     return true;

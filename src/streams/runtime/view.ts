@@ -12,6 +12,7 @@ export interface InputLag extends TopicPartition {
   /** A global table commits no offsets, and lacks this field and the next. */
   readonly committedOffset?: number;
   readonly hasUncommitted?: boolean;
+  readonly mayLackTombstones?: boolean;
 }
 
 /** A task or a global table of this instance. It is valid until the next `await`. */

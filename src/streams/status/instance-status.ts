@@ -90,6 +90,7 @@ export function buildInstanceStatus(
       ...rebuildLagOf(plan, inputs),
     })),
     ...(splitTopics.length > 0 && { splitTopics }),
+    ...tombstoneGapsOf(tasks),
     programTasks: plan.stages.reduce((sum, { name }) => sum + view.tasksOf(name), 0),
     steps,
     figures: sumStepMetrics(steps),
@@ -103,6 +104,13 @@ export function describeFailure(error: unknown, nowMs: number): StreamFailure {
     ...(error instanceof MoldauError && { code: error.code, remedy: error.remedy }),
     ...(error instanceof StepError && { step: error.step, recordId: error.recordId }),
   };
+}
+
+function tombstoneGapsOf(tasks: readonly TaskView[]): Pick<InstanceStatus, "tombstoneGaps"> {
+  const topics = tasks
+    .flatMap(({ inputs }) => inputs)
+    .flatMap(({ topic, mayLackTombstones }) => (mayLackTombstones === true ? topic : []));
+  return topics.length === 0 ? {} : { tombstoneGaps: [...new Set(topics)] };
 }
 
 function rebuildLagOf(

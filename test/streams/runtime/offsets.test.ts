@@ -82,11 +82,18 @@ test("rows whose keys have left the source stop a task, unless retention may exp
     remedy: /reset gone.*acceptOffsets/,
   };
   assert.equal(await check(watch(["a", "b"]), /^$/), true);
-  assert.equal(await check(watch([], { hasOtherUses: true }), /may have missed tombstones/), false);
+  const moved = watch([], { hasOtherUses: true });
+  assert.equal(await check(moved, /^$/), true);
+  moved.noteGap(1);
+  assert.match(parts.takeWarnings(), /may have missed tombstones/);
+  assert.deepEqual(moved.metadata, { complete: 0, gap: true, doubt: true });
+  const punctual = watch([], { hasOtherUses: true, hasLag: false });
+  punctual.noteGap(1);
+  assert.equal(punctual.needsCheck, false);
   assert.equal(await check(watch(["c"], { acceptOffsets: true }), /compaction has removed/), false);
   await assert.rejects(watch(["a", "c"]).checkAtStart(), lost);
   await parts.deleteBefore(1);
-  assert.equal(await check(watch(["a", "b"]), /they have expired/), false);
+  assert.equal(await check(watch(["a", "b"]), /they have expired/), true);
   await assert.rejects(watch(["a"], { hasRetention: false }).checkAtStart(), lost);
   const running = watch(["a"], { hasLag: false, hasRetention: false });
   parts.aheadMs = DAY_MS / 2;

@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
+import { STATUS_EVERY_MS } from "../../../src/client/admin/stream-programs/program-status.ts";
 import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
+import {
+  planStepReset,
+  resetSteps,
+} from "../../../src/client/admin/stream-programs/reset-steps.ts";
 import { json, topic } from "../../../src/client/index.ts";
 import { streams, type StartOptions } from "../../../src/streams/index.ts";
 import { CLEANING, Scene } from "./scene.fixture.ts";
@@ -33,7 +38,7 @@ async function loaded(scene: Scene, repartition = false) {
     running,
     start,
     /** Changes the row `gone`, and lets compaction remove all that it may. */
-    async change(value: number | null): Promise<void> {
+    async change(value: number | null, afterMs = 600_000): Promise<void> {
       await send("gone", value);
       await scene.until("the topic is compacted", async () => {
         await send("kept", 2);
@@ -43,7 +48,22 @@ async function loaded(scene: Scene, repartition = false) {
           Number(value !== null)
         );
       });
-      aheadMs += 600_000;
+      aheadMs += afterMs;
+    },
+    async healthAfterStart(options?: StartOptions): Promise<string> {
+      const again = await start(options);
+      await scene.untilRead();
+      await scene.kit.pause(STATUS_EVERY_MS);
+      const { health } = await scene.kafka.admin.describeStreamProgram("app");
+      await again.close();
+      return health.state;
+    },
+    async reset(step?: string): Promise<void> {
+      const { cluster } = scene.kafka;
+      const found = (await findProgram(cluster, "app"))!;
+      const offsets = [{ topic: "in", partition: 0, offset: 0 }];
+      if (step === undefined) return resetProgram(cluster, found, offsets);
+      return resetSteps(cluster, found, await planStepReset(cluster, found, [step]), offsets);
     },
     async valuesAfterStart(options?: StartOptions): Promise<unknown[]> {
       await using again = await start(options);
@@ -62,19 +82,16 @@ test("a table continues after a long stop, unless a tombstone of one of its rows
   assert.deepEqual(scene.warnings, []);
   await program.change(null);
   await assert.rejects(program.start(), LOST);
-  const { cluster } = scene.kafka;
-  await resetProgram(cluster, (await findProgram(cluster, "app"))!, [
-    { topic: "in", partition: 0, offset: 0 },
-  ]);
+  await program.reset();
   assert.deepEqual(await program.valuesAfterStart(), [undefined, 2]);
 });
 
-test("a running table that has missed a tombstone stops, and stays stopped until that is accepted", async () => {
+test("a running table that has missed a tombstone in a short lag stops, and stays stopped until that is accepted", async () => {
   await using scene = await Scene.open(1, { settings: CLEANING });
   const program = await loaded(scene);
   scene.faults.answer("Fetch", "KAFKA_STORAGE_ERROR", { client: "a", times: Infinity });
   await scene.kit.pause(500);
-  await program.change(null);
+  await program.change(null, 0);
   scene.faults.heal();
   await assert.rejects(program.running.ended, LOST);
   await assert.rejects(program.start(), LOST);
@@ -82,13 +99,32 @@ test("a running table that has missed a tombstone stops, and stays stopped until
   assert.deepEqual(await program.valuesAfterStart(), [1, 2]);
 });
 
-test("a table that cannot be compared with its source gives a warning", async () => {
+test("a repartitioned table is degraded from a gap in its unread records until a reset", async () => {
   await using scene = await Scene.open(1, { settings: CLEANING });
   const program = await loaded(scene, true);
   await program.running.close();
   await program.change(null);
-  await program.start();
+  assert.equal(await program.healthAfterStart(), "degraded");
   assert.match(scene.warnings.join(), /may have missed tombstones/);
+  assert.equal(await program.healthAfterStart(), "degraded");
+  for (const step of [undefined, "in"]) {
+    await program.reset(step);
+    assert.equal(await program.healthAfterStart(), "running");
+  }
+});
+
+test("a table whose rows may have expired or lost their tombstones is degraded until that is accepted", async () => {
+  await using scene = await Scene.open(1, { settings: CLEANING });
+  const { admin } = scene.kafka;
+  const program = await loaded(scene);
+  await program.running.close();
+  await program.change(null);
+  await admin.alterConfigs({ type: "topic", name: "in" }, { "cleanup.policy": "compact,delete" });
+  await admin.deleteRecords([{ topic: "in", partition: 0, before: 1 }]);
+  assert.equal(await program.healthAfterStart(), "degraded");
+  assert.equal(await program.healthAfterStart(), "degraded");
+  assert.equal(await program.healthAfterStart({ acceptOffsets: true }), "running");
+  assert.equal(await program.healthAfterStart(), "running");
 });
 
 test("rows whose records have expired give a warning, and do not stop the program", async () => {
@@ -101,4 +137,5 @@ test("rows whose records have expired give a warning, and do not stop the progra
   await scene.kafka.producer().send(rows, { key: "kept", value: 2 });
   assert.deepEqual(await program.valuesAfterStart(), [1, 2]);
   assert.match(scene.warnings.join(), /they have expired/);
+  assert.equal(await program.healthAfterStart(), "running");
 });

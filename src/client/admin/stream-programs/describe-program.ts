@@ -70,9 +70,10 @@ export async function describeFound(
     figures: figuresOfAll(counted.map((status) => status?.figures ?? {})),
   };
   const splitTopics = [...new Set(statuses.flatMap((status) => status?.splitTopics ?? []))];
+  const tombstoneGaps = [...new Set(statuses.flatMap((status) => status?.tombstoneGaps ?? []))];
   return {
     ...program,
-    health: decideHealth(program, { last: newest, resettingSteps, splitTopics }),
+    health: decideHealth(program, { last: newest, resettingSteps, splitTopics, tombstoneGaps }),
   };
 }
 

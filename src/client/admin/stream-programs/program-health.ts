@@ -17,12 +17,13 @@ interface Evidence {
   readonly last: LastStatus | undefined;
   readonly resettingSteps: readonly string[] | undefined;
   readonly splitTopics: readonly string[];
+  readonly tombstoneGaps: readonly string[];
 }
 
 /** Decides the state of a program. A cause comes before its effects: a task without commits also stalls time. */
 export function decideHealth(
   program: Program,
-  { last, resettingSteps, splitTopics }: Evidence,
+  { last, resettingSteps, splitTopics, tombstoneGaps }: Evidence,
 ): StreamHealth {
   const { name, state, instances } = program;
   if (state === "stopped") return healthOfStopped(program, last);
@@ -41,6 +42,7 @@ export function decideHealth(
     findTimeAhead(name, tasks, last) ??
     findStall(tasks, "time") ??
     describeSplitKeys(splitTopics) ??
+    describeTombstoneGaps(name, tombstoneGaps) ??
     findStall(tasks, "quiet") ??
     healthOfRunning(program)
   );
@@ -174,6 +176,15 @@ function describeSplitKeys(topics: readonly string[]): StreamHealth | undefined 
     reason: `Equal keys of ${topics.join(", ")} may lie in different partitions, so results may be wrong.`,
     remedy:
       "Unless the keys are spread on purpose, add a repartition after that source, and reset the program.",
+  };
+}
+
+function describeTombstoneGaps(name: string, topics: readonly string[]): StreamHealth | undefined {
+  if (topics.length === 0) return undefined;
+  return {
+    state: "degraded",
+    reason: `Compaction may have removed tombstones of ${topics.join(", ")} before they were read, so deleted rows may remain.`,
+    remedy: `Stop the program, and run ${resetCommand(name)} --to earliest. To keep these rows, start once with acceptOffsets: true.`,
   };
 }
 

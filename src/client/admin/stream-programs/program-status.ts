@@ -53,6 +53,7 @@ const status = declareData({
   tasks: listOf(task).required(),
   programTasks: count(0).required(),
   splitTopics: listOf(text()),
+  tombstoneGaps: listOf(text()),
   failure,
   steps: listOf(step).required(),
   figures,

@@ -120,6 +120,8 @@ export interface InstanceStatus {
   readonly programTasks: number;
   /** The topics in which the instance has seen signs of equal keys in different partitions. */
   readonly splitTopics?: readonly string[] | undefined;
+  /** The sources whose tombstones compaction may have removed before the program read them. */
+  readonly tombstoneGaps?: readonly string[] | undefined;
   /** The error that has stopped the instance, if there is one. */
   readonly failure?: StreamFailure | undefined;
   readonly steps: readonly StreamStep[];

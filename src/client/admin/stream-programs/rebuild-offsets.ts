@@ -20,6 +20,8 @@ const TIMELESS = [
   "misplaced",
   "crc32",
   "complete",
+  "gap",
+  "doubt",
   "ends",
   "inexact",
   "awaited",

@@ -72,6 +72,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   position = 0;
   positionEpoch = NO_EPOCH;
   untilOffset = Infinity;
+  onGap: ChunkOwner["onGap"];
   /** `undefined` if the partition can be fetched. */
   wanted: PlaceWanted | undefined = { kind: "start" };
   /** Offset of the next Fetch, after the buffered records. */

@@ -61,7 +61,9 @@ function read(
   } = {},
 ) {
   const { from = 0, until = Infinity, aborted, checkCrcs = true } = options;
+  const gaps: number[] = [];
   const owner: ChunkOwner = {
+    onGap: (end) => gaps.push(end),
     topic: "t",
     partition: 1,
     position: from,
@@ -80,7 +82,7 @@ function read(
     records.push(record);
   }
   const values = records.map(({ value }) => String(value));
-  return { owner, chunk, measure, records, values };
+  return { owner, chunk, measure, records, values, gaps };
 }
 
 test("records of a batch before the fetch offset are skipped", () => {
@@ -187,4 +189,16 @@ test("a corrupt compressed batch is an error without checksums as well", () => {
   damaged.fill(0, 70, 90);
   stampChecksum(damaged, 0);
   assert.throws(() => read([damaged]), CompressionError);
+});
+
+test("offsets that compaction has removed are gaps, but markers and aborted records are not", () => {
+  const thinned = batch(6, ["d"]);
+  const lastOffsetDeltaAt = 23;
+  thinned.writeInt32BE(1, lastOffsetDeltaAt);
+  const batches = [transactional(0, 7, ["a", "b"]), marker(2, 7, 0), batch(5, ["c"]), thinned];
+  const options = { aborted: [{ producerId: 7, firstOffset: 0 }], checkCrcs: false };
+  assert.deepEqual(
+    [0, 1, 5, 8].map((from) => read(batches, { ...options, from }).gaps),
+    [[5, 8], [5, 8], [8], []],
+  );
 });

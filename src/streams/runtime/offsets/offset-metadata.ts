@@ -42,6 +42,10 @@ export interface OffsetMetadata {
   readonly crc32?: true | undefined;
   /** The wall-clock time up to which all tombstones of a compacted source were read, or 0. */
   readonly complete?: number | undefined;
+  /** Whether compaction has removed unread records since the tables were last compared with this source. */
+  readonly gap?: true | undefined;
+  /** Whether tombstones of this source may have been missed, and no comparison can tell. */
+  readonly doubt?: true | undefined;
   /** The sent times, by the name of each repartition topic that records of this input reach. */
   readonly sent: Readonly<Record<string, SentTime>>;
   /** The offset that a restore must reach, by the id of each changelog. */

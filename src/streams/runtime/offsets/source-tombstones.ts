@@ -3,6 +3,7 @@ import { READ_LARGE_BATCHES } from "../../../client/options/topic-limits.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { resetRemedy } from "../../manifest/refusal.ts";
 import type { TopicLimits } from "../../manifest/topic-settings.ts";
+import { rebuildEndOf } from "../../rebuild/skipped-input.ts";
 import type { TaskState } from "../../state/state.ts";
 import type { StagePlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
@@ -10,6 +11,7 @@ import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
 import { formatPartitionName } from "../reading/partition-map.ts";
 import { pause, retry } from "../retries.ts";
 import { CAUGHT_UP_EVERY_MS } from "../tasks/tombstone-watch.ts";
+import type { OffsetMetadata } from "./offset-metadata.ts";
 import type { InputStart } from "./start-offsets.ts";
 import { UnseenKeys } from "./unseen-keys.ts";
 
@@ -62,13 +64,22 @@ export function completeAtStart(
 
 /**
  * Detects that compaction has removed tombstones from a source before the task has read them. If the task was
- * behind for long enough, it looks for rows whose keys the source no longer has.
+ * behind for long enough, it looks for rows whose keys the source no longer has. If no such comparison can
+ * decide, a gap in the unread offsets leaves a doubt, which lasts until a reset or `acceptOffsets`.
  */
 export class SourceTombstones {
   readonly #context: RuntimeContext;
   readonly #use: TombstoneUse;
   readonly #parts: Parts;
+  readonly #startedMs: number;
+  /** The tombstones before this offset matter only for rows that the task has read since its start. */
+  #loadEnd: number;
   #completeMs: number;
+  /** The end of the last gap that may have had a tombstone, until the tables have been compared. */
+  #gapEnd: number | undefined;
+  /** Whether a comparison can show that no tombstone was missed. Expired rows look like deleted ones. */
+  #isComparable: boolean;
+  #hasDoubt: boolean;
   #hasWarned = false;
 
   constructor(context: RuntimeContext, use: TombstoneUse, parts: Parts) {
@@ -76,26 +87,60 @@ export class SourceTombstones {
     this.#context = context;
     this.#use = use;
     this.#parts = parts;
+    this.#isComparable = !use.hasOtherUses;
+    this.#startedMs = this.#nowMs();
+    this.#loadEnd = start.isNew ? start.endOffset : rebuildEndOf(context.plan, start);
+    this.#gapEnd = start.metadata?.gap === true ? start.offset : undefined;
+    this.#hasDoubt = start.metadata?.doubt === true && !context.settings.acceptOffsets;
     this.#completeMs = completeAtStart(
       { ...start, complete: start.metadata?.complete },
       { nowMs: this.#nowMs(), deleteRetentionMs: limits.deleteRetentionMs },
     );
   }
 
-  /** This time is committed with the offset, so that the next owner repeats a check that has not passed. */
-  get completeMs(): number {
-    const behindMsMax = Math.max(this.#parts.limits.deleteRetentionMs / 2, RUNNING_BEHIND_MS_MIN);
-    return this.#nowMs() - this.#completeMs > behindMsMax ? UNVERIFIED : this.#completeMs;
+  /** It is committed with the offset, so that the next owner repeats a check that has not passed. */
+  get metadata(): Pick<OffsetMetadata, "complete" | "gap" | "doubt"> {
+    return {
+      complete: this.needsCheck ? UNVERIFIED : this.#completeMs,
+      gap: this.#gapEnd !== undefined || undefined,
+      doubt: this.#hasDoubt || undefined,
+    };
   }
 
   get needsCheck(): boolean {
-    return this.completeMs === UNVERIFIED;
+    return (
+      this.#completeMs === UNVERIFIED ||
+      this.#gapEnd !== undefined ||
+      this.#isLongAgo(this.#completeMs)
+    );
   }
 
   /** Runs before the first record. Tombstones in the backlog can still expire, so `follow` checks again. */
   async checkAtStart(): Promise<void> {
+    const { start } = this.#parts;
     await this.#check();
-    if (this.#hasWarned || !this.#parts.start.hasLag) this.#completeMs = this.#nowMs();
+    this.#gapEnd = undefined;
+    if (start.hasLag && !(this.#hasWarned && this.#context.settings.acceptOffsets)) return;
+    this.#completeMs = this.#nowMs();
+    this.#loadEnd = start.endOffset;
+  }
+
+  /** Called before the task passes offsets whose records compaction has removed. */
+  noteGap(end: number): void {
+    const { plan, settings } = this.#context;
+    const mayHaveExpired =
+      end <= this.#loadEnd
+        ? this.#isLongAgo(this.#startedMs)
+        : this.#nowMs() - this.#completeMs > this.#parts.limits.deleteRetentionMs / 2;
+    if (!mayHaveExpired) return;
+    const isFirst = this.#gapEnd === undefined;
+    this.#gapEnd = end;
+    if (this.#isComparable) return;
+    this.#hasDoubt = !settings.acceptOffsets;
+    if (isFirst)
+      this.#warn(
+        `${this.#where}: compaction has removed unread records, and the program may have been behind for longer than delete.retention.ms, so it may have missed tombstones. ${resetRemedy(plan.name)}`,
+      );
   }
 
   /** Runs while the task is active. */
@@ -109,7 +154,9 @@ export class SourceTombstones {
       );
       do await pause(cluster, CAUGHT_UP_EVERY_MS, signal);
       while (input.committedOffset < endOf(start));
+      const { committedOffset } = input;
       if (this.needsCheck) await this.#check();
+      if ((this.#gapEnd ?? 0) <= committedOffset) this.#gapEnd = undefined;
       this.#completeMs = listedMs;
     }
   }
@@ -117,12 +164,7 @@ export class SourceTombstones {
   async #check(): Promise<void> {
     const { cluster, plan, settings } = this.#context;
     const { start, limits, signal } = this.#parts;
-    const where = `program ${plan.name}, partition ${formatPartitionName(start)}`;
     const reset = resetRemedy(plan.name);
-    if (this.#use.hasOtherUses)
-      this.#warn(
-        `${where}: the program may have been behind for longer than delete.retention.ms, so it may have missed tombstones. ${reset}`,
-      );
     const count = await retry(this.#context, "comparing a table with its source", signal, () =>
       this.#countDeletedRows(),
     );
@@ -130,11 +172,14 @@ export class SourceTombstones {
     const startOf = await retry(this.#context, "listing offsets", signal, () =>
       logStarts(cluster, [start], signal),
     );
-    const message = `${where}: the topic no longer has the keys of ${count} of the table's rows`;
-    if (limits.hasRetention && startOf(start) > 0)
+    const message = `${this.#where}: the topic no longer has the keys of ${count} of the table's rows`;
+    if (limits.hasRetention && startOf(start) > 0) {
+      this.#isComparable = false;
+      if (this.#gapEnd !== undefined) this.#hasDoubt = !settings.acceptOffsets;
       return this.#warn(
         `${message}; they have expired, or the program has missed their tombstones. ${reset}`,
       );
+    }
     const reason = `${message}, because compaction has removed their tombstones before they were read`;
     if (settings.acceptOffsets) return this.#warn(reason);
     const remedy = `${reset} To keep these rows, start once with acceptOffsets: true.`;
@@ -172,6 +217,15 @@ export class SourceTombstones {
       }
     }
     return unseen.count;
+  }
+
+  get #where(): string {
+    return `program ${this.#context.plan.name}, partition ${formatPartitionName(this.#parts.start)}`;
+  }
+
+  #isLongAgo(timeMs: number): boolean {
+    const behindMsMax = Math.max(this.#parts.limits.deleteRetentionMs / 2, RUNNING_BEHIND_MS_MIN);
+    return this.#nowMs() - timeMs > behindMsMax;
   }
 
   #warn(message: string): void {

@@ -31,6 +31,7 @@ export interface InputStart extends InputSpec, InputOffset, StartDecision {
   /** Whether the program has never committed an offset of this partition. */
   readonly isNew: boolean;
   readonly hasLag: boolean;
+  readonly endOffset: number;
   /** The times of the lookups that the task made before this input replaced a source. They show the rows that it missed. */
   readonly changedBeforeMove?: OffsetMetadata["changed"];
 }
@@ -145,6 +146,7 @@ async function lookUp(
         restore === undefined || committed?.offset === decision.offset ? metadata : undefined,
       changedBeforeMove: changesOf(input),
       hasLag: decision.offset < endOf(input),
+      endOffset: endOf(input),
       isNew: metadata === undefined && copy === undefined,
     };
   });

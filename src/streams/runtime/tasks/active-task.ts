@@ -282,7 +282,7 @@ export class ActiveTask {
         ...timeMetadataOf(times, (topic) => leaderEpochSum(this.#context.cluster, topic)),
         misplaced: input.hasMisplacedKeys || undefined,
         crc32: (input.time.isSource && input.fits("crc32")) || undefined,
-        complete: input.tombstones?.completeMs,
+        ...input.tombstones?.metadata,
         ends,
         inexact,
       });

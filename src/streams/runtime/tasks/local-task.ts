@@ -80,13 +80,16 @@ export class LocalTask {
       partition: spec.partition,
       role: active === undefined ? waiting : "active",
       state,
-      inputs: (active?.inputs ?? []).map(({ topic, partition, fetched, committedOffset }) => ({
-        topic,
-        partition,
-        lag: fetchLag([fetched]),
-        committedOffset,
-        hasUncommitted: fetched.position > committedOffset,
-      })),
+      inputs: (active?.inputs ?? []).map(
+        ({ topic, partition, fetched, committedOffset, tombstones }) => ({
+          topic,
+          partition,
+          lag: fetchLag([fetched]),
+          committedOffset,
+          hasUncommitted: fetched.position > committedOffset,
+          mayLackTombstones: tombstones?.metadata.doubt === true,
+        }),
+      ),
       hasDueRows: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER) !== undefined,
       restoreLag: active === undefined ? this.#follower?.lag : 0,
       streamTime: active?.processor.streamTime,
@@ -254,9 +257,11 @@ export class LocalTask {
     const processor = processors.open(spec, state, () => this.active?.wake());
     const inputs = starts.map((start) => new TaskInput(context, inputReader, start));
     for (const [index, input] of inputs.entries()) {
-      input.tombstones = watches[index];
-      if (input.tombstones !== undefined)
-        inBackground(context, closed, input.tombstones.follow(input));
+      const watch = watches[index];
+      if (watch === undefined) continue;
+      input.tombstones = watch;
+      input.fetched.onGap = (end) => watch.noteGap(end);
+      inBackground(context, closed, watch.follow(input));
     }
     const written = repartitions.filter(({ from }) => from === spec.stage.name);
     const globals = processors.globalTablesOf(spec.stage);
