@@ -20,7 +20,11 @@ test("a task continues at a final copy of its offset, and at another copy only o
   await using instance = await prepareInstance(kit, "start", 2);
   const { parts, copies, starts } = instance;
   const facts = async (accept = false) =>
-    (await starts(accept)).map(({ offset, isNew, hasLag }) => [offset, isNew, hasLag]);
+    (await starts(accept)).map(({ offset, isNew, endOffset }) => [
+      offset,
+      isNew,
+      offset < endOffset,
+    ]);
   const untouched = [0, true, false];
   await parts.write(["a", "b"]);
   assert.deepEqual(await facts(), [[0, true, true], untouched]);
@@ -68,7 +72,7 @@ test("rows whose keys have left the source stop a task, unless retention may exp
     return new SourceTombstones(
       parts.context(context.plan, { acceptOffsets }),
       { tables: ["n"], hasOtherUses },
-      { start: { ...start, hasLag }, limits, state, signal: context.stopped },
+      { start: { ...start, endOffset: hasLag ? 2 : 0 }, limits, state, signal: context.stopped },
     );
   };
   const check = async (tombstones: SourceTombstones, warning: RegExp): Promise<boolean> => {

@@ -93,7 +93,7 @@ export class SourceTombstones {
     this.#gapEnd = start.metadata?.gap === true ? start.offset : undefined;
     this.#hasDoubt = start.metadata?.doubt === true && !context.settings.acceptOffsets;
     this.#completeMs = completeAtStart(
-      { ...start, complete: start.metadata?.complete },
+      { ...start, hasLag: start.offset < start.endOffset, complete: start.metadata?.complete },
       { nowMs: this.#nowMs(), deleteRetentionMs: limits.deleteRetentionMs },
     );
   }
@@ -120,7 +120,8 @@ export class SourceTombstones {
     const { start } = this.#parts;
     await this.#check();
     this.#gapEnd = undefined;
-    if (start.hasLag && !(this.#hasWarned && this.#context.settings.acceptOffsets)) return;
+    const isAccepted = this.#hasWarned && this.#context.settings.acceptOffsets;
+    if (start.offset < start.endOffset && !isAccepted) return;
     this.#completeMs = this.#nowMs();
     this.#loadEnd = start.endOffset;
   }

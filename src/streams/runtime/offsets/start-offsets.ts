@@ -30,7 +30,6 @@ export interface InputStart extends InputSpec, InputOffset, StartDecision {
   readonly metadata: OffsetMetadata | undefined;
   /** Whether the program has never committed an offset of this partition. */
   readonly isNew: boolean;
-  readonly hasLag: boolean;
   readonly endOffset: number;
   /** The times of the lookups that the task made before this input replaced a source. They show the rows that it missed. */
   readonly changedBeforeMove?: OffsetMetadata["changed"];
@@ -145,7 +144,6 @@ async function lookUp(
       metadata:
         restore === undefined || committed?.offset === decision.offset ? metadata : undefined,
       changedBeforeMove: changesOf(input),
-      hasLag: decision.offset < endOf(input),
       endOffset: endOf(input),
       isNew: metadata === undefined && copy === undefined,
     };

@@ -87,7 +87,7 @@ export class LocalTask {
           lag: fetchLag([fetched]),
           committedOffset,
           hasUncommitted: fetched.position > committedOffset,
-          mayLackTombstones: tombstones?.metadata.doubt === true,
+          ...(tombstones?.metadata.doubt && { mayLackTombstones: true }),
         }),
       ),
       hasDueRows: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER) !== undefined,
