@@ -414,3 +414,24 @@ for (const partitions of [1, 3]) {
     }
   });
 }
+
+test("a timer's result finds the row of its time among any number of waiting changes", () => {
+  const app = streams("app");
+  app.stream(b).keyBy("by", String).lookup(app.table(a));
+  const task = new Task(app);
+  task.processor.setTime("app-by-repartition", UNKNOWN_BOUNDS);
+  task.processor.run();
+  for (let time = 1; time <= 200; time++)
+    for (const key of ["k", "other"]) task.send("a", key, `${key}${time}`, time);
+  task.values();
+  const options = task.optionsOf(app);
+  const [sorter] = [
+    ...createOperators(new JobRunner(options), options.stage.steps).values(),
+  ].flatMap(({ sorting }) => sorting);
+  assert.ok(sorter instanceof Sorter);
+  for (let time = 1; time <= 200; time++) {
+    task.scannedRows = 0;
+    assert.equal(sorter.firstChange("k", 1, time)?.value, time < 200 ? `k${time}` : undefined);
+    assert.ok(task.scannedRows <= 11);
+  }
+});

@@ -1,4 +1,4 @@
-import { int64, type ByteString } from "../state/byte-string.ts";
+import { int64, int64At, type ByteString } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
 import type { SortedSide, SorterPlan } from "../topology/step-order.ts";
 import { Subscriptions } from "./foreign-key-join.ts";
@@ -17,8 +17,6 @@ import { TimedOperator } from "./timed-operator.ts";
  * The change of a table has the key of its row. Its slot is the side and a sequence number.
  */
 const RECORD_PREFIX = "\xff\xfd";
-/** The lookup of a timer's result reads at most this many waiting changes of its row. */
-const CHANGES_AHEAD_MAX = 64;
 const PROGRESS_SLOT = "\xffp";
 
 /** At equal times, the change of a table comes first. */
@@ -122,13 +120,19 @@ export class Sorter extends TimedOperator {
     this.#savedSequence = this.#sequence;
   }
 
-  /**
-   * The first waiting change of a key after a time, or an earlier one if too many wait. Its value is the
-   * row's value before the change.
-   */
+  /** The first waiting change of a key after a time. Its value is the row's value before the change. */
   firstChange(key: ByteString, side: number, after = -1): Item | undefined {
-    const rows = this.#changesOf(key, side, after < 0 ? 1 : CHANGES_AHEAD_MAX);
-    const row = rows.find(({ due }) => timeOfDue(due) > after) ?? rows[CHANGES_AHEAD_MAX - 1];
+    let row = this.#changeFrom(key, side, 0);
+    if (row !== undefined && timeOfDue(row.due) <= after) {
+      // The due times of a key never decrease, so a binary search over the sequence numbers finds the change.
+      let low = int64At(row.slot, 1) + 1;
+      for (let high = this.#sequence; low < high;) {
+        const middle = Math.floor((low + high) / 2);
+        if (timeOfDue(this.#changeFrom(key, side, middle)?.due ?? Infinity) > after) high = middle;
+        else low = middle + 1;
+      }
+      row = this.#changeFrom(key, side, low);
+    }
     return row && decodeItem(row, null, this.#sides[side]!.codec);
   }
 
@@ -167,12 +171,20 @@ export class Sorter extends TimedOperator {
   #timeOfPredecessor({ rawKey }: Item, side: number): number {
     const { kind } = this.#sides[side]!;
     if (kind === "ordered") return this.#newest[side]!;
-    const last = kind === "table" ? this.#changesOf(rawKey!, side, 1, true)[0] : undefined;
+    const last = kind === "table" ? this.#lastChange(rawKey!, side) : undefined;
     return last === undefined ? -1 : timeOfDue(last.due);
   }
 
-  #changesOf(key: ByteString, side: number, limit: number, reverse = false): Row[] {
-    return this.store.scan(key, { from: `${side}`, to: `${side}\xff`, reverse, limit });
+  #changeFrom(key: ByteString, side: number, sequence: number): Row | undefined {
+    return this.store.scan(key, {
+      from: `${side}${int64(sequence)}`,
+      to: `${side}\xff`,
+      limit: 1,
+    })[0];
+  }
+
+  #lastChange(key: ByteString, side: number): Row | undefined {
+    return this.store.scan(key, { from: `${side}`, to: `${side}\xff`, reverse: true, limit: 1 })[0];
   }
 
   #buffer(item: Item, side: number, time: number): void {
