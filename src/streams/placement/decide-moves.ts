@@ -108,8 +108,9 @@ function decideGroup(
     const isNew = kept.length + existing.length + known.length < group.topics.length;
     const allUse = (shared: Partitioner | undefined): boolean =>
       group.topics.every((topic) => direct.includes(topic) && partitioners?.get(topic) === shared);
-    const doProducersAgree =
-      allUse("custom") || (isPlacedByProducers && (!isNew || allUse("crc32")));
+    // No sample proves that two custom partitioners agree, so joined sources stay only for their stored rows.
+    const keepsCustom = allUse("custom") && (group.topics.length === 1 || stateful.length > 0);
+    const doProducersAgree = keepsCustom || (isPlacedByProducers && (!isNew || allUse("crc32")));
     const lacksGate = kept.length > 0 && direct.some((topic) => needsGate(plan, topic));
     const isUnsampled = group.topics.length === 1 && allUse(undefined);
     if (doProducersAgree || isUnsampled || (partitions === 1 && !lacksGate)) return UNCHANGED;

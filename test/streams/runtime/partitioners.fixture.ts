@@ -12,6 +12,7 @@ const PARTITIONERS = {
   java: partitionOfKey,
   python: (key: Buffer, count: number) => crc32(key) % count,
   custom: (key: Buffer, count: number) => key.reduce((sum, byte) => sum + byte) % count,
+  shifted: (key: Buffer, count: number) => key.reduce((sum, byte) => sum + byte, 1) % count,
 };
 type Partitioner = keyof typeof PARTITIONERS;
 

@@ -31,3 +31,7 @@ for (const join of JOINS) {
     await checkJoin({ join, left: [2, "python"], right: [2, "python"], grows: true, instances: 2 });
   });
 }
+
+test("topics with two different custom partitioners are joined", async () => {
+  await checkJoin({ join: "lookup", left: [2, "custom"], right: [2, "shifted"], instances: 2 });
+});
