@@ -26,6 +26,7 @@ function comparable(topology: string, results: readonly Result[]): string[] {
     // It also sends tombstones for rows that do not exist.
     if (isTable && value === null) return rows.delete(key) ? [`${after} ${key} deleted`] : [];
     rows.add(key);
+    // It looks for unmatched records at intervals of the wall clock, so their place is not defined.
     const isUnmatched = topology.startsWith("streams") && value?.includes("null") === true;
     return [`${isUnmatched ? "sometime" : after} ${topic} ${key} ${value} ${time}`];
   });

@@ -116,11 +116,6 @@ function withHistory(random: SimRandom, scenario: Scenario): Scenario {
 /** Adds records with a wrong clock, late records, partitions, and a change of the global table. */
 function withTrouble(random: SimRandom, scenario: Scenario): Scenario {
   const events = [...scenario.events];
-  // These operations would mix the keys of the added records with the others.
-  const mixesKeys = scenario.steps.some(({ operation }) =>
-    /regroup|foreign/.test(operation?.label ?? ""),
-  );
-  const areHashed = scenario.topics.every(({ partitioner }) => partitioner !== "modulo");
   const topics = scenario.topics.map((input) => {
     const isStream = input.role === "stream";
     const insert = (key: number, value: number, shiftsMs: readonly number[]): void => {
@@ -136,9 +131,8 @@ function withTrouble(random: SimRandom, scenario: Scenario): Scenario {
         });
     };
     if (isStream && random.chance(0.2)) insert(random.below(KEY_COUNT), NOISE, [AHEAD_MS]);
-    else if (!mixesKeys && random.chance(0.2)) insert(WRONG_CLOCK_KEY, 1, [AHEAD_MS]);
-    if (isStream && !mixesKeys && random.chance(0.15))
-      insert(LATE_KEY, 1, [-LATE_MS, TICK_MS - LATE_MS]);
+    else if (random.chance(0.2)) insert(WRONG_CLOCK_KEY, 1, [AHEAD_MS]);
+    if (isStream && random.chance(0.15)) insert(LATE_KEY, 1, [-LATE_MS, TICK_MS - LATE_MS]);
     if (input.role === "global table") {
       const { key, time } = GLOBAL_CHANGE;
       for (const [value, writtenMs] of [START_MS, time].entries()) {
@@ -149,7 +143,7 @@ function withTrouble(random: SimRandom, scenario: Scenario): Scenario {
     }
     return {
       ...input,
-      grows: random.chance(0.15) && (areHashed || (isStream && input.partitioner === "modulo")),
+      grows: random.chance(0.15) && (isStream || input.partitioner !== "modulo"),
     };
   });
   return { ...scenario, topics, events };

@@ -1,9 +1,15 @@
 /** The operations that make or change one table. */
 import { areOrdered, dependsOnOrder, mix, mixSql } from "./expressions.ts";
+import { keyId } from "./keys.ts";
 import { KEY_COUNT, type Operation } from "./scenario.ts";
 
 const fromStream = { inputs: ["stream"], output: "table" } as const;
 const onTable = { inputs: ["table"], output: "table" } as const;
+
+/** Late records and those with a wrong clock keep their own keys. */
+const GROUP_SQL = `iif(k < ${KEY_COUNT}, v % ${KEY_COUNT}, k)`;
+const groupOf = (value: number, { key }: { readonly key: unknown }): string =>
+  `${keyId(key) < KEY_COUNT ? value % KEY_COUNT : keyId(key)}`;
 
 export const aggregations: readonly Operation[] = [
   {
@@ -79,12 +85,12 @@ export const tableOperations: readonly Operation[] = [
     sql: ({ left }) => `
       SELECT k, t, (
         SELECT sum(v + 1) FROM (SELECT DISTINCT * FROM ${left}) b
-        WHERE v % ${KEY_COUNT} = a.k
+        WHERE ${GROUP_SQL} = a.k
           AND t = (SELECT max(t) FROM ${left} c WHERE c.k = b.k AND c.t <= a.t))
-      FROM (SELECT DISTINCT v % ${KEY_COUNT} k, times.t
+      FROM (SELECT DISTINCT ${GROUP_SQL} k, times.t
             FROM ${left}, (SELECT t FROM ${left}) times WHERE v NOT NULL) a`,
     build: ({ table, name, slowly }) =>
-      table(0).regroup<number | null>(name, (value) => `${value % KEY_COUNT}`, {
+      table(0).regroup<number | null>(name, groupOf, {
         start: () => 0,
         add: (sum, value) => slowly(sum! + value + 1),
         remove: (sum, value) => sum! - value - 1 || null,

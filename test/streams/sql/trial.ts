@@ -119,7 +119,8 @@ class Trial {
     let activeMs = clock.monotonicMs();
     while (errors.length === 0 && clock.monotonicMs() < Math.min(activeMs + QUIET_MS, endMs)) {
       for (let part = 0; part < 3; part++) {
-        if (staysBusy) await this.#input.writeNoise();
+        // The producer keeps the former time, so its records would rightly hold stream time back.
+        if (staysBusy && this.#wallAheadMs === 0) await this.#input.writeNoise();
         await this.#kit.pause(POLL_MS / 3);
       }
       const hasNewResults = await this.#results.read();
