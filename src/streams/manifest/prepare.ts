@@ -38,6 +38,7 @@ import { outlineOf } from "../rebuild/rebuilt-plan.ts";
 import { withoutPassedOffsets } from "../rebuild/skipped-input.ts";
 import { reportRefusal } from "../status/refused-start.ts";
 import { followRestores } from "./restored-topics.ts";
+import { SourceHistory } from "./source-history.ts";
 
 /** Long enough for the coordinator to abort the transaction of an instance that crashed. */
 const TIMEOUT_MS = 120_000;
@@ -89,6 +90,7 @@ export async function prepareProgram(
     decideManifest(withMoves(declared, moves), { previous: undefined, topics, nowMs: 0 });
     const opened = await openOwnTopics(first);
     const stored = opened && (await followRestores(first, opened));
+    const history = await SourceHistory.open(first, opened?.inputs ?? []);
     const plan = await placeSources(
       first,
       await withoutPassedOffsets(first, stored, topics),
@@ -106,8 +108,12 @@ export async function prepareProgram(
       ...manifest.topics,
       ...others,
     ]);
+    const compacted = manifest.inputs.filter(({ topic }) => limits.get(topic)?.isCompacted);
+    await history.add(manifest.inputs, compacted);
     await deleteRetired(preparation, manifest);
-    return new PreparedProgram(plan, { manifest, topics }, limits, (signal) => begin(plan, signal));
+    return new PreparedProgram(plan, { manifest, topics }, { limits, history }, (signal) =>
+      begin(plan, signal),
+    );
   });
   await prepared.catch((error: unknown) => reportRefusal(kafka.cluster, declared.name, error));
   return prepared;
@@ -118,6 +124,7 @@ export class PreparedProgram {
   readonly #plan: Plan;
   #limits: ReadonlyMap<string, TopicLimits>;
   readonly #begin: (signal?: AbortSignal) => Preparation;
+  readonly #history: SourceHistory;
   readonly #clusterId: string | undefined;
   #agreement: Agreement;
   #topics: ReadonlyMap<string, KnownTopic>;
@@ -125,13 +132,14 @@ export class PreparedProgram {
   constructor(
     plan: Plan,
     agreement: Agreement,
-    limits: ReadonlyMap<string, TopicLimits>,
+    { limits, history }: { limits: ReadonlyMap<string, TopicLimits>; history: SourceHistory },
     begin: (signal?: AbortSignal) => Preparation,
   ) {
     this.#plan = plan;
     this.#agreement = agreement;
     this.#topics = allTopics(agreement);
     this.#limits = limits;
+    this.#history = history;
     this.#begin = begin;
     this.#clusterId = begin().kafka.cluster.clusterId ?? undefined;
   }
@@ -178,6 +186,10 @@ export class PreparedProgram {
 
   topicIdOf(topic: string): string | undefined {
     return this.#topics.get(topic)?.topicId;
+  }
+
+  replacementOf(source: string, partition: number): ReturnType<SourceHistory["replacementOf"]> {
+    return this.#history.replacementOf(this.#topics.get(source)!, partition);
   }
 
   isCompacted(topic: string): boolean {

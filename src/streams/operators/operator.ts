@@ -42,6 +42,8 @@ export interface TaskContext {
   topicOf(planned: string): string;
   /** The part of a record's id that distinguishes a repartition topic from earlier topics with its name. */
   idSuffixOf(topic: string): string;
+  /** The same by offset for a source, unless it is the first topic of its name that the program has read. */
+  idSuffixesOf(source: string): ((offset: number) => string) | undefined;
   /** Whether the program had read this source record before a reset of single steps. */
   precedesReset(record: Omit<Origin, "headers">): boolean;
   /** The codec as the program's client uses it. */

@@ -82,6 +82,7 @@ export class Source extends Input {
   readonly #settings: SourceSettings;
   readonly #decoder: TopicDecoder;
   readonly #hasStringKeys: boolean;
+  readonly #idSuffixAt: ((offset: number) => string) | undefined;
   readonly #tombstoneEdges: Edge[] = [];
   /** Times up to this are valid, so that the clock need not be read for each record. */
   #validUpTo = 0;
@@ -89,6 +90,7 @@ export class Source extends Input {
   constructor(place: Place, settings: SourceSettings) {
     super(place);
     this.#settings = settings;
+    this.#idSuffixAt = place.task.idSuffixesOf(settings.topic.name);
     this.#hasStringKeys = settings.topic.key === codecOf("string");
     this.#decoder = new TopicDecoder(
       { ...settings.topic, tombstones: true },
@@ -155,8 +157,17 @@ export class Source extends Input {
 
   #createItem(record: ConsumerRecord): Item {
     const time = this.#eventTime(record);
-    if (this.#isValid(time))
-      return new Item(this.#rawKeyOf(record), record.key, record.value, Math.floor(time), record);
+    if (this.#isValid(time)) {
+      const item = new Item(
+        this.#rawKeyOf(record),
+        record.key,
+        record.value,
+        Math.floor(time),
+        record,
+      );
+      if (this.#idSuffixAt !== undefined) item.path = this.#idSuffixAt(record.offset);
+      return item;
+    }
     const why =
       typeof time === "number" && time > 0
         ? `more than futureMsMax (${this.task.futureMsMax} ms) ahead of the clock`

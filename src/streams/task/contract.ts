@@ -136,6 +136,8 @@ export interface ProcessorHost {
   /** Throws if a broker would refuse the output for a reason other than its size. */
   checkOutput?(output: Output): void;
   topicIdOf?(topic: string): string | undefined;
+  /** For a source that has replaced a topic of its name: the topic id that the id of each record needs, if any. */
+  replacementOf?(source: string): ((offset: number) => string | undefined) | undefined;
   globalTimes?(stage: string): TableTimes | undefined;
 }
 

@@ -242,8 +242,12 @@ export class JobRunner implements TaskContext {
   }
 
   idSuffixOf(topic: string): string {
-    const topicId = this.#options.host.topicIdOf?.(topic);
-    return topicId === undefined ? "" : `~${topicId.slice(0, ID_SUFFIX_LENGTH)}`;
+    return formatIdSuffix(this.#options.host.topicIdOf?.(topic));
+  }
+
+  idSuffixesOf(source: string): ((offset: number) => string) | undefined {
+    const topicIdAt = this.#options.host.replacementOf?.(source);
+    return topicIdAt && ((offset) => formatIdSuffix(topicIdAt(offset)));
   }
 
   precedesReset(record: Omit<Origin, "headers">): boolean {
@@ -413,4 +417,8 @@ function stepsThatDeriveTables(steps: readonly Step[]): Set<Step> {
     steps.filter((step) => carriesCommittedChanges(step) || step.traits.committed === "sends"),
     ({ inputs }) => inputs.filter(({ traits }) => traits.output === "view"),
   );
+}
+
+function formatIdSuffix(topicId: string | undefined): string {
+  return topicId === undefined ? "" : `~${topicId.slice(0, ID_SUFFIX_LENGTH)}`;
 }

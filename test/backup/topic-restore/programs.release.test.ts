@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeRestored } from "../../../src/client/admin/restored-topics.ts";
-import { withApplication } from "./application.fixture.ts";
+import { streams } from "../../../src/streams/index.ts";
+import { jobs, withApplication } from "./application.fixture.ts";
 
 for (const isRepartitioned of [false, true]) {
   test(`a stream program ${isRepartitioned ? "with" : "without"} a repartition continues with its state`, () =>
@@ -66,4 +67,30 @@ test("the start of a stream program leaves the cleanup of its restored topics su
     );
     await app.count(true);
     assert.deepEqual(await describeRestored(app.kafka.cluster, topics), restored);
+  }));
+
+test("restored records keep their ids, and new records at the offsets of lost ones get other ids", () =>
+  withApplication(async (app, operator) => {
+    const idsUpTo = async (last: number): Promise<string> => {
+      await using kafka = await operator.connect();
+      const ids: string[] = [];
+      const done = Promise.withResolvers<void>();
+      const program = streams("app");
+      program.stream(jobs).forEach((value, { id }) => {
+        ids.push(id);
+        if (value === last) done.resolve();
+      });
+      await using running = await program.start(kafka);
+      await Promise.race([done.promise, running.ended]);
+      return ids.join();
+    };
+    await app.send(1);
+    const [, point] = /"(\d+\.\d+)"/.exec(await operator.ok("backup now"))!;
+    await app.send(1);
+    assert.equal(await idsUpTo(1), "jobs-0@0,jobs-0@1");
+    await operator.ok("topic delete jobs -y");
+    await operator.ok(`topic restore jobs --point ${point} -y`);
+    await operator.ok("streams reset app --to earliest -y");
+    await app.send(1);
+    assert.match(await idsUpTo(2), /^jobs-0@0,jobs-0@1~.{8}$/);
   }));

@@ -44,4 +44,7 @@ test("the plan, the question and the output of a reset name a state that cannot 
   assert.match(await plan("earliest"), loss);
   assert.match((await run("streams reset app --to earliest")).stderr, /cannot rebuild counts\?/);
   assert.match(await ok("streams reset app --to earliest --yes"), loss);
+  await deployment.run(counting());
+  await deployment.moldau("config set topic clicks cleanup.policy=delete");
+  assert.match(await plan("earliest"), /counts.*clicks was compacted/);
 });

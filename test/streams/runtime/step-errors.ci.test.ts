@@ -89,3 +89,14 @@ test("downstream of keyBy, a record keeps its id after a failure, and a reset re
     [0, 0, 2],
   );
 });
+
+test("a stream of its topic writes one dead letter for the bad record of a global table", async () => {
+  await using scene = await Scene.open(1);
+  const app = streams("app", { onError: { deadLetter: "dead" } });
+  app.globalTable(input);
+  app.stream(input);
+  await scene.kafka.producer().send(input.name, { key: "k", value: "not JSON" });
+  await scene.start("a", app);
+  await scene.untilRead();
+  assert.equal((await scene.kit.broker.topic("dead").records()).length, 1);
+});

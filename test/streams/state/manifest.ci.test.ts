@@ -146,7 +146,7 @@ test("a running instance learns of a grown source, a deleted changelog and a res
   await assert.rejects(prepareProgram(kafka, rekeyed()), { code: "PROGRAM_RESET" });
   await kafka.producer().sendAll(
     "shop-manifest",
-    ["manifest", "reset"].map((key) => ({ key, value: null })),
+    ["manifest", "first-id:orders", "reset"].map((key) => ({ key, value: null })),
   );
   await assert.rejects(program.check(), { code: "PROGRAM_RESET" });
   await prepareProgram(kafka, rekeyed());

@@ -8,7 +8,13 @@ import { logBounds } from "../log-positions.ts";
 import type { OffsetMove } from "../offset-moves.ts";
 import type { FoundProgram } from "./find-programs.ts";
 import type { OutlineStep } from "./rebuild-format.ts";
-import { offsetCopy, offsetCopyKey, type StoredManifest } from "./stored-manifest.ts";
+import {
+  notedTopicId,
+  offsetCopy,
+  offsetCopyKey,
+  SOURCE_NOTES,
+  type StoredManifest,
+} from "./stored-manifest.ts";
 import { dataIn } from "./latest-values.ts";
 import { describeRestored } from "../restored-topics.ts";
 
@@ -67,7 +73,8 @@ async function findGaps(
   const topicId = manifest?.inputs.find((input) => input.topic === topic)?.topicId;
   const wasDeleted = { records: [`the topic ${topic} was deleted`], history: [] };
   if (found === undefined) return wasDeleted;
-  const gaps = await findLogGaps(cluster, topic, moves);
+  const compactedId = notedTopicId(manifest?.values.get(SOURCE_NOTES.compacted + topic));
+  const gaps = await findLogGaps(cluster, topic, moves, compactedId === (topicId ?? found.topicId));
   if (found.topicId === (topicId ?? found.topicId)) return gaps;
   const [restored] = await describeRestored(cluster, [topic]);
   const sources = restored?.value?.sources ?? [];
@@ -99,6 +106,7 @@ async function findLogGaps(
   cluster: Cluster,
   topic: string,
   moves: readonly OffsetMove[],
+  wasCompacted: boolean,
 ): Promise<SourceGaps> {
   const read = moves.filter(({ committed, end }) => (committed ?? end) > 0);
   if (read.length === 0) return { records: [], history: [] };
@@ -116,7 +124,8 @@ async function findLogGaps(
     { names: ["cleanup.policy"] },
   );
   const isCompacted = settings?.value?.[0]?.value?.includes("compact");
-  const compacted = isCompacted ? "is compacted" : "has a cleanup.policy that cannot be read";
+  const otherwise = wasCompacted ? "was compacted" : "has a cleanup.policy that cannot be read";
+  const compacted = isCompacted ? "is compacted" : otherwise;
   return {
     records: [
       ...(deleted > 0
@@ -125,7 +134,7 @@ async function findLogGaps(
       ...(skipped > 0 ? [`the reset skips ${countText(skipped, "offset")} of ${topic}`] : []),
     ],
     history:
-      isCompacted === false
+      isCompacted === false && !wasCompacted
         ? []
         : [`${topic} ${compacted}, so earlier records of its keys may be gone`],
   };

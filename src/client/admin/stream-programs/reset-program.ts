@@ -19,7 +19,7 @@ import { manifestTopicOf, statusTopicOf } from "./program-names.ts";
 import { LIMITS_KEY, readMessageLimits, readSavedLimits } from "./saved-limits.ts";
 import { furthestOffsets } from "./decide-rebuild.ts";
 import { readGroupOffsets } from "./rebuild-offsets.ts";
-import { readStoredManifest } from "./stored-manifest.ts";
+import { readStoredManifest, SOURCE_NOTES } from "./stored-manifest.ts";
 
 export const ALREADY_GONE: readonly KafkaErrorCode[] = [
   "UNKNOWN_TOPIC_OR_PARTITION",
@@ -57,7 +57,11 @@ export async function resetProgram(
   await deleteIfThere(cluster, internalTopics);
   await noteForReset(cluster, { name, sources, tableSources, internalTopics: [] });
   const keys = (await findProgram(cluster, name))?.keys ?? [];
-  const obsolete = keys.filter((key) => ![RESET_KEY, LAST_RESET_KEY, LIMITS_KEY].includes(key));
+  const obsolete = keys.filter(
+    (key) =>
+      ![RESET_KEY, LAST_RESET_KEY, LIMITS_KEY].includes(key) &&
+      !Object.values(SOURCE_NOTES).some((prefix) => key.startsWith(prefix)),
+  );
   await writeKeys(cluster, name, Object.fromEntries(obsolete.map((key) => [key, null])));
   await writeKeys(cluster, name, { [RESET_KEY]: null });
 }

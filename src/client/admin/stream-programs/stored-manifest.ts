@@ -34,6 +34,16 @@ export function offsetCopyKey({ topic, partition }: TopicPartition): string {
   return `offset:${topic}:${partition}`;
 }
 
+/** The keys with these prefixes end with the name of a source, and outlast a reset. */
+export const SOURCE_NOTES = { firstId: "first-id:", compacted: "compacted:" } as const;
+
+const sourceNote = declareData({ topicId: text().required() });
+
+/** The id of the topic to which a note about a source applies. */
+export function notedTopicId(value: Buffer | undefined): string | undefined {
+  return dataIn(value, sourceNote)?.topicId;
+}
+
 export type StoredManifest = ReturnType<typeof manifest.read> & {
   /** All keys of the manifest topic. */
   readonly values: ReadonlyMap<string, Buffer>;

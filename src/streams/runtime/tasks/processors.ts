@@ -61,6 +61,7 @@ export class Processors {
         globalTimes: (name) => this.#globalTable(name).times,
         checkOutput: (output) => this.refusedResults.check(output),
         topicIdOf: (topic) => program?.topicIdOf(topic),
+        replacementOf: (source) => program?.replacementOf(source, partition),
         dropped: (record) => this.#dropped(record),
         warn: (message, facts) =>
           this.#warn(`${message} ${facts["topic"] ?? facts["step"]}`, message, facts),
