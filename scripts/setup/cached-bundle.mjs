@@ -3,7 +3,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { once, root } from "./set-up.mjs";
+import { once } from "./once.mjs";
+import { root, setUpLock } from "./set-up.mjs";
 
 const cache = join(root, ".cache");
 /** This file names the folder of the newest bundle, and its sources with size and time of change. */
@@ -33,7 +34,7 @@ export async function makeCachedBundle(node) {
     removeUnused(folder);
   };
   try {
-    await once(() => cachedBundle() !== undefined, make);
+    await once(setUpLock, () => cachedBundle() !== undefined, make);
   } catch (error) {
     console.error(`moldau: starting from the sources, which takes longer: ${error.message}`);
   }

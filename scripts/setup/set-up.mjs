@@ -3,27 +3,20 @@ import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
   existsSync,
-  mkdirSync,
   readFileSync,
   realpathSync,
   rmSync,
-  statSync,
   symlinkSync,
-  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { once } from "./once.mjs";
 import { adoptStaging, prepareStaging, TOOLS_FOR_RUNNING } from "./packages.mjs";
 
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const runtimeDir = join(root, "scripts", "runtime");
-const lockDir = join(root, ".cache", "setup.lock");
-
-/** A lock that was not touched for this long belongs to a process that died. */
-const LOCK_STALE_MS = 30_000;
-const LOCK_TOUCH_MS = 5_000;
-const LOCK_WAIT_MAX_MS = 10 * 60_000;
+export const setUpLock = join(root, ".cache", "setup.lock");
 
 /** From these versions on, Node runs TypeScript without a flag: the minor version for each major one. */
 const TYPESCRIPT_SINCE = { 22: 18, 23: 6 };
@@ -100,49 +93,6 @@ function npmInstall(cwd, node) {
   });
 }
 
-/** Takes the lock of this clone. The lock is a folder, because creating one is atomic on every system. */
-async function takeLock() {
-  mkdirSync(dirname(lockDir), { recursive: true });
-  const until = Date.now() + LOCK_WAIT_MAX_MS;
-  for (let said = false; ;) {
-    try {
-      mkdirSync(lockDir);
-      return;
-    } catch (error) {
-      if (error.code !== "EEXIST") throw error;
-    }
-    const age = Date.now() - (statSync(lockDir, { throwIfNoEntry: false })?.mtimeMs ?? Date.now());
-    if (age > LOCK_STALE_MS) {
-      rmSync(lockDir, { recursive: true, force: true });
-      continue;
-    }
-    if (Date.now() > until) fail(`another set-up holds ${lockDir}; remove it if none is running.`);
-    if (!said) console.error("moldau: waiting for another set-up of this folder");
-    said = true;
-    await new Promise((resolve) => setTimeout(resolve, 200));
-  }
-}
-
-/** Runs `work` in one process of this clone at a time, unless `isDone`. */
-export async function once(isDone, work) {
-  if (isDone()) return;
-  await takeLock();
-  const touch = setInterval(() => {
-    const now = new Date();
-    utimesSync(lockDir, now, now);
-  }, LOCK_TOUCH_MS);
-  const release = () => rmSync(lockDir, { recursive: true, force: true });
-  // `fail` exits at once, and the next command should not have to wait until the lock is stale.
-  process.once("exit", release);
-  try {
-    if (!isDone()) await work();
-  } finally {
-    clearInterval(touch);
-    process.off("exit", release);
-    release();
-  }
-}
-
 /** npm looks for programs here first, so that it runs scripts with the pinned Node, which starts faster. */
 function linkPinnedNode() {
   const node = pinnedNode();
@@ -167,6 +117,7 @@ export async function setUp(purpose) {
   const locked = fingerprint();
   const stamps = { developing: locked, running: `${locked}only ${TOOLS_FOR_RUNNING.join(" ")}\n` };
   await once(
+    setUpLock,
     () => [stamps.developing, stamps[purpose]].includes(readStamp()),
     async () => {
       // A clone that has the development tools keeps them.

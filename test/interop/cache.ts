@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { once } from "../../scripts/setup/once.mjs";
 import { QUICK_JVM } from "./jvm.ts";
 import { run, type RunOptions } from "./processes.ts";
 
@@ -90,12 +91,14 @@ async function cachedFolder(
   const hash = createHash("sha256");
   for (const file of dependsOn) hash.update(readFileSync(file));
   const wanted = hash.digest("hex");
-  if (existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) return folder;
-  console.log(`# fetching what ${name} needs (once)`);
-  rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder, { recursive: true });
-  await make(folder);
-  writeFileSync(stamp, wanted);
+  const isMade = (): boolean => existsSync(stamp) && readFileSync(stamp, "utf8") === wanted;
+  await once(`${folder}.lock`, isMade, async () => {
+    console.log(`# fetching what ${name} needs (once)`);
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder, { recursive: true });
+    await make(folder);
+    writeFileSync(stamp, wanted);
+  });
   return folder;
 }
 

@@ -1,0 +1,6 @@
+// The types of once.mjs.
+export function once(
+  lockDir: string,
+  isDone: () => boolean,
+  work: () => Promise<void>,
+): Promise<void>;
