@@ -7,8 +7,8 @@ export class Report {
   /** The name of each failed test, and the beginning of its reason. */
   readonly failures: string[] = [];
 
-  pass(part: string, test: string, ms: number): void {
-    this.#passed += 1;
+  pass(part: string, test: string, ms: number, count = 1): void {
+    this.#passed += count;
     console.log(`ok ${part}: ${test} (${Math.round(ms)} ms)`);
   }
 

@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import { javaToolArgs } from "../java.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import { runNodeTests } from "../node-tests.ts";
 import { startCluster } from "./client-cluster.ts";
@@ -31,8 +30,6 @@ export const cliPart: PartWithOwnBrokers = {
   ownBrokers: true,
   files: [...files, ...wholeQuorum, ...manyBrokers],
   async run({ report, scratch }) {
-    // Here, because the process of the tests would fetch the tools at the same time as another part.
-    await javaToolArgs();
     const broker = await startKafkaForTest({
       dataDir: join(scratch, "kafka"),
       logPath: join(scratch, "kafka.log"),
@@ -44,15 +41,15 @@ export const cliPart: PartWithOwnBrokers = {
     });
     try {
       const env = { MOLDAU_TEST_KAFKA: broker.bootstrap };
-      await runNodeTests(report, name, { files, env, timeoutMs: 600_000 });
+      await runNodeTests(report, name, { files, env });
     } finally {
       await broker.stop();
     }
     const { brokers, targetFile } = await startCluster(join(scratch, "cluster"));
     try {
       const env = { MOLDAU_TEST_KAFKA_CLUSTER: targetFile };
-      await runNodeTests(report, name, { files: wholeQuorum, env, timeoutMs: 300_000 });
-      await runNodeTests(report, name, { files: manyBrokers, env, timeoutMs: 300_000 });
+      await runNodeTests(report, name, { files: wholeQuorum, env });
+      await runNodeTests(report, name, { files: manyBrokers, env });
     } finally {
       for (const one of brokers.reverse()) if (one.process.alive) await one.stop();
     }

@@ -67,7 +67,7 @@ export const ownClientPart: PartWithOwnBrokers = {
     });
     try {
       const env = { MOLDAU_TEST_KAFKA: broker.bootstrap };
-      await runNodeTests(report, name, { files, env, timeoutMs: 900_000 });
+      await runNodeTests(report, name, { files, env });
     } finally {
       await broker.stop();
     }

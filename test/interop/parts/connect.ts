@@ -10,7 +10,6 @@ import { testMirrorMaker } from "./mirror-maker.ts";
 
 const name = "connect";
 const files = ["test/real-time/browser/connectors.interop.test.ts"];
-const TESTS_MAX_MS = 180_000;
 
 /** The settings of a worker with its topics on the broker under test. */
 function workerSettings(bootstrap: string, url: string): string {
@@ -48,7 +47,6 @@ async function testWorker({ broker, report, scratch }: Context): Promise<void> {
     await runNodeTests(report, name, {
       files,
       env: { MOLDAU_TEST_CONNECT: url, MOLDAU_TEST_CONNECT_BOOTSTRAP: broker.bootstrap },
-      timeoutMs: TESTS_MAX_MS,
     });
   } finally {
     await worker.stop("SIGTERM", 10_000);

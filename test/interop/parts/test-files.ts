@@ -8,7 +8,7 @@ interface TestFiles {
   readonly name: string;
   readonly about: string;
   readonly files: readonly string[];
-  /** They run here, because the process of the tests would fetch at the same time as another part. */
+  /** They run first, so that a download does not count towards the time limit of a test. */
   readonly fetches: readonly (() => unknown)[];
 }
 

@@ -20,10 +20,10 @@ suite("others", () => { test("inner left out", (t) => t.skip()); });
 async function reportOf(files: readonly string[]): Promise<string[]> {
   const lines: string[] = [];
   const report = {
-    pass: (_part: string, title: string) => void lines.push(`ok: ${title}`),
-    fail: (_part: string, title: string) => void lines.push(`not ok: ${title}`),
+    pass: (_part: string, title: string) => void lines.push(`ok: ${title.split(": ")[1]}`),
+    fail: (_part: string, title: string) => void lines.push(`not ok: ${title.split(": ")[1]}`),
   };
-  await runNodeTests(report, "part", { files, env: {}, timeoutMs: 120_000 });
+  await runNodeTests(report, "part", { files, env: {} });
   return lines;
 }
 
@@ -31,12 +31,11 @@ test("failed and skipped tests fail by their own names, also inside of others", 
   const file = join(folder, "nested.test.mjs");
   writeFileSync(file, FILE);
   assert.deepEqual(await reportOf([file]), [
+    "ok: 3 passed",
     "not ok: bad",
     "not ok: inner bad",
-    "ok: whole",
     "not ok: left out",
     "not ok: inner left out",
-    "ok: others",
   ]);
 });
 
