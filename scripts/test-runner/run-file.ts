@@ -3,13 +3,14 @@ import { pathToFileURL } from "node:url";
 import { inspect, isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 import type { Failure, FileOrder, FileResult } from "./file-result.ts";
+import { programCpuMs } from "./program-cpu.ts";
 
 /** How long the `after` hooks of a file may take to close what it opened. */
 const CLOSING_MS_MAX = 30_000;
 
 /** Runs one test file in this process. It has ended when the event loop is empty, as it would in a process of its own. */
 export function runFile({ file, names, seed, endsAtFailure }: FileOrder): Promise<FileResult> {
-  const [cpuBefore, beganMs, sharedBefore] = [process.cpuUsage(), performance.now(), sharedState()];
+  const [cpuBeforeMs, beganMs, sharedBefore] = [cpuMs(), performance.now(), sharedState()];
   const { promise, resolve } = Promise.withResolvers<FileResult>();
   const failures: Failure[] = [];
   const skipped: string[] = [];
@@ -20,9 +21,8 @@ export function runFile({ file, names, seed, endsAtFailure }: FileOrder): Promis
     clearTimeout(closing);
     process.off("beforeExit", onIdle);
     if (failure !== undefined) failures.push(failure);
-    const { user, system } = process.cpuUsage(cpuBefore);
     const wallMs = performance.now() - beganMs;
-    resolve({ passed, skipped, failures, cpuMs: (user + system) / 1000, wallMs });
+    resolve({ passed, skipped, failures, cpuMs: cpuMs() - cpuBeforeMs, wallMs });
   };
   const fail = (failure: Failure): void =>
     endsAtFailure === true ? end(failure) : void failures.push(failure);
@@ -61,6 +61,11 @@ export function runFile({ file, names, seed, endsAtFailure }: FileOrder): Promis
   return promise;
 }
 
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000 + programCpuMs();
+}
+
 /** A suite or a test fails because of a test in it, which is reported by itself. */
 function isOfSubtests({ details }: EventData.TestFail): boolean {
   const error: Error & { failureType?: unknown } = details.error;
@@ -85,7 +90,12 @@ function leftOpen(): Failure {
 /** What the next file in this process would inherit. */
 function sharedState(): Readonly<Record<string, string | undefined>> {
   const { NODE_TEST_WORKER_ID: _ofNode, ...environment } = process.env;
-  return { ...environment, "the working directory": process.cwd() };
+  const listeners = ["SIGINT", "SIGTERM", "SIGHUP"].map((signal) => process.listenerCount(signal));
+  return {
+    ...environment,
+    "the working directory": process.cwd(),
+    "the listeners of signals": listeners.join(),
+  };
 }
 
 function changeOf(

@@ -37,6 +37,7 @@ for (const [name, reason] of [
   ["endless-wait", /"it waits" waits for ever/],
   ["exit", /ended with exit code 0/],
   ["changed-environment", /changed LEFT_BEHIND/],
+  ["signal-listener", /changed the listeners of signals/],
   ["no-test", /has no test/],
   ["property", /seed: 7,/],
 ] as const) {
