@@ -4,14 +4,22 @@ import { isAtOrBelow, suiteOf, testFiles } from "../test-runner/suites.ts";
 /** Programs, or files by their absolute paths, each with the package that has it. */
 export type Packages = Readonly<Record<string, string>>;
 
+/** An npm script with its arguments. */
+export type Command = readonly string[];
+
 export interface Part {
   readonly about: string;
-  /** The npm scripts with their arguments. They run side by side. */
-  readonly commands?: (seed: number) => readonly (readonly string[])[];
+  /** This command runs before any test of the foreground. */
+  readonly preparation?: Command;
+  /** The commands run side by side. */
+  readonly commands?: (seed: number) => readonly Command[];
   /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
   readonly tests?: readonly string[];
-  /** The part runs on virtual time and needs no program, so it can use the CPU time that the others leave. */
-  readonly isSimulated?: true;
+  /**
+   * A part that checks a time bound of the product runs `alone`, before the others. A part in the `background` uses the
+   * CPU time that the others leave, so it must have no time limit and need no program.
+   */
+  readonly turn?: "alone" | "background";
   /** Environment variables of the commands. */
   readonly env?: Readonly<Record<string, string>>;
   readonly debian?: Packages;
@@ -56,9 +64,15 @@ function testsOfNoPart(): string[] {
   );
 }
 
-/** The parts run in this order. The longest ones come last, so that most failures show early. */
+/** The parts begin in this order. The longest one comes first, so that it does not end long after the others. */
 export const parts: ReadonlyMap<string, Part> = new Map(
   Object.entries<Part>({
+    interop: {
+      about:
+        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
+      commands: () => [["interop", "--rest"]],
+      debian: CLIENT_PROGRAMS,
+    },
     properties: {
       about: "npm test with a new seed for its property tests",
       commands: (seed) => [["test", "--seed", `${seed}`]],
@@ -79,25 +93,26 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       tests: ["test/real-time/connections"],
     },
     chaos: {
+      turn: "alone",
       about: "kills of three nodes, with every connection on a network thread",
       commands: () => [["chaos", "--nodes", "3", "--cycles", "10", "--transactions"]],
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
-    // Both runs limit the time of a start, so they must not run side by side. The simulated parts give way to them.
     repairs: {
+      turn: "alone",
       about: "damaged files of three nodes, with every connection on a network thread",
       commands: (seed) => [["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`]],
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
     sql: {
-      isSimulated: true,
+      turn: "background",
       about: "new generated stream programs must give the results of SQL",
       commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "500"]],
     },
     seeds: {
-      isSimulated: true,
+      turn: "background",
       about:
         "new seeds of the simulator, with 1, 3 and 5 nodes, a stream program, a bucket, and unclean elections",
       commands: (seed) => [
@@ -111,7 +126,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       ],
     },
     weeks: {
-      isSimulated: true,
+      turn: "background",
       about: "new generated weeks of an operator: the advised restores must undo each mistake",
       commands: (seed) => [
         ["week", "--seed", `${seed}`, "--seeds", "40"],
@@ -119,7 +134,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       ],
     },
     moves: {
-      isSimulated: true,
+      turn: "background",
       about: "new generated sequences of interrupted commands that move replicas and change nodes",
       commands: (seed) => [
         ["moves", "--seed", `${seed}`, "--seeds", "40"],
@@ -159,7 +174,9 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     package: {
       about:
         "the packed packages on three versions of Node, under Bun and Deno, with bundlers and with package managers",
-      commands: () => [["package"]],
+      // Packing replaces the console's page, which other parts use.
+      preparation: ["package", "--pack-only"],
+      commands: () => [["package", "--only", "^(?!pack$)"]],
       debian: { kcat: "kcat" },
     },
     helm: {
@@ -174,17 +191,6 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         kubectl: "kubernetes-client",
         "kube-apiserver": "kubernetes-server",
       },
-    },
-    scenarios: {
-      isSimulated: true,
-      about: "the simulator must find each known bug",
-      commands: () => [["scenarios"]],
-    },
-    interop: {
-      about:
-        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
-      commands: () => [["interop", "--rest"]],
-      debian: CLIENT_PROGRAMS,
     },
   }),
 );

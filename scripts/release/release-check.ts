@@ -14,13 +14,15 @@ import {
   root,
   wholeNumberOf,
 } from "../lib.ts";
-import { CLIENT_PROGRAMS, parts, type Packages, type Part } from "./parts.ts";
+import { inParallel } from "../test-runner/test-process.ts";
+import { CLIENT_PROGRAMS, parts, type Command, type Packages, type Part } from "./parts.ts";
 import {
   hashWorkTree,
   readProgress,
   remainingParts,
   summarize,
   writeProgress,
+  type Attempt,
   type Progress,
 } from "./progress.ts";
 
@@ -30,6 +32,11 @@ const NEW_SEED_MAX = 1_000_000_000;
 const FOLDER = join(root, ".cache", "release-check");
 const PROGRESS_FILE = join(FOLDER, "progress.json");
 const FAILURE_LINES_SHOWN = 100;
+/** Most parts wait much of their time, so one alone would leave the cores idle. */
+const PARTS_AT_ONCE = 2;
+const SECONDS_MAX = 3600;
+
+type Named = readonly [name: string, part: Part];
 
 const USAGE = `Run the checks that a release needs besides .ci/run
 
@@ -77,47 +84,82 @@ async function partNamed(name: string): Promise<Part> {
   return { about, commands: () => [["interop", name]], debian: CLIENT_PROGRAMS };
 }
 
-/** Installs the programs of a part and runs it. A program that stays missing fails the part. */
-async function passes(part: Part, seed: number, logPath: string): Promise<boolean> {
-  await using log = await open(logPath, "a");
-  const succeeds = async (file: string, args: readonly string[]): Promise<boolean> => {
-    const env = { ...process.env, ...part.env };
-    const child = spawn(file, args, { cwd: root, env, stdio: ["ignore", log.fd, log.fd] });
-    if (part.isSimulated && child.pid !== undefined)
-      setPriority(child.pid, constants.priority.PRIORITY_LOW);
-    await once(child, "exit");
-    return child.exitCode === 0;
-  };
-  const needs = (packages: Packages | undefined, channel: string): string[] =>
-    Object.entries(packages ?? {}).map(([program, name]) => `${program}=${channel}${name}`);
-  const programs = [...needs(part.debian, ""), ...needs(part.condaForge, "conda-forge::")];
-  if (programs.length > 0 && !(await succeeds("bash", [".ci/install-programs", ...programs])))
-    return false;
-  const commands = [...(part.commands?.(seed) ?? [])];
-  if (part.tests !== undefined)
-    commands.push(["test", "--suite", "release", "--seed", `${seed}`, ...part.tests]);
-  const results = commands.map((command) =>
-    succeeds(process.execPath, ["scripts/run.mjs", ...command]),
-  );
-  return (await Promise.all(results)).every(Boolean);
+const logPathOf = (name: string): string => join(FOLDER, `${name}-${progress.seed}.log`);
+
+async function succeeds(
+  [name, part]: Named,
+  file: string,
+  args: readonly string[],
+): Promise<boolean> {
+  await using log = await open(logPathOf(name), "a");
+  const env = { ...process.env, ...part.env };
+  const child = spawn(file, args, { cwd: root, env, stdio: ["ignore", log.fd, log.fd] });
+  if (part.turn === "background" && child.pid !== undefined)
+    setPriority(child.pid, constants.priority.PRIORITY_LOW);
+  await once(child, "exit");
+  return child.exitCode === 0;
 }
 
-async function runInOrder(
-  chosen: readonly (readonly [string, Part])[],
-  progress: Progress,
-): Promise<void> {
-  for (const [name, part] of chosen) {
-    const logPath = join(FOLDER, `${name}-${progress.seed}.log`);
-    console.log(`== ${name}: ${part.about}\n   its output goes to ${pathInClone(logPath)}`);
+function runScript(named: Named, command: Command): Promise<boolean> {
+  return succeeds(named, process.execPath, ["scripts/run.mjs", ...command]);
+}
+
+/** Installs the programs of a part, and runs its preparation. */
+async function prepare(named: Named): Promise<boolean> {
+  const [, { debian, condaForge, preparation }] = named;
+  const needs = (packages: Packages | undefined, channel: string): string[] =>
+    Object.entries(packages ?? {}).map(([program, name]) => `${program}=${channel}${name}`);
+  const programs = [...needs(debian, ""), ...needs(condaForge, "conda-forge::")];
+  if (
+    programs.length > 0 &&
+    !(await succeeds(named, "bash", [".ci/install-programs", ...programs]))
+  )
+    return false;
+  return preparation === undefined || runScript(named, preparation);
+}
+
+async function runCommands(named: Named): Promise<boolean> {
+  const [, part] = named;
+  const commands = [...(part.commands?.(progress.seed) ?? [])];
+  if (part.tests !== undefined)
+    commands.push(["test", "--suite", "release", "--seed", `${progress.seed}`, ...part.tests]);
+  return (await Promise.all(commands.map((command) => runScript(named, command)))).every(Boolean);
+}
+
+function record(attempt: Attempt): void {
+  const { part, isOk, seconds } = attempt;
+  progress.attempts.push(attempt);
+  if (isWhole) writeProgress(PROGRESS_FILE, progress);
+  console.log(`== ${part} ${isOk ? "passed" : "FAILED"} after ${seconds} s`);
+  if (isOk) return;
+  console.log(
+    readFileSync(logPathOf(part), "utf8").split("\n").slice(-FAILURE_LINES_SHOWN).join("\n"),
+  );
+}
+
+async function runInOrder(queue: Iterable<Named>): Promise<void> {
+  for (const named of queue) {
+    const [name, { about }] = named;
+    console.log(`== ${name}: ${about}\n   its output goes to ${pathInClone(logPathOf(name))}`);
     const [tree, beganMs] = [hashWorkTree(root), performance.now()];
-    const isOk = await passes(part, progress.seed, logPath);
-    const seconds = Math.round((performance.now() - beganMs) / 1000);
-    progress.attempts.push({ part: name, isOk, seconds, tree });
-    if (isWhole) writeProgress(PROGRESS_FILE, progress);
-    console.log(`== ${name} ${isOk ? "passed" : "FAILED"} after ${seconds} s`);
-    if (!isOk)
-      console.log(readFileSync(logPath, "utf8").split("\n").slice(-FAILURE_LINES_SHOWN).join("\n"));
+    const isOk = await runCommands(named);
+    record({ part: name, isOk, seconds: Math.round((performance.now() - beganMs) / 1000), tree });
   }
+}
+
+/** Preparations change the machine and the clone, so they come before all tests that could notice it. */
+async function runInForeground(all: readonly Named[]): Promise<void> {
+  const prepared: Named[] = [];
+  for (const named of all) {
+    if (await prepare(named)) prepared.push(named);
+    else record({ part: named[0], isOk: false, seconds: 0, tree: hashWorkTree(root) });
+  }
+  await runInOrder(prepared.filter(([, { turn }]) => turn === "alone"));
+  await inParallel(
+    PARTS_AT_ONCE,
+    prepared.filter(([, { turn }]) => turn !== "alone"),
+    runInOrder,
+  );
 }
 
 const progress = chooseRun();
@@ -128,12 +170,16 @@ process.env.PATH = [process.env.PATH, join(root, ".cache", "programs", "bin")].j
 mkdirSync(FOLDER, { recursive: true });
 if (isWhole) writeProgress(PROGRESS_FILE, progress);
 
-const queues = Map.groupBy(chosen, ([, part]) => part.isSimulated);
-await Promise.all([...queues.values()].map((queue) => runInOrder(queue, progress)));
+const background = chosen.filter(([, { turn }]) => turn === "background");
+await Promise.all([
+  inParallel(PARTS_AT_ONCE, background, runInOrder),
+  runInForeground(chosen.filter((named) => !background.includes(named))),
+]);
 
 const seconds = Math.round(performance.now() / 1000);
 console.log(`\n== the release check, with --seed ${progress.seed}: ${seconds} s`);
 console.log(summarize(progress, hashWorkTree(root)).join("\n"));
+if (seconds > SECONDS_MAX) console.log(`warning: the run took more than its ${SECONDS_MAX} s`);
 const failed = remainingParts(progress).length;
 if (failed > 0 && isWhole) console.log("After a fix, run: npm run release-check -- --continue");
 printResult(progress.parts.length - failed, failed);

@@ -1,6 +1,6 @@
 /**
  * `npm run scenarios`: applies each known bug to a copy of the source and runs the simulator there until a seed fails.
- * Exits with 1 when a bug is not found, unless it is too rare for the search.
+ * Exits with 1 when a bug is not found.
  */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
@@ -16,10 +16,10 @@ import {
   type Copy,
   type Scenario,
 } from "./patches.ts";
-import { isTooRare, search, type Found } from "./search.ts";
+import { search, type Found } from "./search.ts";
 
-/** Default limit of seeds per bug. */
-const SEEDS_MAX = 1000;
+/** Default limit of seeds per bug. The rarest bugs have needed thousands. */
+const SEEDS_MAX = 10_000;
 /** Default number of bugs that are searched in parallel. */
 const AT_ONCE = 2;
 /** Time limit of a process, many times what it needs. */
@@ -112,7 +112,7 @@ async function find(scenario: Scenario, sound: Copy): Promise<Found | undefined>
   }
 }
 
-type Outcome = "passed" | "failed" | "unconfirmed";
+type Outcome = "passed" | "failed";
 
 /** Prints which seed finds the bug. */
 async function judge(scenario: Scenario, sound: Copy): Promise<Outcome> {
@@ -120,11 +120,8 @@ async function judge(scenario: Scenario, sound: Copy): Promise<Outcome> {
   try {
     const found = await find(scenario, sound);
     if (found === undefined) {
-      const isRare = isTooRare(hints[scenario.name] ?? [], seedsFor(scenario, seedsMax));
-      write(
-        `${name} ${isRare ? "unconfirmed" : "not found"} in ${seedsMax} seeds  ${scenario.what}`,
-      );
-      return isRare ? "unconfirmed" : "failed";
+      write(`${name} not found in ${seedsMax} seeds  ${scenario.what}`);
+      return "failed";
     }
     const { seed, checker } = found;
     if (seed !== hints[scenario.name]?.[0]) staleHints++;
@@ -144,7 +141,7 @@ if (unknown.length > 0) refuseUsage(`no such scenario: ${unknown.join(", ")}`, U
 const chosen =
   positionals.length === 0 ? all : all.filter(({ name }) => positionals.includes(name));
 write(`${"scenario".padEnd(NAME_WIDTH)} seed  ${"found by".padEnd(20)} what it is`);
-const counts: Record<Outcome, number> = { passed: 0, failed: 0, unconfirmed: 0 };
+const counts: Record<Outcome, number> = { passed: 0, failed: 0 };
 const sound = copySource();
 const waiting = chosen.values();
 const next = async (): Promise<void> => {
@@ -158,11 +155,6 @@ try {
 }
 if (staleHints > 0 && !values["save-hints"]) {
   write(`${staleHints} bugs needed a search; with --save-hints the next run is faster`);
-}
-if (counts.unconfirmed > 0) {
-  write(
-    `${counts.unconfirmed} rare bugs have stale hints; search for them with a larger --seeds-max`,
-  );
 }
 write(`${counts.passed} passed, ${counts.failed} failed`);
 process.exitCode = counts.failed === 0 ? 0 : 1;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isTooRare, search } from "./search.ts";
+import { search } from "./search.ts";
 
 const rows = [
   {
@@ -87,13 +87,4 @@ test("a failure of another checker than the expected one does not count", async 
     passesWithoutBug: () => Promise.resolve(true),
   });
   assert.equal(result?.seed, 3);
-});
-
-test("a search may miss only a bug that once needed more than a tenth of its seeds", () => {
-  const seeds = Array.from({ length: 100 }, (_, index) => 2 * (index + 1));
-  const hints = [[], [20], [2, 22], [5000]];
-  assert.deepEqual(
-    hints.map((some) => isTooRare(some, seeds)),
-    [false, false, true, true],
-  );
 });

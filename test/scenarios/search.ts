@@ -1,7 +1,5 @@
 /** Seeds per process. The first ones are slow, until the code is compiled. */
 const SEEDS_AT_ONCE = 250;
-/** A search is conclusive if it is this many times as long as the searches that found the bug. */
-const CONCLUSIVE_FACTOR = 10;
 
 export interface Found {
   readonly seed: number;
@@ -37,13 +35,4 @@ export async function search(options: Search): Promise<Found | undefined> {
     at = found === undefined ? at + count : seeds.indexOf(found.seed) + 1;
   }
   return undefined;
-}
-
-/**
- * Whether a search of these seeds can miss the bug by chance, because earlier searches needed many
- * of them. A bug that no seed has ever found is not excused.
- */
-export function isTooRare(hints: readonly number[], seeds: readonly number[]): boolean {
-  const searchLength = (hint: number): number => seeds.filter((seed) => seed <= hint).length;
-  return hints.some((hint) => CONCLUSIVE_FACTOR * searchLength(hint) > seeds.length);
 }
