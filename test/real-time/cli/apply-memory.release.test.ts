@@ -8,12 +8,13 @@ import { test } from "node:test";
 import { testBroker } from "../../../src/testing/test-broker.ts";
 import { environment, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { WITH_AUTHORIZER } from "../../console/console.fixture.ts";
+import { bin } from "./process.fixture.ts";
 
 const FILE_BYTES = 4 * 1024 * 1024;
 const MEMORY_MB_MAX = 300;
-const BIN = join(import.meta.dirname, "../../../src/cli/bin.ts");
+/** `maxRSS` would include the memory that this process had when it started the command. */
 const PRINT_PEAK =
-  "data:text/javascript,process.on('exit',()=>console.error(process.resourceUsage().maxRSS))";
+  "data:text/javascript,import fs from 'node:fs';process.on('exit',()=>console.error(String(parseInt(fs.readFileSync('/proc/self/status','utf8').split('VmHWM:')[1]))))";
 const NO_ERROR = /^\d+\n$/;
 
 const fields = (count: number): string =>
@@ -61,7 +62,7 @@ for (const [name, head, item, expected] of SHAPES) {
       fs.writeFileSync(file, head + Array.from({ length }, (_, at) => itemAt(at)).join(""));
       const child = spawn(
         process.execPath,
-        ["--import", PRINT_PEAK, BIN, "apply", file, "--check", "-b", broker.bootstrap],
+        ["--import", PRINT_PEAK, bin, "apply", file, "--check", "-b", broker.bootstrap],
         {
           env: environment({ XDG_CONFIG_HOME: scratch.path }),
           stdio: ["ignore", "ignore", "pipe"],
