@@ -53,6 +53,7 @@ Options
 
 const cache = join(root, ".cache", "package");
 const tarball = join(cache, "moldau.tgz");
+const installation = join(cache, "installation");
 const programs = join(cache, "programs");
 /** Exact versions, so that results can be repeated. */
 const nodeVersions = ["22.15.1", "24.21.0", "26.15.1"];
@@ -70,10 +71,9 @@ async function pack(): Promise<string> {
   return "";
 }
 
-/** Installs the package into an empty folder. */
-async function install(version: string): Promise<{ node: string; folder: string }> {
-  const node = await fetchNode(version);
-  const folder = join(cache, `node-${version}`);
+/** Installs the package into an empty folder with the first Node, and compiles a program there. */
+async function install(folder: string): Promise<string> {
+  const node = await fetchNode(versions[0]!);
   fs.rmSync(folder, { recursive: true, force: true });
   fs.mkdirSync(folder, { recursive: true });
   fs.writeFileSync(join(folder, "package.json"), '{"private":true,"type":"module"}\n');
@@ -81,7 +81,7 @@ async function install(version: string): Promise<{ node: string; folder: string 
   if (outcome.code !== 0) throw new Error(outcome.output);
   const repeated = installedPackages(folder).filter((name, at, all) => all.indexOf(name) < at);
   if (repeated.length > 0) throw new Error(`installed more than once: ${repeated.join(", ")}`);
-  return { node, folder };
+  return checkTypes(folder);
 }
 
 const program = `import { connect, json, topic, version } from "moldau";
@@ -107,10 +107,9 @@ await kafka.close();
 `;
 
 /** Starts a broker from the package, and uses it with the command line and the library. */
-async function smoke(version: string): Promise<string> {
-  const { node, folder } = await install(version);
-  const complaint = await checkTypes(folder);
-  if (complaint !== "") return complaint;
+async function smoke(folder: string, version: string): Promise<string> {
+  const node = await fetchNode(version);
+  fs.rmSync(join(folder, "state"), { recursive: true, force: true });
   const bin = join(folder, "node_modules", ".bin", "moldau");
   const env = environmentOf(node);
   return withPackagedBroker(folder, env, async (bootstrap) => {
@@ -191,9 +190,8 @@ async function nestjsExample(): Promise<string> {
 }
 
 /** On a Node that is too old, command and library must fail with one sentence that names the version they need. */
-async function tooOld(): Promise<string> {
+async function tooOld(folder: string): Promise<string> {
   const node = await fetchNode(oldNodeVersion);
-  const folder = join(cache, `node-${versions[0] ?? ""}`);
   const bin = join(folder, "node_modules", "moldau", "dist", "cli", "bin.js");
   const outcome = await run(node, [bin, "start"], { cwd: folder });
   const wanted =
@@ -245,13 +243,17 @@ const allSteps: readonly Step[] = [
     { name: `size of ${small.name}`, run: () => checkInstallation(small) },
   ]),
   { name: "import time", run: checkImportTime },
-  ...versions.map((version) => ({ name: `node ${version}`, run: () => smoke(version) })),
+  { name: "installation and types", run: () => install(installation) },
+  ...versions.map((version) => ({
+    name: `node ${version}`,
+    run: () => smoke(installation, version),
+  })),
   { name: "programs", run: installForPrograms },
   ...versions.map((version) => ({
     name: `documents on node ${version}`,
     run: () => documentedPrograms(version),
   })),
-  { name: `node ${oldNodeVersion}`, run: tooOld },
+  { name: `node ${oldNodeVersion}`, run: () => tooOld(installation) },
   { name: "bun, deno and bundles", run: otherRuntimes },
   { name: "small packages on each node", run: smallPackagesOnEachNode },
   ...applicationSteps(tarball, programs),

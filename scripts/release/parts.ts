@@ -1,4 +1,5 @@
 import { browserPath } from "../../test/real-time/browser/chromium.fixture.ts";
+import { importsOf, readSources } from "../checks/check-layers.ts";
 import { isAtOrBelow, suiteOf, testFiles } from "../test-runner/suites.ts";
 
 /** Programs, or files by their absolute paths, each with the package that has it. */
@@ -57,6 +58,20 @@ function simulation(seed: number, nodes: number, count: number): string[] {
   return ["sim", "--seed", `${seed}`, "--seeds", `${count}`, "--nodes", `${nodes}`, ...steps];
 }
 
+/** The test files of `.ci/run` that use fast-check, also through a fixture. No other file depends on the seed. */
+function propertyTests(): string[] {
+  const sources = readSources();
+  const imports = sources.flatMap((file) =>
+    importsOf(file).map(({ target }) => ({ user: file.path, target })),
+  );
+  const users = Map.groupBy(imports, ({ target }) => target);
+  const reached = new Set(
+    sources.filter(({ text }) => /from "fast-check";$/m.test(text)).map(({ path }) => path),
+  );
+  for (const used of reached) for (const { user } of users.get(used) ?? []) reached.add(user);
+  return testFiles().filter((file) => reached.has(file) && ["quick", "ci"].includes(suiteOf(file)));
+}
+
 function testsOfNoPart(): string[] {
   const taken = [...parts.values()].flatMap((part) => part.tests ?? []);
   return testFiles().filter(
@@ -74,8 +89,8 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       debian: CLIENT_PROGRAMS,
     },
     properties: {
-      about: "npm test with a new seed for its property tests",
-      commands: (seed) => [["test", "--seed", `${seed}`]],
+      about: "the property tests of .ci/run with a new seed",
+      commands: (seed) => [["test", "--seed", `${seed}`, ...propertyTests()]],
     },
     threads: {
       about:

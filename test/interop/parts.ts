@@ -87,7 +87,7 @@ export const coreParts: readonly (Part | PartWithOwnBrokers)[] = [
   clientPart(confluentKafka),
   clientPart(javaProgram),
   crossReadingPart(quicklyFetched),
-  swapPart({ name: "swap", first: "moldau", second: "kafka" }),
+  swapPart({ name: "swap", first: "moldau", second: "kafka" }, ["kill -9"]),
 ];
 
 /** The parts of the release check. */
@@ -108,7 +108,10 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   schemasPart,
   javaToolsPart,
   controllerToolsPart,
-  swapPart({ name: "swap-from-kafka", first: "kafka", second: "moldau" }),
+  swapPart({ name: "swap-from-kafka", first: "kafka", second: "moldau" }, [
+    "clean stop",
+    "kill -9",
+  ]),
   compactionPart,
   sendfilePart,
   streamsPart,

@@ -211,7 +211,7 @@ async function groupsGoOn(context: PartContext, { name, first, second }: Directi
 }
 
 /** The data directory changes hands. Against Apache Kafka as target, it changes between its own kind. */
-export function swapPart(direction: Direction): PartWithOwnBrokers {
+export function swapPart(direction: Direction, ends: readonly End[]): PartWithOwnBrokers {
   const { name, first, second } = direction;
   return {
     name,
@@ -222,8 +222,7 @@ export function swapPart(direction: Direction): PartWithOwnBrokers {
       const own: Direction =
         context.product === "kafka" ? { name, first: "kafka", second: "kafka" } : direction;
       await groupsGoOn(context, own);
-      await there(context, own, "clean stop");
-      await there(context, own, "kill -9");
+      for (const how of ends) await there(context, own, how);
     },
   };
 }
