@@ -1,9 +1,9 @@
+import { neededFreeBytes } from "../../core/full-disk.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { DiskError, type Disk } from "../../platform/disk.ts";
 import { diskProblemOf, isDiskFull, isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
-import { SPACE_RESERVE_BYTES } from "./space-reserve.ts";
 
 /** Pause between attempts to free space on a full disk. */
 const MAKE_SPACE_PAUSE_MS = 1000;
@@ -18,9 +18,6 @@ const STAY_FULL_MS_MAX = 16_000;
 const PROBE_FILE = ".space-probe";
 /** A batch of the largest size that is allowed by default. */
 const PROBE_BYTES = 1024 * 1024;
-const NEEDED_BYTES_MAX = 64 * 1024 * 1024;
-/** A small volume needs this part of its size. */
-const NEEDED_PART = 20;
 
 export interface DiskShortageOptions {
   readonly clock: Clock;
@@ -107,7 +104,7 @@ export class DiskShortage {
         const longerMs = nowMs - sinceMs < RELAPSE_MS ? 2 * leastMs : MAKE_SPACE_PAUSE_MS;
         const episode = { sinceMs: nowMs, leastMs: Math.min(longerMs, STAY_FULL_MS_MAX) };
         this.#episodes.set(directory, episode);
-        const megabytes = Math.ceil(neededBytes(directory.space().totalBytes) / 2 ** 20);
+        const megabytes = Math.ceil(neededFreeBytes(directory.space().totalBytes) / 2 ** 20);
         this.#logger.warn(
           `log directory ${path} counts as full until ${megabytes} MB are free; ` +
             "its partitions continue without it where other replicas are in sync",
@@ -145,20 +142,14 @@ export class DiskShortage {
   }
 }
 
-/** The free space with which a full volume of this size is used again. With less it would be full again at once. */
-function neededBytes(totalBytes: number): number {
-  const wanted = Math.min(NEEDED_BYTES_MAX, totalBytes / NEEDED_PART);
-  return Math.max(wanted, SPACE_RESERVE_BYTES + PROBE_BYTES);
-}
-
 /**
- * Whether a directory has {@link neededBytes} free, and takes a new file. The free bytes alone say nothing about quotas
+ * Whether a directory has {@link neededFreeBytes} free, and takes a new file. The free bytes alone say nothing about quotas
  * and inodes.
  * @throws DiskError for any other cause than a full disk
  */
 function hasSpace(disk: Disk, directory: string): boolean {
   const { freeBytes, totalBytes } = disk.space(directory);
-  if (freeBytes < neededBytes(totalBytes)) return false;
+  if (freeBytes < neededFreeBytes(totalBytes)) return false;
   const path = `${directory}/${PROBE_FILE}`;
   try {
     const file = disk.open(path, "write");

@@ -1,3 +1,4 @@
+import { neededFreeBytes } from "../../../core/full-disk.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { addressText } from "../../../wire/address.ts";
 import type { LogDir } from "../log-dirs.ts";
@@ -12,11 +13,6 @@ import {
 
 /** A disk with a smaller share of free space is nearly full. */
 const FREE_SHARE_MIN = 0.1;
-/** A disk is full below both of these, because a broker whose disk was full takes no records until it has this much. */
-const FULL_BELOW_BYTES = 64 * 1024 * 1024;
-const FULL_BELOW_SHARE = 0.05;
-/** The same for a tiny volume, on which the reserve that a full broker frees would count as space. */
-const FREE_BYTES_MIN = 2 * 1024 * 1024;
 
 /** Whether a node is fenced or does not answer. */
 export function isDown({ isFenced, failure }: NodeFacts): boolean {
@@ -118,9 +114,7 @@ function directoryProblem(
     };
   }
   if (totalBytes === null || usableBytes === null) return undefined;
-  const isFull =
-    usableBytes <
-    Math.max(FREE_BYTES_MIN, Math.min(FULL_BELOW_BYTES, totalBytes * FULL_BELOW_SHARE));
+  const isFull = usableBytes < neededFreeBytes(totalBytes);
   if (!isFull && usableBytes >= totalBytes * FREE_SHARE_MIN) return undefined;
   return {
     severity: isFull ? "error" : "warning",

@@ -1,4 +1,5 @@
 /** The cluster as it will be after its running moves. The steps of the planner change this draft. */
+import { neededFreeBytes } from "../../../../core/full-disk.ts";
 import { largest } from "../../../../core/lists.ts";
 import { topicPartitionName } from "../../../../core/topic-partition.ts";
 import type {
@@ -15,11 +16,6 @@ import { addLoad, sumOf, type Location, type Item } from "./shares.ts";
  * cluster can be balanced on a volume that other files fill.
  */
 export const RESERVE = 0.2;
-/** With less free space than both of these, a broker treats a directory as full, and its replicas do not catch up. */
-const FULL_BELOW_BYTES = 64 * 1024 * 1024;
-const FULL_BELOW_SHARE = 0.05;
-/** Even on a tiny volume, a broker needs the space for its reserve and one batch. */
-const FULL_BELOW_BYTES_MIN = 2 * 1024 * 1024;
 
 export interface DraftLogDir extends Location {
   readonly path: string;
@@ -98,8 +94,7 @@ function isTight({ totalBytes, usableBytes }: ObservedLogDir): boolean {
 }
 
 function marginBytes({ totalBytes }: ObservedLogDir): number {
-  if (totalBytes === null) return 0;
-  return Math.max(FULL_BELOW_BYTES_MIN, Math.min(FULL_BELOW_BYTES, FULL_BELOW_SHARE * totalBytes));
+  return totalBytes === null ? 0 : neededFreeBytes(totalBytes);
 }
 
 /** A full directory does not even take an empty replica. */
