@@ -81,7 +81,14 @@ function textUpTo(node: ts.Node, end: number): string {
   const start = node.getStart();
   const indent = " ".repeat(start - text.lastIndexOf("\n", start - 1) - 1);
   const shown = text.slice(start, end).replace(/^(?:export )?(?:async )?/, "");
-  return shown.replaceAll(`\n${indent}`, "\n").trim();
+  return withoutNamespaces(shown, text).replaceAll(`\n${indent}`, "\n").trim();
+}
+
+/** Users import `NewTopic`, even if the source file knows that type as `Topics.NewTopic`. */
+function withoutNamespaces(shown: string, source: string): string {
+  return shown.replace(/\b(\w+)\.(?=[A-Z])/g, (qualifier, name: string) =>
+    source.includes(`import * as ${name} from ".`) ? "" : qualifier,
+  );
 }
 
 function declarationText(node: ts.Node): string {

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { connect } from "../../src/client/index.ts";
-import { callArguments } from "../../src/client/admin/arguments.ts";
 import { packageExports } from "../../scripts/docs/exported-names.ts";
 import { testBroker } from "../../src/testing/index.ts";
 
@@ -102,14 +101,22 @@ test("every admin call validates all its arguments", async () => {
   const admin = packageExports()
     .get("moldau/client")
     ?.find(({ name }) => name === "Admin");
-  for (const [call, kinds] of Object.entries(callArguments)) {
-    const signature = admin?.members.find(({ name }) => name === call)?.signature ?? "";
+  assert(admin !== undefined);
+  for (const { name: call, signature } of admin.members) {
+    if (["constructor", "close", "Symbol.asyncDispose"].includes(call)) continue;
     const names = [...signature.matchAll(/[(,]\s*(\w+)\??: /g)].map(([, name]) => name);
-    assert.deepEqual(Object.keys(kinds), names, call);
-    const given = names.map((name) => (name === "options" ? { timoutMs: 5 } : undefined));
     const method: unknown = Reflect.get(kafka.admin, call);
     assert(typeof method === "function");
-    const answer = Reflect.apply(method, kafka.admin, given) as Promise<unknown>;
-    await assert.rejects(answer, { message: "there is no option timoutMs; timeoutMs is meant" });
+    const callWith = (argument: string | undefined, value: unknown) => {
+      const given = names.map((name) => (name === argument ? value : undefined));
+      return Reflect.apply(method, kafka.admin, given) as Promise<unknown>;
+    };
+    const message = "there is no option timoutMs; timeoutMs is meant";
+    await assert.rejects(callWith("options", { timoutMs: 5 }), { message }, call);
+    // Only the broker can judge the `hmac` of a token.
+    for (const name of names.filter((argument) => argument !== "hmac")) {
+      const refusal = { code: "INVALID_ARGUMENT", message: new RegExp(`^${name}\\b`) };
+      await assert.rejects(callWith(name, [true]), refusal, `${name} of ${call}`);
+    }
   }
 });

@@ -101,7 +101,6 @@ export interface AclFilter {
   readonly permission?: PermissionWord | undefined;
 }
 
-/** Creates ACLs; one outcome for each. Creating an existing ACL succeeds. */
 export async function createAcls(
   cluster: Cluster,
   acls: readonly NewAcl[],
@@ -153,7 +152,6 @@ export function aclText(acl: NewAcl | AclBinding): string {
   return `${permission} ${principal} from ${host} to ${operation} ${resourceType} ${name}`;
 }
 
-/** Lists the ACLs that match a filter, or all ACLs without a filter. */
 export async function describeAcls(
   cluster: Cluster,
   filter: AclFilter = {},
@@ -194,7 +192,6 @@ function bindingsIn(response: DescribeAclsResponse): AclBinding[] {
   );
 }
 
-/** Deletes the ACLs that match filters; one outcome for each filter, with the result for each ACL. */
 export async function deleteAcls(
   cluster: Cluster,
   filters: readonly AclFilter[],

@@ -1,181 +1,39 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
+import { callOptions } from "../cluster/cluster-options.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
+import { listOf, nullable, text, whole } from "../options/kinds.ts";
+import { topicPartitions } from "../options/topic-partition.ts";
 import type { AnyTopic } from "../topics/topic.ts";
-import {
-  type AclBinding,
-  type AclFilter,
-  createAcls,
-  deleteAcls,
-  describeAcls,
-  type NewAcl,
-} from "./acls.ts";
-import { callArguments, checkCalls } from "./arguments.ts";
-import {
-  type ClusterDescription,
-  describeCluster,
-  type DescribeClusterOptions,
-  unregisterBroker,
-  unregisterController,
-} from "./brokers.ts";
+import * as Acls from "./acls.ts";
+import { check } from "./arguments.ts";
+import * as kinds from "./arguments.ts";
+import * as Brokers from "./brokers.ts";
 import type { ConfigEntry, ConfigResourceType } from "./config-values.ts";
-import {
-  alterConfigs,
-  type ConfigAlteration,
-  type ConfigChanges,
-  type ConfigResource,
-  describeConfigs,
-  type DescribeConfigsOptions,
-  listConfigResources,
-} from "./configs.ts";
-import {
-  createDelegationToken,
-  type CreateDelegationTokenOptions,
-  type DelegationToken,
-  describeDelegationTokens,
-  type DescribeDelegationTokensOptions,
-  expireDelegationToken,
-  type ExpireDelegationTokenOptions,
-  renewDelegationToken,
-  type RenewDelegationTokenOptions,
-} from "./delegation-tokens.ts";
-import {
-  type AnyGroupDescription,
-  describeGroups,
-  type DescribeGroupsOptions,
-  type GroupSelector,
-} from "./describe-groups.ts";
-import {
-  describeTopics,
-  type DescribeTopicsOptions,
-  listTopics,
-  type ListTopicsOptions,
-  type TopicDescription,
-} from "./describe-topics.ts";
-import { type EnsuredTopic, type EnsureOptions, ensureTopic } from "./ensure.ts";
-import { describeFeatures, type Features, type FeatureUpdate, updateFeatures } from "./features.ts";
-import {
-  alterGroupOffsets,
-  deleteGroupOffsets,
-  type GroupOffset,
-  type GroupOffsetsOptions,
-  type GroupOffsetsQuery,
-  listGroupOffsets,
-  type OffsetAlteration,
-  type OneGroupOffsetsOptions,
-} from "./group-offsets.ts";
-import {
-  deleteGroups,
-  type GroupListing,
-  listGroups,
-  type ListGroupsOptions,
-  type MemberSelector,
-  removeMembers,
-  type RemoveMembersOptions,
-} from "./groups.ts";
-import { type GroupLag, groupLagOf, type GroupLagOptions } from "./lag.ts";
-import {
-  alterReplicaLogDirs,
-  type BrokerLogDirs,
-  describeLogDirs,
-  type DescribeLogDirsOptions,
-  describeReplicaLogDirs,
-  type Replica,
-  type ReplicaLogDirs,
-  type ReplicaMove,
-  type ReplicaOutcome,
-  type ReplicaSize,
-  replicaSizes,
-} from "./log-dirs.ts";
-import {
-  type DeletedRecords,
-  deleteRecords,
-  type FoundOffset,
-  listOffsets,
-  type ListOffsetsOptions,
-  type OffsetQuery,
-  type PartitionRange,
-  type RecordsToDelete,
-  topicOffsetsOf,
-} from "./offsets.ts";
+import * as Configs from "./configs.ts";
+import * as Tokens from "./delegation-tokens.ts";
+import * as GroupInfo from "./describe-groups.ts";
+import * as TopicInfo from "./describe-topics.ts";
+import { ensureOptions, ensureTopic, type EnsureOptions, type EnsuredTopic } from "./ensure.ts";
+import * as Features from "./features.ts";
+import * as GroupOffsets from "./group-offsets.ts";
+import * as Groups from "./groups.ts";
+import { groupLagOf, groupLagOptions, type GroupLag, type GroupLagOptions } from "./lag.ts";
+import * as LogDirs from "./log-dirs.ts";
+import * as Offsets from "./offsets.ts";
 import { only, type Outcome, type PartitionOutcome } from "./outcome.ts";
-import {
-  addRaftVoter,
-  describeMetadataQuorum,
-  type NewVoter,
-  type QuorumDescription,
-  removeRaftVoter,
-  type VoterKey,
-  type VoterOptions,
-} from "./quorum.ts";
-import {
-  alterClientQuotas,
-  type ClientQuotas,
-  describeClientQuotas,
-  type DescribeClientQuotasOptions,
-  type QuotaAlteration,
-  type QuotaFilter,
-} from "./quotas.ts";
-import {
-  alterPartitionReassignments,
-  type ElectedLeader,
-  type ElectionType,
-  electLeaders,
-  listPartitionReassignments,
-  type OngoingReassignment,
-  type Reassignment,
-  type ReassignOptions,
-} from "./reassignments.ts";
+import * as Quorum from "./quorum.ts";
+import * as Quotas from "./quotas.ts";
+import * as Moves from "./reassignments.ts";
 import { unlessRefused } from "./requests/group-refusal.ts";
-import {
-  resetGroupOffsets,
-  type ResetGroupOffsetsOptions,
-  type ResetOffset,
-  type ResetPlace,
-} from "./reset-group-offsets.ts";
-import {
-  alterUserScramCredentials,
-  describeUserScramCredentials,
-  type ScramAlteration,
-  type ScramCredential,
-} from "./scram-users.ts";
-import {
-  alterShareGroupOffsets,
-  deleteShareGroupOffsets,
-  listShareGroupOffsets,
-  type ShareGroupOffset,
-  type ShareOffsetAlteration,
-} from "./share-offsets.ts";
+import * as Reset from "./reset-group-offsets.ts";
+import * as Scram from "./scram-users.ts";
+import * as ShareOffsets from "./share-offsets.ts";
 import { describeStreamProgram } from "./stream-programs/describe-program.ts";
 import { findPrograms } from "./stream-programs/find-programs.ts";
 import type { StreamProgram } from "./stream-programs/program-types.ts";
 import { clientInstanceId } from "./telemetry.ts";
-import {
-  type CreatedTopic,
-  createPartitions,
-  type CreatePartitionsOptions,
-  createTopics,
-  type CreateTopicsOptions,
-  deleteTopics,
-  type GrowOptions,
-  type NewPartitions,
-  type NewTopic,
-  type TopicSelector,
-  type ValidateOption,
-} from "./topics.ts";
-import {
-  abortTransaction,
-  type AbortTransactionSpec,
-  describeProducers,
-  type DescribeProducersOptions,
-  describeTransactions,
-  type FencedProducer,
-  fenceProducers,
-  listTransactions,
-  type ListTransactionsOptions,
-  type ProducerState,
-  type TransactionDescription,
-  type TransactionListing,
-} from "./transactions.ts";
+import * as Topics from "./topics.ts";
+import * as Transactions from "./transactions.ts";
 
 /**
  * Administers a cluster. A method whose name is a plural, or ends in `Of`, takes several items and returns one
@@ -194,53 +52,65 @@ export class Admin implements AsyncDisposable {
   // Topics
 
   /** Lists all topics, sorted by name, in one request. */
-  listTopics(options: ListTopicsOptions = {}): Promise<readonly TopicDescription[]> {
-    return listTopics(this.#cluster, options);
+  async listTopics(
+    options: TopicInfo.ListTopicsOptions = {},
+  ): Promise<readonly TopicInfo.TopicDescription[]> {
+    check({ options }, TopicInfo.listTopicsOptions);
+    return await TopicInfo.listTopics(this.#cluster, options);
   }
 
   /**
    * Describes topics by name or id; returns one outcome for each. Names are requested in pages if
    * the broker supports it (KIP-966), which adds eligible leader replicas.
    */
-  describeTopics(
-    topics: readonly TopicSelector[],
-    options: DescribeTopicsOptions = {},
-  ): Promise<readonly Outcome<TopicDescription>[]> {
-    return describeTopics(this.#cluster, topics, options);
+  async describeTopics(
+    topics: readonly Topics.TopicSelector[],
+    options: TopicInfo.DescribeTopicsOptions = {},
+  ): Promise<readonly Outcome<TopicInfo.TopicDescription>[]> {
+    check({ topics, options }, listOf(kinds.topicSelector), TopicInfo.describeTopicsOptions);
+    return await TopicInfo.describeTopics(this.#cluster, topics, options);
   }
 
   /** Describes a topic. Throws `UNKNOWN_TOPIC_OR_PARTITION`. */
   async describeTopic(
-    topic: TopicSelector,
-    options: DescribeTopicsOptions = {},
-  ): Promise<TopicDescription> {
-    return only(await describeTopics(this.#cluster, [topic], options));
+    topic: Topics.TopicSelector,
+    options: TopicInfo.DescribeTopicsOptions = {},
+  ): Promise<TopicInfo.TopicDescription> {
+    check({ topic, options }, kinds.topicSelector, TopicInfo.describeTopicsOptions);
+    return only(await TopicInfo.describeTopics(this.#cluster, [topic], options));
   }
 
   /** Creates topics; returns one outcome for each. Waits until a broker knows their leaders. */
-  createTopics(
-    topics: readonly NewTopic[],
-    options: CreateTopicsOptions = {},
-  ): Promise<readonly Outcome<CreatedTopic>[]> {
-    return createTopics(this.#cluster, topics, options);
+  async createTopics(
+    topics: readonly Topics.NewTopic[],
+    options: Topics.CreateTopicsOptions = {},
+  ): Promise<readonly Outcome<Topics.CreatedTopic>[]> {
+    check({ topics, options }, listOf(kinds.topicToCreate), Topics.createTopicsOptions);
+    return await Topics.createTopics(this.#cluster, topics, options);
   }
 
   /** Creates a topic. Throws `TOPIC_ALREADY_EXISTS`, `INVALID_CONFIG`, `POLICY_VIOLATION` … */
-  async createTopic(topic: NewTopic, options: CreateTopicsOptions = {}): Promise<CreatedTopic> {
-    return only(await createTopics(this.#cluster, [topic], options));
+  async createTopic(
+    topic: Topics.NewTopic,
+    options: Topics.CreateTopicsOptions = {},
+  ): Promise<Topics.CreatedTopic> {
+    check({ topic, options }, kinds.topicToCreate, Topics.createTopicsOptions);
+    return only(await Topics.createTopics(this.#cluster, [topic], options));
   }
 
   /** Deletes topics by name or id; returns one outcome for each. */
-  deleteTopics(
-    topics: readonly TopicSelector[],
+  async deleteTopics(
+    topics: readonly Topics.TopicSelector[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
-    return deleteTopics(this.#cluster, topics, options);
+    check({ topics, options }, listOf(kinds.topicSelector), callOptions);
+    return await Topics.deleteTopics(this.#cluster, topics, options);
   }
 
   /** Deletes a topic. Throws `UNKNOWN_TOPIC_OR_PARTITION`, `TOPIC_DELETION_DISABLED`. */
-  async deleteTopic(topic: TopicSelector, options: CallOptions = {}): Promise<void> {
-    only(await deleteTopics(this.#cluster, [topic], options));
+  async deleteTopic(topic: Topics.TopicSelector, options: CallOptions = {}): Promise<void> {
+    check({ topic, options }, kinds.topicSelector, callOptions);
+    only(await Topics.deleteTopics(this.#cluster, [topic], options));
   }
 
   /**
@@ -248,17 +118,23 @@ export class Admin implements AsyncDisposable {
    * Existing keys may then map to different partitions. Throws `INVALID_PARTITIONS` if the topic already has that
    * many.
    */
-  async createPartitions(topic: string, count: number, options: GrowOptions = {}): Promise<void> {
+  async createPartitions(
+    topic: string,
+    count: number,
+    options: Topics.GrowOptions = {},
+  ): Promise<void> {
+    check({ topic, count, options }, text(), kinds.partitionCount, Topics.growOptions);
     const wanted = { topic, count, assignments: options.assignments };
-    only(await createPartitions(this.#cluster, [wanted], options));
+    only(await Topics.createPartitions(this.#cluster, [wanted], options));
   }
 
   /** Increases the number of partitions of topics; returns one outcome for each. */
-  createPartitionsOf(
-    topics: readonly NewPartitions[],
-    options: CreatePartitionsOptions = {},
+  async createPartitionsOf(
+    topics: readonly Topics.NewPartitions[],
+    options: Topics.CreatePartitionsOptions = {},
   ): Promise<readonly Outcome[]> {
-    return createPartitions(this.#cluster, topics, options);
+    check({ topics, options }, listOf(kinds.newPartitions), Topics.createPartitionsOptions);
+    return await Topics.createPartitions(this.#cluster, topics, options);
   }
 
   /**
@@ -267,8 +143,9 @@ export class Admin implements AsyncDisposable {
    *
    * @throws TopicMismatch if it differs, unless `grow` and `alter` allow the change
    */
-  ensure(topic: AnyTopic, options: EnsureOptions = {}): Promise<EnsuredTopic> {
-    return ensureTopic(this.#cluster, topic, options);
+  async ensure(topic: AnyTopic, options: EnsureOptions = {}): Promise<EnsuredTopic> {
+    check({ topic, options }, kinds.typedTopic, ensureOptions);
+    return await ensureTopic(this.#cluster, topic, options);
   }
 
   // Records and offsets
@@ -276,229 +153,269 @@ export class Admin implements AsyncDisposable {
   /** Returns the first and the next offset of each partition of a topic. */
   async topicOffsets(
     topic: string,
-    options: ListOffsetsOptions = {},
-  ): Promise<readonly PartitionRange[]> {
-    return only(await topicOffsetsOf(this.#cluster, [topic], options));
+    options: Offsets.ListOffsetsOptions = {},
+  ): Promise<readonly Offsets.PartitionRange[]> {
+    check({ topic, options }, text(), Offsets.listOffsetsOptions);
+    return only(await Offsets.topicOffsetsOf(this.#cluster, [topic], options));
   }
 
   /**
    * Finds the first and the next offset of each partition of several topics; returns one outcome for each topic.
    */
-  topicOffsetsOf(
+  async topicOffsetsOf(
     topics: readonly string[],
-    options: ListOffsetsOptions = {},
-  ): Promise<readonly Outcome<readonly PartitionRange[]>[]> {
-    return topicOffsetsOf(this.#cluster, topics, options);
+    options: Offsets.ListOffsetsOptions = {},
+  ): Promise<readonly Outcome<readonly Offsets.PartitionRange[]>[]> {
+    check({ topics, options }, listOf(text()), Offsets.listOffsetsOptions);
+    return await Offsets.topicOffsetsOf(this.#cluster, topics, options);
   }
 
   /**
    * Finds offsets by position (such as `earliest`) or by timestamp, with one request to each leader; returns one
    * outcome for each query.
    */
-  listOffsets(
-    queries: readonly OffsetQuery[],
-    options: ListOffsetsOptions = {},
-  ): Promise<readonly PartitionOutcome<FoundOffset>[]> {
-    return listOffsets(this.#cluster, queries, options);
+  async listOffsets(
+    queries: readonly Offsets.OffsetQuery[],
+    options: Offsets.ListOffsetsOptions = {},
+  ): Promise<readonly PartitionOutcome<Offsets.FoundOffset>[]> {
+    check({ queries, options }, listOf(kinds.offsetQuery), Offsets.listOffsetsOptions);
+    return await Offsets.listOffsets(this.#cluster, queries, options);
   }
 
   /** Deletes the records of partitions up to an offset (KIP-107); returns one outcome for each partition. */
-  deleteRecords(
-    records: readonly RecordsToDelete[],
+  async deleteRecords(
+    records: readonly Offsets.RecordsToDelete[],
     options: CallOptions = {},
-  ): Promise<readonly PartitionOutcome<DeletedRecords>[]> {
-    return deleteRecords(this.#cluster, records, options);
+  ): Promise<readonly PartitionOutcome<Offsets.DeletedRecords>[]> {
+    check({ records, options }, listOf(kinds.recordsToDelete), callOptions);
+    return await Offsets.deleteRecords(this.#cluster, records, options);
   }
 
   // Settings
 
   /** Returns the settings of a resource, including defaults. */
   async describeConfigs(
-    resource: ConfigResource,
-    options: DescribeConfigsOptions = {},
+    resource: Configs.ConfigResource,
+    options: Configs.DescribeConfigsOptions = {},
   ): Promise<readonly ConfigEntry[]> {
-    return only(await describeConfigs(this.#cluster, [resource], options));
+    check({ resource, options }, kinds.configResource, Configs.describeConfigsOptions);
+    return only(await Configs.describeConfigs(this.#cluster, [resource], options));
   }
 
   /** Reads the settings of several resources, with one request to each broker; returns one outcome for each. */
-  describeConfigsOf(
-    resources: readonly ConfigResource[],
-    options: DescribeConfigsOptions = {},
+  async describeConfigsOf(
+    resources: readonly Configs.ConfigResource[],
+    options: Configs.DescribeConfigsOptions = {},
   ): Promise<readonly Outcome<readonly ConfigEntry[]>[]> {
-    return describeConfigs(this.#cluster, resources, options);
+    check({ resources, options }, listOf(kinds.configResource), Configs.describeConfigsOptions);
+    return await Configs.describeConfigs(this.#cluster, resources, options);
   }
 
   /** Changes settings of a resource and keeps the others (KIP-339). Throws `INVALID_CONFIG`. All changes are made, or none. */
   async alterConfigs(
-    resource: ConfigResource,
-    changes: ConfigChanges,
-    options: ValidateOption = {},
+    resource: Configs.ConfigResource,
+    changes: Configs.ConfigChanges,
+    options: Topics.ValidateOption = {},
   ): Promise<void> {
-    only(await alterConfigs(this.#cluster, [{ resource, changes }], options));
+    check(
+      { resource, changes, options },
+      kinds.configResource,
+      kinds.configChanges,
+      Topics.validateOptions,
+    );
+    only(await Configs.alterConfigs(this.#cluster, [{ resource, changes }], options));
   }
 
   /** Changes settings of resources (KIP-339); returns one outcome for each. */
-  alterConfigsOf(
-    alterations: readonly ConfigAlteration[],
-    options: ValidateOption = {},
+  async alterConfigsOf(
+    alterations: readonly Configs.ConfigAlteration[],
+    options: Topics.ValidateOption = {},
   ): Promise<readonly Outcome[]> {
-    return alterConfigs(this.#cluster, alterations, options);
+    check({ alterations, options }, listOf(kinds.configAlteration), Topics.validateOptions);
+    return await Configs.alterConfigs(this.#cluster, alterations, options);
   }
 
   /**
    * Lists all resources with settings of their own (KIP-1142): all topics and brokers, and those groups and metrics
    * subscriptions that have at least one setting. Without `types`, it lists resources of all types.
    */
-  listConfigResources(
+  async listConfigResources(
     types: readonly ConfigResourceType[] = [],
     options: CallOptions = {},
-  ): Promise<readonly ConfigResource[]> {
-    return listConfigResources(this.#cluster, types, options);
+  ): Promise<readonly Configs.ConfigResource[]> {
+    check({ types, options }, listOf(kinds.resourceType), callOptions);
+    return await Configs.listConfigResources(this.#cluster, types, options);
   }
 
   // Groups
 
   /** Lists the groups of all coordinators, sorted by name. */
-  listGroups(options: ListGroupsOptions = {}): Promise<readonly GroupListing[]> {
-    return listGroups(this.#cluster, options);
+  async listGroups(
+    options: Groups.ListGroupsOptions = {},
+  ): Promise<readonly Groups.GroupListing[]> {
+    check({ options }, Groups.listGroupsOptions);
+    return await Groups.listGroups(this.#cluster, options);
   }
 
   /**
    * Describes groups of any type; returns one outcome for each. A group that does not exist has the
    * error `GROUP_ID_NOT_FOUND`.
    */
-  describeGroups(
-    groups: readonly GroupSelector[],
-    options: DescribeGroupsOptions = {},
-  ): Promise<readonly Outcome<AnyGroupDescription>[]> {
-    return describeGroups(this.#cluster, groups, options);
+  async describeGroups(
+    groups: readonly GroupInfo.GroupSelector[],
+    options: GroupInfo.DescribeGroupsOptions = {},
+  ): Promise<readonly Outcome<GroupInfo.AnyGroupDescription>[]> {
+    check({ groups, options }, listOf(kinds.groupSelector), GroupInfo.describeGroupsOptions);
+    return await GroupInfo.describeGroups(this.#cluster, groups, options);
   }
 
   /** Describes a group of any type. Throws `GROUP_ID_NOT_FOUND`. */
   async describeGroup(
-    group: GroupSelector,
-    options: DescribeGroupsOptions = {},
-  ): Promise<AnyGroupDescription> {
-    return only(await describeGroups(this.#cluster, [group], options));
+    group: GroupInfo.GroupSelector,
+    options: GroupInfo.DescribeGroupsOptions = {},
+  ): Promise<GroupInfo.AnyGroupDescription> {
+    check({ group, options }, kinds.groupSelector, GroupInfo.describeGroupsOptions);
+    return only(await GroupInfo.describeGroups(this.#cluster, [group], options));
   }
 
   /**
    * Removes groups of any type with their offsets; returns one outcome for each. A group that still
    * has members has the error `NON_EMPTY_GROUP`.
    */
-  deleteGroups(groups: readonly string[], options: CallOptions = {}): Promise<readonly Outcome[]> {
-    return deleteGroups(this.#cluster, groups, options);
+  async deleteGroups(
+    groups: readonly string[],
+    options: CallOptions = {},
+  ): Promise<readonly Outcome[]> {
+    check({ groups, options }, listOf(text()), callOptions);
+    return await Groups.deleteGroups(this.#cluster, groups, options);
   }
 
   /** Removes a group with its offsets. Throws `NON_EMPTY_GROUP`, `GROUP_ID_NOT_FOUND`. */
   async deleteGroup(group: string, options: CallOptions = {}): Promise<void> {
-    only(await deleteGroups(this.#cluster, [group], options));
+    check({ group, options }, text(), callOptions);
+    only(await Groups.deleteGroups(this.#cluster, [group], options));
   }
 
   /**
    * Removes members from a classic or consumer group (KIP-345), or all with `"all"`; returns one outcome for each.
    * Running members join again, except static ones until their session has expired.
    */
-  removeMembers(
+  async removeMembers(
     group: string,
-    members: readonly MemberSelector[] | "all",
-    options: RemoveMembersOptions = {},
+    members: readonly Groups.MemberSelector[] | "all",
+    options: Groups.RemoveMembersOptions = {},
   ): Promise<readonly Outcome[]> {
-    return removeMembers(this.#cluster, group, members, options);
+    check({ group, members, options }, text(), kinds.members, Groups.removeMembersOptions);
+    return await Groups.removeMembers(this.#cluster, group, members, options);
   }
 
   /**
    * Sets the offsets of a group without members: to a time, the earliest, the latest or an offset. Returns the new
    * offsets. Throws unless all were set, for example if the group has members: stop them first.
    */
-  resetGroupOffsets(
+  async resetGroupOffsets(
     group: string,
-    to: ResetPlace,
-    options: ResetGroupOffsetsOptions = {},
-  ): Promise<readonly ResetOffset[]> {
-    return resetGroupOffsets(this.#cluster, group, to, options);
+    to: Reset.ResetPlace,
+    options: Reset.ResetGroupOffsetsOptions = {},
+  ): Promise<readonly Reset.ResetOffset[]> {
+    check({ group, to, options }, text(), kinds.resetPlace, Reset.resetGroupOffsetsOptions);
+    return await Reset.resetGroupOffsets(this.#cluster, group, to, options);
   }
 
   /** Returns the committed offsets of a group. Partitions without a committed offset are left out. */
   async groupOffsets(
     group: string,
-    options: OneGroupOffsetsOptions = {},
-  ): Promise<readonly GroupOffset[]> {
+    options: GroupOffsets.OneGroupOffsetsOptions = {},
+  ): Promise<readonly GroupOffsets.GroupOffset[]> {
+    check({ group, options }, text(), GroupOffsets.oneGroupOffsetsOptions);
     const query = { group, partitions: options.partitions };
-    return only(await listGroupOffsets(this.#cluster, [query], options));
+    return only(await GroupOffsets.listGroupOffsets(this.#cluster, [query], options));
   }
 
   /**
    * Reads the committed offsets of groups (classic, consumer and streams groups), with one request per hundred
    * groups (KIP-709); returns one outcome for each.
    */
-  groupOffsetsOf(
-    groups: readonly GroupOffsetsQuery[],
-    options: GroupOffsetsOptions = {},
-  ): Promise<readonly Outcome<readonly GroupOffset[]>[]> {
-    return listGroupOffsets(this.#cluster, groups, options);
+  async groupOffsetsOf(
+    groups: readonly GroupOffsets.GroupOffsetsQuery[],
+    options: GroupOffsets.GroupOffsetsOptions = {},
+  ): Promise<readonly Outcome<readonly GroupOffsets.GroupOffset[]>[]> {
+    check({ groups, options }, listOf(kinds.groupOffsetsQuery), GroupOffsets.groupOffsetsOptions);
+    return await GroupOffsets.listGroupOffsets(this.#cluster, groups, options);
   }
 
   /**
    * Sets offsets of a group; returns one outcome for each partition. Throws
    * `UNKNOWN_MEMBER_ID` if the group has members: stop them first. Creates the group if it does not exist.
    */
-  alterGroupOffsets(
+  async alterGroupOffsets(
     group: string,
-    offsets: readonly OffsetAlteration[],
+    offsets: readonly GroupOffsets.OffsetAlteration[],
     options: CallOptions = {},
   ): Promise<readonly PartitionOutcome[]> {
-    const asked = alterGroupOffsets(this.#cluster, group, offsets, options);
-    return unlessRefused(group, asked, "GROUP_ID_NOT_FOUND");
+    check({ group, offsets, options }, text(), listOf(kinds.offsetAlteration), callOptions);
+    const asked = GroupOffsets.alterGroupOffsets(this.#cluster, group, offsets, options);
+    return await unlessRefused(group, asked, "GROUP_ID_NOT_FOUND");
   }
 
   /**
    * Deletes offsets of a group (KIP-496); returns one outcome for each partition.
    * Topics with subscribed members have the error `GROUP_SUBSCRIBED_TO_TOPIC`.
    */
-  deleteGroupOffsets(
+  async deleteGroupOffsets(
     group: string,
     partitions: readonly TopicPartition[],
     options: CallOptions = {},
   ): Promise<readonly PartitionOutcome[]> {
-    return unlessRefused(group, deleteGroupOffsets(this.#cluster, group, partitions, options));
+    check({ group, partitions, options }, text(), topicPartitions, callOptions);
+    return await unlessRefused(
+      group,
+      GroupOffsets.deleteGroupOffsets(this.#cluster, group, partitions, options),
+    );
   }
 
   /** Reads the offsets of share groups (KIP-932); returns one outcome for each. */
-  shareGroupOffsetsOf(
-    groups: readonly GroupOffsetsQuery[],
+  async shareGroupOffsetsOf(
+    groups: readonly GroupOffsets.GroupOffsetsQuery[],
     options: CallOptions = {},
-  ): Promise<readonly Outcome<readonly ShareGroupOffset[]>[]> {
-    return listShareGroupOffsets(this.#cluster, groups, options);
+  ): Promise<readonly Outcome<readonly ShareOffsets.ShareGroupOffset[]>[]> {
+    check({ groups, options }, listOf(kinds.groupOffsetsQuery), callOptions);
+    return await ShareOffsets.listShareGroupOffsets(this.#cluster, groups, options);
   }
 
   /**
    * Sets offsets of a share group (KIP-932); returns one outcome for each partition.
    * Throws `NON_EMPTY_GROUP` if the group has members: stop them first.
    */
-  alterShareGroupOffsets(
+  async alterShareGroupOffsets(
     group: string,
-    offsets: readonly ShareOffsetAlteration[],
+    offsets: readonly ShareOffsets.ShareOffsetAlteration[],
     options: CallOptions = {},
   ): Promise<readonly PartitionOutcome[]> {
-    const asked = alterShareGroupOffsets(this.#cluster, group, offsets, options);
-    return unlessRefused(group, asked, "GROUP_ID_NOT_FOUND");
+    check({ group, offsets, options }, text(), listOf(kinds.shareOffsetAlteration), callOptions);
+    const asked = ShareOffsets.alterShareGroupOffsets(this.#cluster, group, offsets, options);
+    return await unlessRefused(group, asked, "GROUP_ID_NOT_FOUND");
   }
 
   /**
    * Deletes the offsets of a share group in topics (KIP-932); returns one outcome for each topic.
    * Throws `NON_EMPTY_GROUP` if the group has members: stop them first.
    */
-  deleteShareGroupOffsets(
+  async deleteShareGroupOffsets(
     group: string,
     topics: readonly string[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
-    return unlessRefused(group, deleteShareGroupOffsets(this.#cluster, group, topics, options));
+    check({ group, topics, options }, text(), listOf(text()), callOptions);
+    return await unlessRefused(
+      group,
+      ShareOffsets.deleteShareGroupOffsets(this.#cluster, group, topics, options),
+    );
   }
 
   /** Returns the lag of a group of any type, with the member that reads each partition. */
-  async groupLag(group: GroupSelector, options: GroupLagOptions = {}): Promise<GroupLag> {
+  async groupLag(group: GroupInfo.GroupSelector, options: GroupLagOptions = {}): Promise<GroupLag> {
+    check({ group, options }, kinds.groupSelector, groupLagOptions);
     return only(await groupLagOf(this.#cluster, [group], { withMembers: true, ...options }));
   }
 
@@ -506,74 +423,88 @@ export class Admin implements AsyncDisposable {
    * Measures the lag of several groups in batched requests; returns one outcome for each. Share
    * groups need their `type`, which a listing has, unless `withMembers` is set.
    */
-  groupLagOf(
-    groups: readonly GroupSelector[],
+  async groupLagOf(
+    groups: readonly GroupInfo.GroupSelector[],
     options: GroupLagOptions = {},
   ): Promise<readonly Outcome<GroupLag>[]> {
-    return groupLagOf(this.#cluster, groups, options);
+    check({ groups, options }, listOf(kinds.groupSelector), groupLagOptions);
+    return await groupLagOf(this.#cluster, groups, options);
   }
 
   /** Lists the names of the stream programs whose manifest this user may read, including stopped programs. */
   async listStreamPrograms(options: CallOptions = {}): Promise<readonly string[]> {
+    check({ options }, callOptions);
     return (await findPrograms(this.#cluster, options)).programs.map(({ name }) => name);
   }
 
   /** Returns the topology, instances and metrics of a stream program. Throws `GROUP_ID_NOT_FOUND` if there is no such program. */
-  describeStreamProgram(name: string, options: CallOptions = {}): Promise<StreamProgram> {
-    return describeStreamProgram(this.#cluster, name, options);
+  async describeStreamProgram(name: string, options: CallOptions = {}): Promise<StreamProgram> {
+    check({ name, options }, text(), callOptions);
+    return await describeStreamProgram(this.#cluster, name, options);
   }
 
   // Transactions
 
   /** Lists the transactional ids of all coordinators, sorted by id (KIP-664). */
-  listTransactions(options: ListTransactionsOptions = {}): Promise<readonly TransactionListing[]> {
-    return listTransactions(this.#cluster, options);
+  async listTransactions(
+    options: Transactions.ListTransactionsOptions = {},
+  ): Promise<readonly Transactions.TransactionListing[]> {
+    check({ options }, Transactions.listTransactionsOptions);
+    return await Transactions.listTransactions(this.#cluster, options);
   }
 
   /** Describes transactional ids (KIP-664); returns one outcome for each. */
-  describeTransactions(
+  async describeTransactions(
     transactionalIds: readonly string[],
     options: CallOptions = {},
-  ): Promise<readonly Outcome<TransactionDescription>[]> {
-    return describeTransactions(this.#cluster, transactionalIds, options);
+  ): Promise<readonly Outcome<Transactions.TransactionDescription>[]> {
+    check({ transactionalIds, options }, listOf(text()), callOptions);
+    return await Transactions.describeTransactions(this.#cluster, transactionalIds, options);
   }
 
   /**
    * Describes the producers that the leaders of partitions remember (KIP-664); returns one outcome for each
    * partition.
    */
-  describeProducers(
+  async describeProducers(
     partitions: readonly TopicPartition[],
-    options: DescribeProducersOptions = {},
-  ): Promise<readonly PartitionOutcome<readonly ProducerState[]>[]> {
-    return describeProducers(this.#cluster, partitions, options);
+    options: Transactions.DescribeProducersOptions = {},
+  ): Promise<readonly PartitionOutcome<readonly Transactions.ProducerState[]>[]> {
+    check({ partitions, options }, topicPartitions, Transactions.describeProducersOptions);
+    return await Transactions.describeProducers(this.#cluster, partitions, options);
   }
 
   /**
    * Aborts a transaction in one partition whose coordinator has forgotten it (KIP-664), so that `read_committed`
    * consumers can continue. For a running transaction use {@link fenceProducers}.
    */
-  abortTransaction(spec: AbortTransactionSpec, options: CallOptions = {}): Promise<void> {
-    return abortTransaction(this.#cluster, spec, options);
+  async abortTransaction(
+    spec: Transactions.AbortTransactionSpec,
+    options: CallOptions = {},
+  ): Promise<void> {
+    check({ spec, options }, kinds.abortTransactionSpec, callOptions);
+    return await Transactions.abortTransaction(this.#cluster, spec, options);
   }
 
   /**
    * Fences the producers with these transactional ids (KIP-588): aborts their transactions, and refuses their later
    * records. Returns one outcome for each.
    */
-  fenceProducers(
+  async fenceProducers(
     transactionalIds: readonly string[],
     options: CallOptions = {},
-  ): Promise<readonly Outcome<FencedProducer>[]> {
-    return fenceProducers(this.#cluster, transactionalIds, options);
+  ): Promise<readonly Outcome<Transactions.FencedProducer>[]> {
+    check({ transactionalIds, options }, listOf(text()), callOptions);
+    return await Transactions.fenceProducers(this.#cluster, transactionalIds, options);
   }
 
   /** Aborts the transaction of a transactional id and fences its producer, even in a prepared two-phase commit (KIP-939). */
   async forceTerminateTransaction(
     transactionalId: string,
     options: CallOptions = {},
-  ): Promise<FencedProducer> {
-    return only(await fenceProducers(this.#cluster, [transactionalId], options));
+  ): Promise<Transactions.FencedProducer> {
+    check({ transactionalId, options }, text(), callOptions);
+    return only(await Transactions.fenceProducers(this.#cluster, [transactionalId], options));
   }
 
   // Replicas
@@ -582,165 +513,201 @@ export class Admin implements AsyncDisposable {
    * Elects leaders (KIP-460); returns one outcome for each partition. `null` means all partitions;
    * the result then lacks those that needed no election.
    */
-  electLeaders(
-    type: ElectionType,
+  async electLeaders(
+    type: Moves.ElectionType,
     partitions: readonly TopicPartition[] | null,
     options: CallOptions = {},
-  ): Promise<readonly PartitionOutcome<ElectedLeader>[]> {
-    return electLeaders(this.#cluster, type, partitions, options);
+  ): Promise<readonly PartitionOutcome<Moves.ElectedLeader>[]> {
+    check(
+      { type, partitions, options },
+      kinds.electionType,
+      nullable(topicPartitions),
+      callOptions,
+    );
+    return await Moves.electLeaders(this.#cluster, type, partitions, options);
   }
 
   /**
    * Moves replicas to other brokers, or cancels such a move (KIP-455); returns one outcome for each partition.
    * Does not wait for the moves to finish.
    */
-  alterPartitionReassignments(
-    reassignments: readonly Reassignment[],
-    options: ReassignOptions = {},
+  async alterPartitionReassignments(
+    reassignments: readonly Moves.Reassignment[],
+    options: Moves.ReassignOptions = {},
   ): Promise<readonly PartitionOutcome[]> {
-    return alterPartitionReassignments(this.#cluster, reassignments, options);
+    check({ reassignments, options }, listOf(kinds.reassignment), Moves.reassignOptions);
+    return await Moves.alterPartitionReassignments(this.#cluster, reassignments, options);
   }
 
   /** Lists the reassignments in progress, of all partitions or of the given ones (KIP-455). */
-  listPartitionReassignments(
+  async listPartitionReassignments(
     partitions: readonly TopicPartition[] | null = null,
     options: CallOptions = {},
-  ): Promise<readonly OngoingReassignment[]> {
-    return listPartitionReassignments(this.#cluster, partitions, options);
+  ): Promise<readonly Moves.OngoingReassignment[]> {
+    check({ partitions, options }, nullable(topicPartitions), callOptions);
+    return await Moves.listPartitionReassignments(this.#cluster, partitions, options);
   }
 
   /**
    * Describes the log directories of brokers (by default of all brokers) with their volumes and replicas (KIP-113,
    * KIP-827); returns one outcome for each broker.
    */
-  describeLogDirs(
+  async describeLogDirs(
     brokers: readonly number[] | null = null,
-    options: DescribeLogDirsOptions = {},
-  ): Promise<readonly Outcome<BrokerLogDirs>[]> {
-    return describeLogDirs(this.#cluster, brokers, options);
+    options: LogDirs.DescribeLogDirsOptions = {},
+  ): Promise<readonly Outcome<LogDirs.BrokerLogDirs>[]> {
+    check({ brokers, options }, nullable(listOf(whole())), LogDirs.describeLogDirsOptions);
+    return await LogDirs.describeLogDirs(this.#cluster, brokers, options);
   }
 
   /** Returns the sizes of the replicas on all brokers. Replicas that are being moved count twice. */
-  replicaSizes(options: DescribeLogDirsOptions = {}): Promise<readonly ReplicaSize[]> {
-    return replicaSizes(this.#cluster, options);
+  async replicaSizes(
+    options: LogDirs.DescribeLogDirsOptions = {},
+  ): Promise<readonly LogDirs.ReplicaSize[]> {
+    check({ options }, LogDirs.describeLogDirsOptions);
+    return await LogDirs.replicaSizes(this.#cluster, options);
   }
 
   /** Finds the directories of replicas (KIP-113); returns one outcome for each. */
-  describeReplicaLogDirs(
-    replicas: readonly Replica[],
+  async describeReplicaLogDirs(
+    replicas: readonly LogDirs.Replica[],
     options: CallOptions = {},
-  ): Promise<readonly ReplicaOutcome<ReplicaLogDirs>[]> {
-    return describeReplicaLogDirs(this.#cluster, replicas, options);
+  ): Promise<readonly LogDirs.ReplicaOutcome<LogDirs.ReplicaLogDirs>[]> {
+    check({ replicas, options }, listOf(kinds.replica), callOptions);
+    return await LogDirs.describeReplicaLogDirs(this.#cluster, replicas, options);
   }
 
   /** Moves replicas to other directories of their brokers (KIP-113); returns one outcome for each. */
-  alterReplicaLogDirs(
-    moves: readonly ReplicaMove[],
+  async alterReplicaLogDirs(
+    moves: readonly LogDirs.ReplicaMove[],
     options: CallOptions = {},
-  ): Promise<readonly ReplicaOutcome[]> {
-    return alterReplicaLogDirs(this.#cluster, moves, options);
+  ): Promise<readonly LogDirs.ReplicaOutcome[]> {
+    check({ moves, options }, listOf(kinds.replicaMove), callOptions);
+    return await LogDirs.alterReplicaLogDirs(this.#cluster, moves, options);
   }
 
   // The cluster
 
   /** Describes the cluster: brokers, controllers and features. */
-  describeCluster(options: DescribeClusterOptions = {}): Promise<ClusterDescription> {
-    return describeCluster(this.#cluster, options);
+  async describeCluster(
+    options: Brokers.DescribeClusterOptions = {},
+  ): Promise<Brokers.ClusterDescription> {
+    check({ options }, Brokers.describeClusterOptions);
+    return await Brokers.describeCluster(this.#cluster, options);
   }
 
   /** Returns the features of the cluster, such as `metadata.version`, and their levels (KIP-584). */
-  describeFeatures(options: CallOptions = {}): Promise<Features> {
-    return describeFeatures(this.#cluster, options);
+  async describeFeatures(options: CallOptions = {}): Promise<Features.Features> {
+    check({ options }, callOptions);
+    return await Features.describeFeatures(this.#cluster, options);
   }
 
   /**
    * Changes the levels of features, all or none of them; returns one outcome for each. Newer
    * brokers report a single result for all features.
    */
-  updateFeatures(
-    updates: readonly FeatureUpdate[],
-    options: ValidateOption = {},
+  async updateFeatures(
+    updates: readonly Features.FeatureUpdate[],
+    options: Topics.ValidateOption = {},
   ): Promise<readonly Outcome[]> {
-    return updateFeatures(this.#cluster, updates, options);
+    check({ updates, options }, listOf(kinds.featureUpdate), Topics.validateOptions);
+    return await Features.updateFeatures(this.#cluster, updates, options);
   }
 
   /** Describes the quorum of controllers: its leader, voters and observers, and how far they are behind (KIP-836). */
-  describeMetadataQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
-    return describeMetadataQuorum(this.#cluster, options);
+  async describeMetadataQuorum(options: CallOptions = {}): Promise<Quorum.QuorumDescription> {
+    check({ options }, callOptions);
+    return await Quorum.describeMetadataQuorum(this.#cluster, options);
   }
 
   /**
    * Makes a controller that follows the metadata log a voter (KIP-853). Throws `DUPLICATE_VOTER`, and
    * `UNSUPPORTED_VERSION` for quorums with static voters.
    */
-  addRaftVoter(voter: NewVoter, options: VoterOptions = {}): Promise<void> {
-    return addRaftVoter(this.#cluster, voter, options);
+  async addRaftVoter(voter: Quorum.NewVoter, options: Quorum.VoterOptions = {}): Promise<void> {
+    check({ voter, options }, kinds.newVoter, Quorum.voterOptions);
+    return await Quorum.addRaftVoter(this.#cluster, voter, options);
   }
 
   /** Removes a controller from the voters (KIP-853). Throws `VOTER_NOT_FOUND`. */
-  removeRaftVoter(voter: VoterKey, options: VoterOptions = {}): Promise<void> {
-    return removeRaftVoter(this.#cluster, voter, options);
+  async removeRaftVoter(voter: Quorum.VoterKey, options: Quorum.VoterOptions = {}): Promise<void> {
+    check({ voter, options }, kinds.voterKey, Quorum.voterOptions);
+    return await Quorum.removeRaftVoter(this.#cluster, voter, options);
   }
 
   /** Removes the registration of a broker that will not come back. Throws `BROKER_ID_NOT_REGISTERED`. */
-  unregisterBroker(brokerId: number, options: CallOptions = {}): Promise<void> {
-    return unregisterBroker(this.#cluster, brokerId, options);
+  async unregisterBroker(brokerId: number, options: CallOptions = {}): Promise<void> {
+    check({ brokerId, options }, whole(), callOptions);
+    return await Brokers.unregisterBroker(this.#cluster, brokerId, options);
   }
 
   /** Removes the registration of a controller that will not come back. */
-  unregisterController(controllerId: number, options: CallOptions = {}): Promise<void> {
-    return unregisterController(this.#cluster, controllerId, options);
+  async unregisterController(controllerId: number, options: CallOptions = {}): Promise<void> {
+    check({ controllerId, options }, whole(), callOptions);
+    return await Brokers.unregisterController(this.#cluster, controllerId, options);
   }
 
   /**
    * Returns the id of this client in the metrics that brokers collect (KIP-714). A client without one gets a new
    * id. Throws `UNSUPPORTED_API` if no broker collects metrics.
    */
-  clientInstanceId(options: CallOptions = {}): Promise<string> {
-    return clientInstanceId(this.#cluster, options);
+  async clientInstanceId(options: CallOptions = {}): Promise<string> {
+    check({ options }, callOptions);
+    return await clientInstanceId(this.#cluster, options);
   }
 
   // Security
 
   /** Lists the ACLs that match a filter, or all ACLs without a filter. Throws `SECURITY_DISABLED` without an authorizer. */
-  describeAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<readonly AclBinding[]> {
-    return describeAcls(this.#cluster, filter, options);
+  async describeAcls(
+    filter: Acls.AclFilter = {},
+    options: CallOptions = {},
+  ): Promise<readonly Acls.AclBinding[]> {
+    check({ filter, options }, kinds.aclFilter, callOptions);
+    return await Acls.describeAcls(this.#cluster, filter, options);
   }
 
   /** Creates ACLs; returns one outcome for each. Creating an existing ACL succeeds. */
-  createAcls(acls: readonly NewAcl[], options: CallOptions = {}): Promise<readonly Outcome[]> {
-    return createAcls(this.#cluster, acls, options);
+  async createAcls(
+    acls: readonly Acls.NewAcl[],
+    options: CallOptions = {},
+  ): Promise<readonly Outcome[]> {
+    check({ acls, options }, listOf(kinds.newAcl), callOptions);
+    return await Acls.createAcls(this.#cluster, acls, options);
   }
 
   /**
    * Deletes the ACLs that match filters; returns one outcome for each filter, with the result for each ACL.
    */
-  deleteAcls(
-    filters: readonly AclFilter[],
+  async deleteAcls(
+    filters: readonly Acls.AclFilter[],
     options: CallOptions = {},
-  ): Promise<readonly Outcome<readonly Outcome<AclBinding>[]>[]> {
-    return deleteAcls(this.#cluster, filters, options);
+  ): Promise<readonly Outcome<readonly Outcome<Acls.AclBinding>[]>[]> {
+    check({ filters, options }, listOf(kinds.aclFilter), callOptions);
+    return await Acls.deleteAcls(this.#cluster, filters, options);
   }
 
   /**
    * Describes the SCRAM credentials of users (KIP-554), by default of all users; returns one outcome for each.
    */
-  describeUserScramCredentials(
+  async describeUserScramCredentials(
     users: readonly string[] | null = null,
     options: CallOptions = {},
-  ): Promise<readonly Outcome<readonly ScramCredential[]>[]> {
-    return describeUserScramCredentials(this.#cluster, users, options);
+  ): Promise<readonly Outcome<readonly Scram.ScramCredential[]>[]> {
+    check({ users, options }, nullable(listOf(text())), callOptions);
+    return await Scram.describeUserScramCredentials(this.#cluster, users, options);
   }
 
   /**
    * Sets and deletes SCRAM credentials (KIP-554); returns one outcome for each. Passwords are salted
    * and hashed in this process, which does not send them.
    */
-  alterUserScramCredentials(
-    alterations: readonly ScramAlteration[],
+  async alterUserScramCredentials(
+    alterations: readonly Scram.ScramAlteration[],
     options: CallOptions = {},
   ): Promise<readonly Outcome[]> {
-    return alterUserScramCredentials(this.#cluster, alterations, options);
+    check({ alterations, options }, listOf(kinds.scramAlteration), callOptions);
+    return await Scram.alterUserScramCredentials(this.#cluster, alterations, options);
   }
 
   /**
@@ -748,41 +715,55 @@ export class Admin implements AsyncDisposable {
    * or `DELEGATION_TOKEN_REQUEST_NOT_ALLOWED` on a connection that is not authenticated, or is authenticated by a
    * token.
    */
-  createDelegationToken(options: CreateDelegationTokenOptions = {}): Promise<DelegationToken> {
-    return createDelegationToken(this.#cluster, options);
+  async createDelegationToken(
+    options: Tokens.CreateDelegationTokenOptions = {},
+  ): Promise<Tokens.DelegationToken> {
+    check({ options }, Tokens.createDelegationTokenOptions);
+    return await Tokens.createDelegationToken(this.#cluster, options);
   }
 
   /** Extends the lifetime of a token. Returns its expiry time in milliseconds since 1970. */
-  renewDelegationToken(hmac: Buffer, options: RenewDelegationTokenOptions = {}): Promise<number> {
-    return renewDelegationToken(this.#cluster, hmac, options);
+  async renewDelegationToken(
+    hmac: Buffer,
+    options: Tokens.RenewDelegationTokenOptions = {},
+  ): Promise<number> {
+    check({ hmac, options }, kinds.hmac, Tokens.renewDelegationTokenOptions);
+    return await Tokens.renewDelegationToken(this.#cluster, hmac, options);
   }
 
   /** Expires a token, by default at once. Returns its expiry time in milliseconds since 1970. */
-  expireDelegationToken(hmac: Buffer, options: ExpireDelegationTokenOptions = {}): Promise<number> {
-    return expireDelegationToken(this.#cluster, hmac, options);
+  async expireDelegationToken(
+    hmac: Buffer,
+    options: Tokens.ExpireDelegationTokenOptions = {},
+  ): Promise<number> {
+    check({ hmac, options }, kinds.hmac, Tokens.expireDelegationTokenOptions);
+    return await Tokens.expireDelegationToken(this.#cluster, hmac, options);
   }
 
   /** Lists the delegation tokens that this client may see. */
-  describeDelegationTokens(
-    options: DescribeDelegationTokensOptions = {},
-  ): Promise<readonly DelegationToken[]> {
-    return describeDelegationTokens(this.#cluster, options);
+  async describeDelegationTokens(
+    options: Tokens.DescribeDelegationTokensOptions = {},
+  ): Promise<readonly Tokens.DelegationToken[]> {
+    check({ options }, Tokens.describeDelegationTokensOptions);
+    return await Tokens.describeDelegationTokens(this.#cluster, options);
   }
 
   /** Lists the quotas that match a filter, or all quotas without a filter (KIP-546). */
-  describeClientQuotas(
-    filter: QuotaFilter = {},
-    options: DescribeClientQuotasOptions = {},
-  ): Promise<readonly ClientQuotas[]> {
-    return describeClientQuotas(this.#cluster, filter, options);
+  async describeClientQuotas(
+    filter: Quotas.QuotaFilter = {},
+    options: Quotas.DescribeClientQuotasOptions = {},
+  ): Promise<readonly Quotas.ClientQuotas[]> {
+    check({ filter, options }, kinds.quotaFilter, Quotas.describeClientQuotasOptions);
+    return await Quotas.describeClientQuotas(this.#cluster, filter, options);
   }
 
   /** Sets and deletes quotas (KIP-546); returns one outcome for each entity. */
-  alterClientQuotas(
-    alterations: readonly QuotaAlteration[],
-    options: ValidateOption = {},
+  async alterClientQuotas(
+    alterations: readonly Quotas.QuotaAlteration[],
+    options: Topics.ValidateOption = {},
   ): Promise<readonly Outcome[]> {
-    return alterClientQuotas(this.#cluster, alterations, options);
+    check({ alterations, options }, listOf(kinds.quotaAlteration), Topics.validateOptions);
+    return await Quotas.alterClientQuotas(this.#cluster, alterations, options);
   }
 
   /** Does nothing: the connections belong to the client. */
@@ -792,5 +773,3 @@ export class Admin implements AsyncDisposable {
     return this.close();
   }
 }
-
-checkCalls(Admin.prototype, callArguments);

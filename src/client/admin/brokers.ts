@@ -88,7 +88,6 @@ export const describeClusterOptions = declareOptions({
 /** Options for describing the cluster. */
 export interface DescribeClusterOptions extends TypeOf<typeof describeClusterOptions>, Named {}
 
-/** Describes the cluster: brokers, controllers and features. */
 export async function describeCluster(
   cluster: Cluster,
   options: DescribeClusterOptions = {},
@@ -200,7 +199,6 @@ export async function unregisterBroker(
   );
 }
 
-/** Removes the registration of a controller that will not come back. */
 export async function unregisterController(
   cluster: Cluster,
   controllerId: number,

@@ -136,10 +136,6 @@ export async function describeConfigs(
   }));
 }
 
-/**
- * Changes settings and keeps the others (KIP-339); one outcome for each resource. All changes of a resource are made,
- * or none.
- */
 export async function alterConfigs(
   cluster: Cluster,
   alterations: readonly ConfigAlteration[],
@@ -212,10 +208,6 @@ function alterable({ name, value, operation = "set" }: ConfigChange) {
     : { name, value: String(value), configOperation: operations[operation] };
 }
 
-/**
- * All resources with settings of their own: all topics and brokers, and those groups and subscriptions that have at
- * least one (KIP-1142). Without `types` all kinds.
- */
 export async function listConfigResources(
   cluster: Cluster,
   types: readonly ConfigResourceType[] = [],

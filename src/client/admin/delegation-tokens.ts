@@ -114,10 +114,6 @@ interface WirePrincipal {
   readonly principalName: string;
 }
 
-/**
- * Creates a token (KIP-48). Throws `DELEGATION_TOKEN_AUTH_DISABLED`, or `DELEGATION_TOKEN_REQUEST_NOT_ALLOWED` on a
- * connection that is not authenticated, or is authenticated by a token.
- */
 export async function createDelegationToken(
   cluster: Cluster,
   options: CreateDelegationTokenOptions = {},
@@ -144,7 +140,6 @@ export async function createDelegationToken(
   };
 }
 
-/** Extends the lifetime of a token. Returns its expiry time in milliseconds since 1970. */
 export async function renewDelegationToken(
   cluster: Cluster,
   hmac: Buffer,
@@ -156,7 +151,6 @@ export async function renewDelegationToken(
   return response.expiryTimestampMs;
 }
 
-/** Expires a token. Returns its end in milliseconds since 1970. */
 export async function expireDelegationToken(
   cluster: Cluster,
   hmac: Buffer,
@@ -168,7 +162,6 @@ export async function expireDelegationToken(
   return response.expiryTimestampMs;
 }
 
-/** Lists the delegation tokens that this client may see. */
 export async function describeDelegationTokens(
   cluster: Cluster,
   options: DescribeDelegationTokensOptions = {},

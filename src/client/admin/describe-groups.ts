@@ -95,9 +95,6 @@ interface Describing extends DescribedBy {
   readonly options: DescribeGroupsOptions;
 }
 
-/**
- * Describes groups of any type; one outcome for each. A group that does not exist has the error `GROUP_ID_NOT_FOUND`.
- */
 export async function describeGroups(
   cluster: Cluster,
   groups: readonly GroupSelector[],

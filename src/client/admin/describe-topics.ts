@@ -88,7 +88,6 @@ export const describeTopicsOptions = declareOptions({
 /** Options for describing topics. */
 export interface DescribeTopicsOptions extends TypeOf<typeof describeTopicsOptions>, Named {}
 
-/** Lists all topics, sorted by name, in one request. */
 export async function listTopics(
   cluster: Cluster,
   options: ListTopicsOptions = {},

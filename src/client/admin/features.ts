@@ -89,9 +89,6 @@ const upgradeTypes = {
   unsafeDowngrade: FeatureUpgradeType.UNSAFE_DOWNGRADE,
 } as const;
 
-/**
- * Changes the levels of all features or of none; one outcome for each. Newer brokers return the same result for all.
- */
 export async function updateFeatures(
   cluster: Cluster,
   updates: readonly FeatureUpdate[],

@@ -75,7 +75,6 @@ export const removeMembersOptions = declareOptions({
 /** Options for removing members. */
 export interface RemoveMembersOptions extends TypeOf<typeof removeMembersOptions>, Named {}
 
-/** Lists the groups of all coordinators, sorted by name. */
 export async function listGroups(
   cluster: Cluster,
   options: ListGroupsOptions = {},
@@ -136,10 +135,6 @@ export async function deleteGroups(
   return groups.map((group) => ({ name: group, ...resultOf(settled, group) }));
 }
 
-/**
- * Removes members from a classic or consumer group (KIP-345), or all with `"all"`; one outcome for each. Running
- * members join again, except static ones until their session has ended.
- */
 export async function removeMembers(
   cluster: Cluster,
   group: string,

@@ -119,7 +119,6 @@ export interface DescribeLogDirsOptions extends TypeOf<typeof describeLogDirsOpt
 
 type WireLogDir = ElementOf<DescribeLogDirsResponse["results"]>;
 
-/** Describes the log directories of brokers (by default all); one outcome for each (KIP-113). */
 export async function describeLogDirs(
   cluster: Cluster,
   brokers: readonly number[] | null,
@@ -203,7 +202,6 @@ function logDirOf(wire: WireLogDir): LogDir {
   };
 }
 
-/** Returns the sizes of the replicas on all brokers. Replicas that are being moved count twice. */
 export async function replicaSizes(
   cluster: Cluster,
   options: DescribeLogDirsOptions = {},
@@ -222,7 +220,6 @@ export async function replicaSizes(
   );
 }
 
-/** Finds the directories of replicas (KIP-113); one outcome for each. */
 export async function describeReplicaLogDirs(
   cluster: Cluster,
   replicas: readonly Replica[],
@@ -270,7 +267,6 @@ function placesOf(logDirs: readonly LogDir[]): PartitionIndex<ReplicaPlaces> {
   return places;
 }
 
-/** Moves replicas to other directories of their brokers (KIP-113); one outcome for each. */
 export async function alterReplicaLogDirs(
   cluster: Cluster,
   moves: readonly ReplicaMove[],

@@ -83,7 +83,6 @@ export const listOffsetsOptions = declareOptions({
 /** Options for finding offsets. */
 export interface ListOffsetsOptions extends TypeOf<typeof listOffsetsOptions>, Named {}
 
-/** Finds offsets, with one request to each leader; one outcome for each query. */
 export async function listOffsets(
   cluster: Cluster,
   queries: readonly OffsetQuery[],
@@ -172,7 +171,6 @@ export interface PartitionRange extends TopicPartition {
   readonly latest: number | null;
 }
 
-/** First and next offset of each partition of topics; one outcome for each topic. */
 export async function topicOffsetsOf(
   cluster: Cluster,
   topics: readonly string[],
@@ -221,7 +219,6 @@ export interface DeletedRecords {
 /** Means the high watermark of the partition. */
 const HIGH_WATERMARK = -1;
 
-/** Deletes the records of partitions up to an offset (KIP-107); one outcome for each partition. */
 export async function deleteRecords(
   cluster: Cluster,
   records: readonly RecordsToDelete[],

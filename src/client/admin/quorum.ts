@@ -110,7 +110,6 @@ const quorumRequest = {
   ],
 };
 
-/** Describes the quorum of controllers. */
 export async function describeMetadataQuorum(
   cluster: Cluster,
   options: CallOptions = {},
@@ -189,10 +188,6 @@ export function latestObserver(
     .sort((a, b) => (b.lastFetchTimestamp ?? -1) - (a.lastFetchTimestamp ?? -1))[0];
 }
 
-/**
- * Makes a controller that follows the metadata log a voter (KIP-853). Throws
- * `DUPLICATE_VOTER`, `UNSUPPORTED_VERSION` for quorums with static voters.
- */
 export async function addRaftVoter(
   cluster: Cluster,
   { voterId, directoryId, endpoints }: NewVoter,
@@ -212,7 +207,6 @@ export async function addRaftVoter(
   );
 }
 
-/** Removes a controller from the voters (KIP-853). Throws `VOTER_NOT_FOUND`. */
 export async function removeRaftVoter(
   cluster: Cluster,
   { voterId, directoryId }: VoterKey,

@@ -71,7 +71,6 @@ export interface QuotaAlteration {
 
 const entityTypes: readonly QuotaEntityType[] = ["user", "client-id", "ip"];
 
-/** Lists the quotas that match a filter, or all quotas without a filter (KIP-546). */
 export async function describeClientQuotas(
   cluster: Cluster,
   filter: QuotaFilter = {},
@@ -105,7 +104,6 @@ function matchOf(wanted: NonNullable<QuotaFilter[QuotaEntityType]> | null) {
     : { matchType: MatchType.ANY, match: null };
 }
 
-/** Sets and deletes quotas (KIP-546); one outcome for each entity. */
 export async function alterClientQuotas(
   cluster: Cluster,
   alterations: readonly QuotaAlteration[],

@@ -81,10 +81,6 @@ export interface OngoingReassignment extends TopicPartition {
   readonly targetReplicas: readonly number[];
 }
 
-/**
- * Elects leaders; one outcome for each partition. `null` means all partitions; the result then lacks those that needed
- * no election.
- */
 export async function electLeaders(
   cluster: Cluster,
   type: ElectionType,
@@ -157,10 +153,6 @@ function numbersByTopic(partitions: readonly TopicPartition[]) {
   }));
 }
 
-/**
- * Moves replicas to other brokers, or cancels that (KIP-455); one outcome for each partition. Does not wait for the
- * moves to finish; {@link listPartitionReassignments} shows their progress.
- */
 export async function alterPartitionReassignments(
   cluster: Cluster,
   reassignments: readonly Reassignment[],
@@ -216,7 +208,6 @@ export async function alterPartitionReassignments(
   return reassignments.map((item) => partitionOutcome(item, resultOf(settled, item)));
 }
 
-/** Lists the reassignments in progress, of all partitions or of the given ones (KIP-455). */
 export async function listPartitionReassignments(
   cluster: Cluster,
   partitions: readonly TopicPartition[] | null = null,

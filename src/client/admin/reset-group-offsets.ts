@@ -41,7 +41,6 @@ export interface ResetOffset extends TopicPartition {
   readonly offset: number;
 }
 
-/** Sets the offsets of a group without members. Throws unless all were set. */
 export async function resetGroupOffsets(
   cluster: Cluster,
   group: string,

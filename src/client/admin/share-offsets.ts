@@ -60,7 +60,6 @@ export interface ShareOffsetAlteration extends TopicPartition {
 type WireGroup = ElementOf<DescribeShareGroupOffsetsResponse["groups"]>;
 type WirePartition = ElementOf<ElementOf<WireGroup["topics"]>["partitions"]>;
 
-/** The offsets of share groups; one outcome for each (KIP-932). */
 export async function listShareGroupOffsets(
   cluster: Cluster,
   groups: readonly GroupOffsetsQuery[],

@@ -15,10 +15,6 @@ const subscriptionsCall = apiCall(
   getTelemetrySubscriptionsResponse,
 );
 
-/**
- * Returns the id of this client in the metrics that brokers collect (KIP-714). A client without one gets a new id.
- * Throws `UNSUPPORTED_API` if no broker collects metrics.
- */
 export async function clientInstanceId(
   cluster: Cluster,
   options: CallOptions = {},

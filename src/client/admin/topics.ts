@@ -138,7 +138,6 @@ export interface GrowOptions extends TypeOf<typeof growOptions>, Named {}
 
 type CreateAnswer = ElementOf<CreateTopicsResponse["topics"]>;
 
-/** Creates topics; one outcome for each. */
 export async function createTopics(
   cluster: Cluster,
   topics: readonly NewTopic[],
@@ -240,7 +239,6 @@ async function waitForLeaders(
   }
 }
 
-/** Deletes topics by name or id; one outcome for each. */
 export async function deleteTopics(
   cluster: Cluster,
   topics: readonly TopicSelector[],
@@ -305,7 +303,6 @@ export function selectorName(topic: TopicSelector): string {
   return typeof topic === "string" ? topic : topic.topicId;
 }
 
-/** Adds partitions to topics; one outcome for each. */
 export async function createPartitions(
   cluster: Cluster,
   topics: readonly NewPartitions[],

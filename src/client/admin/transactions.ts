@@ -167,7 +167,6 @@ const states: ReadonlyMap<string, TransactionState> = new Map(
   stateNames.map((state) => [state, state]),
 );
 
-/** All transactional ids of all coordinators (KIP-664), sorted. */
 export async function listTransactions(
   cluster: Cluster,
   options: ListTransactionsOptions = {},
@@ -211,7 +210,6 @@ function stateOf(text: string): TransactionState {
   return states.get(text) ?? "Unknown";
 }
 
-/** Describes transactional ids; one outcome for each (KIP-664). */
 export async function describeTransactions(
   cluster: Cluster,
   transactionalIds: readonly string[],
@@ -254,7 +252,6 @@ function transactionContext(id: string) {
   return { transactionalId: id };
 }
 
-/** The producers that the leaders of partitions remember; one outcome for each partition (KIP-664). */
 export async function describeProducers(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
@@ -377,11 +374,6 @@ async function markerAt(
   return { producerId, producerEpoch, coordinatorEpoch: coordinatorEpoch ?? 0 };
 }
 
-/**
- * Fences the producers with these transactional ids: aborts their transactions, and refuses their later records
- * (KIP-588). One outcome for each. Also aborts a prepared two-phase commit, like Kafka's forceTerminateTransaction
- * (KIP-939).
- */
 export async function fenceProducers(
   cluster: Cluster,
   transactionalIds: readonly string[],

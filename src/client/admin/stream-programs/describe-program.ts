@@ -19,7 +19,6 @@ const STATUS_AGE_MS_MAX = 7 * STATUS_EVERY_MS;
 /** All instances report equally often, so the last few records for each member contain the newest of all. */
 const RECORDS_PER_MEMBER = 8;
 
-/** A program of `moldau/streams` with its topology, instances and figures. */
 export async function describeStreamProgram(
   cluster: Cluster,
   name: string,
