@@ -5,7 +5,11 @@ import { get } from "node:https";
 import { connect } from "node:net";
 import { PassThrough } from "node:stream";
 import { test, type TestContext } from "node:test";
-import { SILENT_MS_MAX, STOP_MS_MAX } from "../../../src/cli/console/process/console-process.ts";
+import {
+  SILENT_MS_MAX,
+  START_MS_MAX,
+  STOP_MS_MAX,
+} from "../../../src/cli/console/process/console-process.ts";
 import { RESTART_MS, WAITING_MAX } from "../../../src/cli/console/process/console-supervisor.ts";
 import { readOptions } from "../../../src/cli/specs/option.ts";
 import { start } from "../../../src/cli/specs/start.ts";
@@ -42,8 +46,11 @@ async function open(t: TestContext, env: Record<string, string> = {}) {
   ];
   const { config } = loadNodeConfig({ dataDirectory: scratch.path, flags: { set } });
   const lines: LogFields[] = [];
-  const log = (message: string, fields?: LogFields): void =>
-    void lines.push({ message, ...fields });
+  let onStart: (() => void) | undefined;
+  const log = (message: string, fields?: LogFields): void => {
+    lines.push({ message, ...fields });
+    if (message.startsWith("starting")) onStart?.();
+  };
   const stream = new PassThrough().resume();
   const servers = await openHttpServers(
     { stdin: stream, stdout: stream, stderr: stream, env: environment(env), platform },
@@ -58,6 +65,8 @@ async function open(t: TestContext, env: Record<string, string> = {}) {
   );
   const logged = (text: string): LogFields[] =>
     lines.filter((line) => JSON.stringify(line).includes(text));
+  const signal = (name: NodeJS.Signals): void =>
+    void process.kill(Number(logged("starting").at(-1)!["childPid"]), name);
   /** Moves the clock, because a process that hangs is ended by a timer. */
   const close = async (): Promise<void> => {
     const closed = servers.close();
@@ -73,7 +82,17 @@ async function open(t: TestContext, env: Record<string, string> = {}) {
     close,
     page: Number(new URL(servers.facts.console!).port),
     registry: Number(new URL(servers.facts.schemaRegistry!).port),
-    freeze: () => process.kill(Number(logged("starting").at(-1)!["childPid"]), "SIGSTOP"),
+    freeze: () => signal("SIGSTOP"),
+    thaw: () => signal("SIGCONT"),
+    /** Freezes the next process before its parent can hear from it. */
+    freezeAtStart: () =>
+      new Promise<void>((resolve) => {
+        onStart = () => {
+          onStart = undefined;
+          signal("SIGSTOP");
+          resolve();
+        };
+      }),
     awaitLine: (text: string) => eventually(nodeClock, text, () => logged(text)[0]),
   };
 }
@@ -112,6 +131,22 @@ test("a process that hangs is replaced by one with the current certificate and t
   freeze();
   await close();
   await awaitLine("it did not stop within 5 seconds");
+});
+
+test("a connection waits for a slow start, but not for one that never ends", async (t) => {
+  const { clock, page, freezeAtStart, thaw, awaitLine } = await open(t);
+  const reset = assert.rejects(statusAt(page, former), { code: "ECONNRESET" });
+  await freezeAtStart();
+  await clock.advance(START_MS_MAX);
+  await reset;
+  await awaitLine("it did not start within 300 seconds");
+
+  await clock.advance(RESTART_MS);
+  const waiting = statusAt(page, former);
+  await freezeAtStart();
+  await clock.advance(4 * SILENT_MS_MAX);
+  thaw();
+  assert.equal(await waiting, 401);
 });
 
 test("a process that cannot start fails its connections, and only so many wait for the next one", async (t) => {

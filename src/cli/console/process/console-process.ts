@@ -16,6 +16,8 @@ import { programUrl } from "./program-url.ts";
 
 /** A process that does not answer for this long is killed. */
 export const SILENT_MS_MAX = 30_000;
+/** A start may take longer on a busy machine. Killing it would reset the waiting connections, and only repeat the work. */
+export const START_MS_MAX = 300_000;
 export const STOP_MS_MAX = 5000;
 const PING_MS = 1000;
 /** The end of stderr is kept for the log, because it has the stack of a crash. */
@@ -135,8 +137,10 @@ export class ConsoleProcess {
   #pingLater(): void {
     this.#pinging = this.#options.terminal.platform.clock.setTimer(PING_MS, () => {
       this.#silentMs += PING_MS;
-      if (this.#silentMs >= SILENT_MS_MAX) {
-        return this.#kill({ reason: `it did not answer for ${SILENT_MS_MAX / 1000} seconds` });
+      const limitMs = this.#isReady ? SILENT_MS_MAX : START_MS_MAX;
+      if (this.#silentMs >= limitMs) {
+        const failed = this.#isReady ? "answer for" : "start within";
+        return this.#kill({ reason: `it did not ${failed} ${limitMs / 1000} seconds` });
       }
       this.send({ kind: "ping" });
       this.#pingLater();

@@ -67,6 +67,8 @@ export async function openPlannedServers(
       logger,
     });
   }
+  // Loading blocks this thread. After the start, the parent could take that for a hang.
+  if (plan.console !== undefined) await import("../../../host/console/open-console.ts");
   const insight = new ClusterInsight({ ...plan.nodes, clock, ask });
   if (plan.console !== undefined) for (const id of plan.nodes.nodeIds) void ask(id, "reset", null);
   const page =
