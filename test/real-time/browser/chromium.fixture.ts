@@ -21,7 +21,7 @@ export function browserPath(): string {
 }
 
 /** Starts the browser without a window; nothing it does goes beyond this machine. */
-export async function launchBrowser(): Promise<Browser> {
+export async function launchBrowser(moreArguments: readonly string[] = []): Promise<Browser> {
   return chromium.launch({
     executablePath: browserPath(),
     // Playwright's handlers outlive the browser, and would end this process when a later test emits a signal.
@@ -39,6 +39,7 @@ export async function launchBrowser(): Promise<Browser> {
       // The login page of the identity provider in the tests asks for a font on the internet.
       "--no-proxy-server",
       "--host-resolver-rules=MAP tools.example.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
+      ...moreArguments,
     ],
   });
 }

@@ -598,7 +598,9 @@ test("every dialog is accessible, light and dark, closes with Escape, and fits a
     const dialog = page.getByRole("dialog");
     await dialog.waitFor();
     await untilLoaded();
-    assert.deepEqual(await violationsInBothThemes(page), [], `${buttons.join(", ")} at ${hash}`);
+    // The page behind the dialog is inert, and the next test checks it.
+    const violations = await violationsInBothThemes(page, "dialog:modal");
+    assert.deepEqual(violations, [], `${buttons.join(", ")} at ${hash}`);
     await page.setViewportSize({ width: 360, height: 640 });
     await page.waitForFunction(() => {
       const shown = document.querySelector("dialog .dialog-body");

@@ -4,6 +4,14 @@ import { Socket } from "node:net";
 import type { Browser } from "playwright-core";
 import { launchBrowser } from "./chromium.fixture.ts";
 
+const LESS_WORK = [
+  // Without memory for tiles, Chromium lays a page out but draws no pixels. Remove this line to take a screenshot.
+  "--force-gpu-mem-available-mb=0",
+  // These two save messages between processes.
+  "--in-process-gpu",
+  "--enable-features=NetworkServiceInProcess2",
+];
+
 interface Launched {
   readonly browser: Browser;
   /** The process of the browser and the pipes to it. */
@@ -41,7 +49,9 @@ async function launch(): Promise<Launched> {
     children.push((message as { process: ChildProcess }).process);
   };
   subscribe("child_process", onChild);
-  const browser = await launchBrowser().finally(() => unsubscribe("child_process", onChild));
+  const browser = await launchBrowser(LESS_WORK).finally(() =>
+    unsubscribe("child_process", onChild),
+  );
   const pipes = children.flatMap(({ stdio }) => stdio.filter((pipe) => pipe instanceof Socket));
   return { browser, handles: [...children, ...pipes] };
 }
