@@ -36,6 +36,9 @@ import { LossNotice } from "../parts/topics/loss-notice.tsx";
 import { programOfTopic } from "../state/programs.ts";
 import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
 
+const OLD_TRANSACTIONS =
+  "If the last transaction in a partition was over a day ago, the count may include markers and aborted records.";
+
 /** How often offsets and groups are fetched while their tab is open. */
 const REFRESH_MS = 2000;
 
@@ -252,7 +255,11 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
         },
         {
           name: "Records",
-          value: <RecordFigure row={topic} name="records" as={format.count} />,
+          value: (
+            <span title={OLD_TRANSACTIONS}>
+              <RecordFigure row={topic} name="records" as={format.count} />
+            </span>
+          ),
           ...(isCompacted ? { note: "compacted" } : {}),
         },
         {
@@ -330,7 +337,9 @@ function PartitionsTab({
               <th>Partition</th>
               <th class="num hide-narrow">Start</th>
               <th class="num hide-narrow">End</th>
-              <th class="num">Records</th>
+              <th class="num" title={OLD_TRANSACTIONS}>
+                Records
+              </th>
               <th class="hide-narrow">Share</th>
               <th class="num hide-narrow">In/s</th>
               <th class="num hide-narrow">Size</th>
