@@ -107,8 +107,13 @@ async function statusAt(port: number, { cert: ca }: Authority): Promise<number> 
 }
 
 test("a process that hangs is replaced by one with the current certificate and the logins of the start", async (t) => {
-  const { clock, config, page, registry, freeze, awaitLine, logged, close } = await open(t);
-  assert.equal(await statusAt(registry, former), 401);
+  const { clock, config, page, registry, freeze, freezeAtStart, thaw, awaitLine, logged, close } =
+    await open(t);
+  const first = statusAt(registry, former);
+  await freezeAtStart();
+  await clock.advance(4 * SILENT_MS_MAX);
+  thaw();
+  assert.equal(await first, 401, "a slow start is no hang");
   // A node that starts without a mechanism for passwords would have a console without logins.
   const noPasswords = ["listener.name.sasl_ssl.sasl.enabled.mechanisms", "OAUTHBEARER"] as const;
   config.applyDynamic(String(config.nodeId), new Map([...keystoreOf(next), noPasswords]));
@@ -133,20 +138,13 @@ test("a process that hangs is replaced by one with the current certificate and t
   await awaitLine("it did not stop within 5 seconds");
 });
 
-test("a connection waits for a slow start, but not for one that never ends", async (t) => {
-  const { clock, page, freezeAtStart, thaw, awaitLine } = await open(t);
+test("a start that never ends fails its connections", async (t) => {
+  const { clock, page, freezeAtStart, awaitLine } = await open(t);
   const reset = assert.rejects(statusAt(page, former), { code: "ECONNRESET" });
   await freezeAtStart();
   await clock.advance(START_MS_MAX);
   await reset;
   await awaitLine("it did not start within 300 seconds");
-
-  await clock.advance(RESTART_MS);
-  const waiting = statusAt(page, former);
-  await freezeAtStart();
-  await clock.advance(4 * SILENT_MS_MAX);
-  thaw();
-  assert.equal(await waiting, 401);
 });
 
 test("a process that cannot start fails its connections, and only so many wait for the next one", async (t) => {
