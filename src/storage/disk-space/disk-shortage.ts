@@ -1,7 +1,7 @@
-import { neededFreeBytes } from "../../core/full-disk.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { DiskError, type Disk } from "../../platform/disk.ts";
 import { diskProblemOf, isDiskFull, isTemporaryDiskError } from "../../platform/disk-problem.ts";
+import { neededFreeBytes } from "../../platform/full-disk.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
 

@@ -1,5 +1,5 @@
-import { neededFreeBytes } from "../../../core/full-disk.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { neededFreeBytes } from "../../../platform/full-disk.ts";
 import { addressText } from "../../../wire/address.ts";
 import type { LogDir } from "../log-dirs.ts";
 import type { ClusterFacts, NodeFacts } from "./cluster-facts.ts";

@@ -1,7 +1,7 @@
 /** The cluster as it will be after its running moves. The steps of the planner change this draft. */
-import { neededFreeBytes } from "../../../../core/full-disk.ts";
 import { largest } from "../../../../core/lists.ts";
 import { topicPartitionName } from "../../../../core/topic-partition.ts";
+import { neededFreeBytes } from "../../../../platform/full-disk.ts";
 import type {
   ObservedBroker,
   ObservedCluster,
