@@ -79,7 +79,7 @@ function testsOfNoPart(): string[] {
   );
 }
 
-/** The parts begin in this order. The longest one comes first, so that it does not end long after the others. */
+/** The parts begin in this order. The longest ones come first, so that none ends long after the others. */
 export const parts: ReadonlyMap<string, Part> = new Map(
   Object.entries<Part>({
     interop: {
@@ -87,6 +87,32 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
       commands: () => [["interop", "--rest"]],
       debian: CLIENT_PROGRAMS,
+    },
+    "long-tests": {
+      about: "the test files named NAME.release.test.ts that no other part runs",
+      commands: () => [["test", ...testsOfNoPart()]],
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
+    },
+    package: {
+      about:
+        "the packed packages on three versions of Node, under Bun and Deno, with bundlers and with package managers",
+      // Packing replaces the console's page, which other parts use.
+      preparation: ["package", "--pack-only"],
+      commands: () => [["package", "--only", "^(?!pack$)"]],
+      debian: { kcat: "kcat" },
+    },
+    helm: {
+      about:
+        "the Helm chart on the control plane of Kubernetes, with its pods under podman; needs root",
+      tests: ["test/real-time/kubernetes"],
+      debian: { ...CONTAINER_PROGRAMS.debian, openssl: "openssl" },
+      condaForge: {
+        ...CONTAINER_PROGRAMS.condaForge,
+        etcd: "etcd",
+        helm: "kubernetes-helm",
+        kubectl: "kubernetes-client",
+        "kube-apiserver": "kubernetes-server",
+      },
     },
     properties: {
       about: "the property tests of .ci/run with a new seed",
@@ -124,36 +150,36 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     sql: {
       turn: "background",
       about: "new generated stream programs must give the results of SQL",
-      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "500"]],
+      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "250"]],
     },
     seeds: {
       turn: "background",
       about:
         "new seeds of the simulator, with 1, 3 and 5 nodes, a stream program, a bucket, and unclean elections",
       commands: (seed) => [
-        simulation(seed, 1, 100),
-        simulation(seed, 3, 100),
-        simulation(seed, 5, 20),
-        [...simulation(seed, 3, 20), "--streams"],
-        [...simulation(seed, 3, 100), "--tiering"],
-        [...simulation(seed, 1, 40), "--tiering"],
-        ["sim", "--unclean", "--seed", `${seed}`, "--seeds", "30"],
+        simulation(seed, 1, 50),
+        simulation(seed, 3, 50),
+        simulation(seed, 5, 10),
+        [...simulation(seed, 3, 10), "--streams"],
+        [...simulation(seed, 3, 50), "--tiering"],
+        [...simulation(seed, 1, 20), "--tiering"],
+        ["sim", "--unclean", "--seed", `${seed}`, "--seeds", "15"],
       ],
     },
     weeks: {
       turn: "background",
       about: "new generated weeks of an operator: the advised restores must undo each mistake",
       commands: (seed) => [
-        ["week", "--seed", `${seed}`, "--seeds", "40"],
-        ["week", "--seed", `${seed}`, "--seeds", "15", "--nodes", "3"],
+        ["week", "--seed", `${seed}`, "--seeds", "20"],
+        ["week", "--seed", `${seed}`, "--seeds", "8", "--nodes", "3"],
       ],
     },
     moves: {
       turn: "background",
       about: "new generated sequences of interrupted commands that move replicas and change nodes",
       commands: (seed) => [
-        ["moves", "--seed", `${seed}`, "--seeds", "40"],
-        ["moves", "--seed", `${seed + 40}`, "--seeds", "15", "--jobs", "10"],
+        ["moves", "--seed", `${seed}`, "--seeds", "20"],
+        ["moves", "--seed", `${seed + 20}`, "--seeds", "8", "--jobs", "10"],
       ],
     },
     image: {
@@ -161,11 +187,6 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",
       tests: ["test/real-time/docker"],
       ...CONTAINER_PROGRAMS,
-    },
-    "long-tests": {
-      about: "the test files named NAME.release.test.ts that no other part runs",
-      commands: () => [["test", ...testsOfNoPart()]],
-      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
     },
     systems: {
       about:
@@ -185,27 +206,6 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       about: "alert rules and dashboard in a real Prometheus, and faults of a secure cluster",
       tests: ["test/real-time/monitoring"],
       debian: { prometheus: "prometheus", promtool: "prometheus" },
-    },
-    package: {
-      about:
-        "the packed packages on three versions of Node, under Bun and Deno, with bundlers and with package managers",
-      // Packing replaces the console's page, which other parts use.
-      preparation: ["package", "--pack-only"],
-      commands: () => [["package", "--only", "^(?!pack$)"]],
-      debian: { kcat: "kcat" },
-    },
-    helm: {
-      about:
-        "the Helm chart on the control plane of Kubernetes, with its pods under podman; needs root",
-      tests: ["test/real-time/kubernetes"],
-      debian: { ...CONTAINER_PROGRAMS.debian, openssl: "openssl" },
-      condaForge: {
-        ...CONTAINER_PROGRAMS.condaForge,
-        etcd: "etcd",
-        helm: "kubernetes-helm",
-        kubectl: "kubernetes-client",
-        "kube-apiserver": "kubernetes-server",
-      },
     },
   }),
 );

@@ -20,6 +20,8 @@ import { runAtEachChange } from "./watch.ts";
 
 /** A test file that runs longer is ended as hanging. */
 const FILE_MS_MAX = 10 * 60_000;
+/** These files share the cores with another part of the release check. */
+const RELEASE_FILE_MS_MAX = 2 * FILE_MS_MAX;
 const SLOWEST_SHOWN = 10;
 /** If more files of a suite are left out, only their number is printed. */
 const LEFT_OUT_SHOWN = 20;
@@ -136,7 +138,10 @@ await inParallel(jobs, chosen, async (files) => {
   for (const file of files) {
     if (values.bail && hasFailed) break;
     const order = { file: join(root, file), names: values.test, seed };
-    const result = await shared.run(order, FILE_MS_MAX);
+    const result = await shared.run(
+      order,
+      suiteOf(file) === "release" ? RELEASE_FILE_MS_MAX : FILE_MS_MAX,
+    );
     results.set(file, result);
     const isOk = result.failures.length + result.skipped.length === 0;
     hasFailed ||= !isOk;

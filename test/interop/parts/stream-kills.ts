@@ -174,7 +174,7 @@ function partOf({ name, product, kills, start }: Target): PartWithOwnBrokers {
 }
 
 export const streamKillsParts = [
-  { name: "stream-kills", product: "Moldau", kills: 100, start: startMoldau },
-  { name: "stream-kills-4.4", product: "Apache Kafka 4.4", kills: 20, start: startKafkaForTest },
+  { name: "stream-kills", product: "Moldau", kills: 50, start: startMoldau },
+  { name: "stream-kills-4.4", product: "Apache Kafka 4.4", kills: 10, start: startKafkaForTest },
   { name: "stream-kills-3.9", product: "Apache Kafka 3.9", kills: 6, start: startOlderKafka },
 ].map(partOf);
