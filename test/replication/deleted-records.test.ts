@@ -63,3 +63,20 @@ for (const lost of [2, 4]) {
       for (const line of orders.cluster.errors.splice(0)) assert.match(line, /were committed/);
     }));
 }
+
+test("a replica that has deleted records of a later epoch gets those that an earlier leader has at their offsets", () =>
+  Orders.run({ set: ["unclean.leader.election.enable=true"] }, async (orders) => {
+    await orders.leave(2, 3);
+    for (let count = 0; count < 4; count++) orders.append();
+    await orders.leave(1);
+    await orders.join(2);
+    for (let count = 0; count < 3; count++) orders.append();
+    const wait = { clock: orders.cluster.world.clock, timeoutMs: 200 };
+    assert.equal(await deleteOnAllReplicas(orders.leader!, 2, wait), ErrorCode.NONE);
+    await orders.leave(2);
+    await orders.join(1);
+    await orders.join(2);
+    const { log } = orders.replicaOn(2)!;
+    assert.deepEqual([log.logStartOffset, log.logEndOffset], [0, 4]);
+    for (const line of orders.cluster.errors.splice(0)) assert.match(line, /were committed/);
+  }));

@@ -576,7 +576,10 @@ export class LeaderFetcher {
     const { log } = followed.partition;
     const { epoch, endOffset } = divergingEpoch;
     const isEmptied = followed.isUnconfirmed && log.logStartOffset === log.logEndOffset;
-    const offset = isEmptied ? Math.max(0, logStartOffset) : divergingOffset(log, divergingEpoch);
+    let offset = isEmptied ? Math.max(0, logStartOffset) : divergingOffset(log, divergingEpoch);
+    // Without a common epoch the logs may part among the deleted records, and the truncation removes the evidence for that.
+    if (followed.isUnconfirmed && epoch < (log.epochOf(log.logStartOffset) ?? epoch))
+      offset = Math.min(offset, Math.max(0, logStartOffset));
     if (isEmptied && offset >= log.logEndOffset) followed.isUnconfirmed = false;
     else
       this.#truncate(followed, { offset, leaderLog: `ends epoch ${epoch} at offset ${endOffset}` });
