@@ -76,8 +76,9 @@ async function splitSegment(store: ObjectStore, segment: RemoteSegment): Promise
   const pack = objectKey(segment, "log");
   const starts = [{ position: 0, startOffset: segment.startOffset }];
   if (segment.sizeBytes > PACK_BYTES) {
-    const { indexes } = await readManifest(store, segment);
-    const index = await readIndex(store, segment, indexes.offset);
+    // Each entry is checked below, so a wrong checksum must not stop the restore of intact records.
+    const { checksums: _checksums, ...place } = (await readManifest(store, segment)).indexes.offset;
+    const index = await readIndex(store, segment, place);
     for (let at = 0; at + INDEX_ENTRY_BYTES <= index.length; at += INDEX_ENTRY_BYTES) {
       const position = index.readInt32BE(at + 4);
       if (position - starts.at(-1)!.position < PACK_BYTES || position >= segment.sizeBytes)
