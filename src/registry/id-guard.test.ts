@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
-import type { IdFile } from "./id-guard.ts";
+import { test } from "node:test";
+import { TOPIC_EPOCH_GAP } from "../core/restored-topic.ts";
+import { silentLogger } from "../logging/logger.ts";
+import { IdGuard, type IdFile } from "./id-guard.ts";
 import { encodeRecord, SCHEMAS_TOPIC } from "./registry-records.ts";
+import { RegistryState } from "./registry-state.ts";
 import { compacted, record, refusal, RegistryBroker } from "./registry.fixture.ts";
 
 const broker = new RegistryBroker();
@@ -51,11 +55,35 @@ broker.test("a node gives no id of a deleted topic that it has never read", asyn
   for (const registry of [second, first, third]) {
     await kafka.admin.deleteTopic(SCHEMAS_TOPIC);
     ids.push(await registry.register("b", B));
-    assert.match(registry.errors.join(), LOST);
+    assert.equal(LOST.test(registry.errors.join()), registry === first);
   }
   const later = broker.start();
   ids.push(await later.register(":.stage:c", C));
   assert.deepEqual([ids, later.errors], [[1, 1_050_001, 2_050_001, 3_050_001, 3_050_001], []]);
+});
+
+test("a skipped leader epoch alone, as after a recovery of the quorum, warns once and claims no loss", () => {
+  const warnings: string[] = [];
+  const guard = new IdGuard({
+    ...silentLogger,
+    warn: (message) => void warnings.push(message),
+    error: (message) => assert.fail(message),
+  });
+  const state = new RegistryState();
+  for (const leaderEpoch of [100_000, 100_001]) guard.checkEpoch(state, leaderEpoch);
+  assert.deepEqual(
+    warnings.map((line) => line.includes("if it had schemas")),
+    [true],
+  );
+  assert.equal(guard.nextId(state, "a", new Map()), 10_050_001);
+});
+
+test("when deletions of the topic have used up the ids, the refusal says so", () => {
+  const [guard, state] = [new IdGuard(silentLogger), new RegistryState()];
+  guard.checkEpoch(state, 2_147 * TOPIC_EPOCH_GAP);
+  assert.equal(guard.nextId(state, "a", new Map()), 2_147_050_001);
+  guard.checkEpoch(state, 2_148 * TOPIC_EPOCH_GAP);
+  assert.throws(() => guard.nextId(state, "a", new Map()), /no ids left.*each deletion/);
 });
 
 broker.test("a node remembers the ids that it has read, also over a restart", async (registry) => {

@@ -72,12 +72,20 @@ export class IdGuard {
     this.#save();
   }
 
-  /** The leader epoch of an empty topic shows how many topics it follows, also to a node that has read none of them. */
+  /**
+   * The leader epoch of an empty topic shows how often it may have been deleted, even to a node that has never read it.
+   * A recovery of the quorum raises the epoch too. It may have lost a deletion, so ids are skipped in both cases.
+   */
   checkEpoch(state: RegistryState, leaderEpoch: number): void {
     const earlierTopics = Math.floor(leaderEpoch / TOPIC_EPOCH_GAP);
     if (earlierTopics <= 0 || state.highestIds.size > 0 || state.markOf(ALL_CONTEXTS) > 0) return;
     // Other losses and restores skip whole gaps, so half a gap avoids the ids that have followed them.
-    this.#raiseFloor(earlierTopics * DELETED_TOPIC_IDS + GAP / 2, state);
+    if (!this.#raiseFloor(earlierTopics * DELETED_TOPIC_IDS + GAP / 2, state)) return;
+    if (this.#highest.size > 0) return this.#reportLoss();
+    this.#logger.warn(
+      `the topic ${SCHEMAS_TOPIC} is empty after its deletion or a recovery of the quorum; if it had schemas, import them again to read their records`,
+      { nextId: this.#floor + 1 },
+    );
   }
 
   /** Takes note of the first offset of the topic. Each record that was cut off before it may have given an id. */
@@ -91,7 +99,9 @@ export class IdGuard {
     const known = [state.highestIds, this.#highest, attempted].map((ids) => ids.get(context) ?? 0);
     const id = largest(known, Math.max(this.#floor, state.markOf(ALL_CONTEXTS))) + 1;
     if (id <= INT32_MAX) return id;
-    throw notPermitted(`The context ${context} has no ids left`);
+    throw notPermitted(
+      `The context ${context} has no ids left; they end at ${INT32_MAX}, and each deletion of ${SCHEMAS_TOPIC} skips ${DELETED_TOPIC_IDS}`,
+    );
   }
 
   /** The records to write with a change, so that every node knows which ids are used, also after a compaction. */
@@ -113,16 +123,21 @@ export class IdGuard {
   }
 
   #skipBehind(id: number, state: RegistryState): void {
-    this.#raiseFloor(Math.ceil(id / GAP + 0.5) * GAP, state);
+    if (this.#raiseFloor(Math.ceil(id / GAP + 0.5) * GAP, state)) this.#reportLoss();
   }
 
-  #raiseFloor(floor: number, state: RegistryState): void {
-    if (floor <= Math.max(this.#floor, state.markOf(ALL_CONTEXTS))) return;
+  /** Returns false if these ids were already skipped. */
+  #raiseFloor(floor: number, state: RegistryState): boolean {
+    if (floor <= Math.max(this.#floor, state.markOf(ALL_CONTEXTS))) return false;
     this.#floor = floor;
     this.#save();
+    return true;
+  }
+
+  #reportLoss(): void {
     this.#logger.error(
       `the topic ${SCHEMAS_TOPIC} has lost schemas; records with their ids cannot be read until the schemas are imported again`,
-      { nextId: floor + 1 },
+      { nextId: this.#floor + 1 },
     );
   }
 
