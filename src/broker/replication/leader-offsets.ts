@@ -73,7 +73,7 @@ export class LeaderOffsets {
     return offsets;
   }
 
-  /** These answers include the refusals. */
+  /** Asks where the compaction basis of each replica ends in the leader's log. These answers include the refusals. */
   async compareBases(wanted: readonly Followed[]): Promise<Map<string, BasisAnswer>> {
     const byTopic = Map.groupBy(wanted, ({ partition }) => partition.topic);
     const topics = Array.from(byTopic, ([topic, followed]) => ({

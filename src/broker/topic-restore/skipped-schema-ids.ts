@@ -23,7 +23,7 @@ export async function skippedSchemaIds(
 ): Promise<StoredRecord[]> {
   if (topic !== SCHEMAS_TOPIC) return [];
   const earlierTopics = Math.floor(leaderEpoch / TOPIC_EPOCH_GAP);
-  // The last of them may have followed a deletion.
+  // The previous topic may have been created after a deletion, and then its ids began above this one.
   const usedId = Math.max(0, earlierTopics - 1) * DELETED_TOPIC_IDS;
   // Twice as far, because a registry that has noticed the loss has skipped ids itself.
   const correction = skipSchemaIds(2 * earlierTopics, { usedId });

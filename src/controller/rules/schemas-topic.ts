@@ -1,6 +1,6 @@
 /**
  * A registry must know that `_schemas` has been deleted, or it would give the ids of old records to other schemas. So the leader
- * epochs of the next such topic begin a gap above those of the deleted one. Every user of the registry may see them.
+ * epochs of the next such topic begin a gap above those of the deleted one. The registry needs no further permission to read them.
  */
 import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
 import { SCHEMAS_EPOCH_NOTE, TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";

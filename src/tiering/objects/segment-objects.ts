@@ -11,7 +11,7 @@ import {
 } from "./manifest.ts";
 import { OBJECT_KINDS, objectKey } from "./object-keys.ts";
 
-/** Each page of an index has a stored checksum. This size is a multiple of the sizes of all entries. */
+/** Each page of an index has a stored checksum. This size is a multiple of the entry size of every index. */
 export const INDEX_PAGE_BYTES = 524_280;
 
 /** The files of a segment, in Kafka's formats. */
