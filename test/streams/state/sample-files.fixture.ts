@@ -1,6 +1,6 @@
 /** Packs, unpacks and opens the files of a broker and a stream program. */
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
 import { runningNodeOf } from "../../../src/testing/test-broker.ts";
@@ -9,6 +9,9 @@ import { testBroker, type TestBroker, type TestBrokerOptions } from "../../../sr
 export const START_MS = 1_800_000_000_000;
 /** Files that the broker or the instance makes again. */
 const MADE_AGAIN = /^instance\.|^\.space-reserve$/;
+
+/** A file in hex. If it ends with zeros, as a preallocated index of 10 MB does, its size may stand for them. */
+type PackedFile = string | readonly [start: string, sizeBytes: number];
 
 export function openBroker(
   folder: string,
@@ -40,13 +43,22 @@ export async function assertNoAlarm(broker: TestBroker, { hasIndexes = true } = 
 
 /** Writes those files of a sample into a folder whose paths match. */
 export function unpack(sample: string, folder: string, paths: RegExp): void {
-  const files: Record<string, string> = JSON.parse(
+  const files: Record<string, PackedFile> = JSON.parse(
     brotliDecompressSync(readFileSync(join(sample, "files.json.br"))).toString(),
   );
   for (const [path, content] of Object.entries(files).filter(([name]) => paths.test(name))) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), content, "hex");
+    const [start, sizeBytes] = typeof content === "string" ? [content] : content;
+    writeFileSync(join(folder, path), start, "hex");
+    if (sizeBytes !== undefined) truncateSync(join(folder, path), sizeBytes);
   }
+}
+
+function packFile(bytes: Buffer): PackedFile {
+  let end = bytes.length;
+  while (end > 0 && bytes[end - 1] === 0) end--;
+  const start = bytes.toString("hex", 0, end);
+  return end === bytes.length ? start : [start, bytes.length];
 }
 
 /** Stores the files of a folder as a new sample. */
@@ -54,7 +66,7 @@ export function pack(folder: string, sample: string): void {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && !MADE_AGAIN.test(entry.name))
     .map(({ parentPath, name }) => join(parentPath, name))
-    .map((path) => [relative(folder, path), readFileSync(path, "hex")]);
+    .map((path) => [relative(folder, path), packFile(readFileSync(path))]);
   mkdirSync(sample);
   writeFileSync(
     join(sample, "files.json.br"),
