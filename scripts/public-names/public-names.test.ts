@@ -1,5 +1,13 @@
+/** All tests of the exports are in this file, so that only one process runs the type checker. */
 import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
+import { testBroker } from "../../src/testing/index.ts";
+import { apiDocuments, everyName } from "../docs/api-document.ts";
+import { checkDocument } from "../docs/documents.fixture.ts";
+import { isSchema, packageExports } from "../docs/exported-names.ts";
+import { root } from "../lib.ts";
 import { listText, missingIn, parseList } from "./name-list.ts";
 import { currentNames, listedNames } from "./public-names.ts";
 
@@ -17,4 +25,46 @@ test("a name that is gone is reported with its owner, and so is a whole owner", 
   const listed = parseList("members of Kafka\n  close\n  consume\nmoldau tail\n  -n\n");
   const left = parseList(listText(new Map([["members of Kafka", new Set(["close", "share"])]])));
   assert.deepEqual(missingIn(left, listed), ["members of Kafka: consume", "moldau tail"]);
+});
+
+test("docs/reference/api agrees with the sources", async () => {
+  const made = await apiDocuments();
+  for (const [path, text] of made) checkDocument(path, text);
+  const there = fs
+    .readdirSync(join(root, "docs/reference/api"))
+    .map((name) => `docs/reference/api/${name}`);
+  assert.deepEqual(there.sort(), [...made.keys()].sort());
+});
+
+test("every name that the package exports has a doc comment", () => {
+  const silent = [...everyName().keys()]
+    .filter((name) => name.doc === "" && !isSchema(name))
+    .map(({ name, file }) => `${name} in ${file}`);
+  assert.deepEqual(silent, []);
+});
+
+test("every admin call validates all its arguments", async () => {
+  await using broker = await testBroker({ clock: "virtual" });
+  await using kafka = await broker.connect();
+  const admin = packageExports()
+    .get("moldau/client")
+    ?.find(({ name }) => name === "Admin");
+  assert(admin !== undefined);
+  for (const { name: call, signature } of admin.members) {
+    if (["constructor", "close", "Symbol.asyncDispose"].includes(call)) continue;
+    const names = [...signature.matchAll(/[(,]\s*(\w+)\??: /g)].map(([, name]) => name);
+    const method: unknown = Reflect.get(kafka.admin, call);
+    assert(typeof method === "function");
+    const callWith = (argument: string | undefined, value: unknown) => {
+      const given = names.map((name) => (name === argument ? value : undefined));
+      return Reflect.apply(method, kafka.admin, given) as Promise<unknown>;
+    };
+    const message = "there is no option timoutMs; timeoutMs is meant";
+    await assert.rejects(callWith("options", { timoutMs: 5 }), { message }, call);
+    // Only the broker can judge the `hmac` of a token.
+    for (const name of names.filter((argument) => argument !== "hmac")) {
+      const refusal = { code: "INVALID_ARGUMENT", message: new RegExp(`^${name}\\b`) };
+      await assert.rejects(callWith(name, [true]), refusal, `${name} of ${call}`);
+    }
+  }
 });

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { connect } from "../../src/client/index.ts";
-import { packageExports } from "../../scripts/docs/exported-names.ts";
 import { testBroker } from "../../src/testing/index.ts";
 
 const broker = await testBroker({ clock: "virtual" });
@@ -94,29 +93,5 @@ test("a topic accepts its settings as config and as configs", async () => {
     });
     const found = created.configs?.find(({ name }) => name === "retention.ms");
     assert.equal(found?.value, "5000", settings);
-  }
-});
-
-test("every admin call validates all its arguments", async () => {
-  const admin = packageExports()
-    .get("moldau/client")
-    ?.find(({ name }) => name === "Admin");
-  assert(admin !== undefined);
-  for (const { name: call, signature } of admin.members) {
-    if (["constructor", "close", "Symbol.asyncDispose"].includes(call)) continue;
-    const names = [...signature.matchAll(/[(,]\s*(\w+)\??: /g)].map(([, name]) => name);
-    const method: unknown = Reflect.get(kafka.admin, call);
-    assert(typeof method === "function");
-    const callWith = (argument: string | undefined, value: unknown) => {
-      const given = names.map((name) => (name === argument ? value : undefined));
-      return Reflect.apply(method, kafka.admin, given) as Promise<unknown>;
-    };
-    const message = "there is no option timoutMs; timeoutMs is meant";
-    await assert.rejects(callWith("options", { timoutMs: 5 }), { message }, call);
-    // Only the broker can judge the `hmac` of a token.
-    for (const name of names.filter((argument) => argument !== "hmac")) {
-      const refusal = { code: "INVALID_ARGUMENT", message: new RegExp(`^${name}\\b`) };
-      await assert.rejects(callWith(name, [true]), refusal, `${name} of ${call}`);
-    }
   }
 });
