@@ -104,17 +104,28 @@ export function copySource(from: string = root): Copy {
   return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
 }
 
-/** Applies the bug to a copy; with `check` it only tries to. Throws when the patch does not fit. */
-export function applyScenario(
-  { path }: Scenario,
-  copy: Pick<Copy, "path">,
-  options: { readonly check?: boolean } = {},
-): void {
-  const check = options.check === true ? ["--check"] : [];
-  execFileSync("git", ["apply", ...check, path], {
-    cwd: copy.path,
+/** Applies the bug to a copy. Throws when the patch does not fit. */
+export function applyScenario({ path }: Scenario, copy: Copy): void {
+  gitApply([path], copy.path);
+}
+
+/** The bugs whose patches do not fit this checkout, with the reasons. Git checks each patch against the unchanged source. */
+export function outdatedAmong(some: readonly Scenario[]): string[] {
+  try {
+    gitApply(["--check", ...some.map(({ path }) => path)], root);
+    return [];
+  } catch (thrown) {
+    if (some.length === 1) return [`${some[0]!.name}: ${String(thrown)}`];
+    // Git stops at the first patch that does not fit, and does not name it.
+    return some.flatMap((scenario) => outdatedAmong([scenario]));
+  }
+}
+
+function gitApply(args: readonly string[], cwd: string): void {
+  execFileSync("git", ["apply", ...args], {
+    cwd,
     stdio: ["ignore", "ignore", "pipe"],
     // Without a ceiling git would patch a checkout around the temporary folder.
-    env: { ...process.env, GIT_CEILING_DIRECTORIES: dirname(copy.path) },
+    env: { ...process.env, GIT_CEILING_DIRECTORIES: dirname(cwd) },
   });
 }

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { root } from "../../scripts/lib.ts";
 import { readHints } from "./hints.ts";
-import { applyScenario, canFind, scenarios, seedsFor } from "./patches.ts";
+import { canFind, outdatedAmong, scenarios, seedsFor } from "./patches.ts";
 
 const SCENARIOS_MIN = 10;
 
@@ -28,12 +27,15 @@ test("every hint is a seed that has what its bug needs", () => {
   assert.deepEqual(useless, []);
 });
 
+test("every patch fits the source", () => {
+  assert.deepEqual(outdatedAmong(scenarios()), []);
+});
+
 for (const scenario of scenarios()) {
-  test(`${scenario.name} has a description, changes one file of the source, and fits it`, () => {
+  test(`${scenario.name} has a description and a seed, and changes one file of the source`, () => {
     assert.notEqual(scenario.what, "");
     assert.equal(seedsFor(scenario, 1).length, 1, "no seed has what it needs");
     assert.equal(scenario.files.length, 1);
     assert.match(scenario.files[0] ?? "", /^src\//);
-    applyScenario(scenario, { path: root }, { check: true });
   });
 }

@@ -67,9 +67,9 @@ function append(disk: Disk, path: string, bytes: Uint8Array, sync: boolean): voi
 
 /** Bytes that depend on their position. */
 function pattern(start: number, length: number): Buffer {
-  return Buffer.from(
-    Array.from({ length }, (_, i) => ((start + i) * 7 + ((start + i) >> 8)) & 0xff),
-  );
+  const bytes = Buffer.alloc(length);
+  for (let i = 0; i < length; i++) bytes[i] = (start + i) * 7 + ((start + i) >> 8);
+  return bytes;
 }
 
 test("synced data survive every power loss; the others in part, torn or not at all", () => {

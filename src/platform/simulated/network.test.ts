@@ -48,7 +48,9 @@ async function connected(seed: number, conditions: Partial<NetworkConditions> = 
 }
 
 function payload(size: number): Buffer {
-  return Buffer.from(Array.from({ length: size }, (_, i) => (i * 31 + (i >> 8)) & 0xff));
+  const bytes = Buffer.alloc(size);
+  for (let i = 0; i < size; i++) bytes[i] = i * 31 + (i >> 8);
+  return bytes;
 }
 
 test("bytes arrive in order, in other pieces, in the buffer of the receiver", async () => {

@@ -3,21 +3,24 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
-import { moldau, startBroker } from "./process.fixture.ts";
+import { moldau, moldauOnMachine, startBroker } from "./process.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());
 const folder = scratch.path;
 
-test("a broker logs that it is ready, also like Kafka, and stops on SIGTERM", async () => {
+test("a broker warns of an unknown setting, logs that it is ready, also like Kafka, and stops on SIGTERM", async () => {
   const data = join(folder, "one");
-  await using broker = await startBroker(["start", "--port", "0", "--data", data], { folder });
+  const args = ["start", "--port", "0", "--data", data, "--set", "num.partition=3"];
+  await using broker = await startBroker(args, { folder });
   assert.equal(broker.ready.nodeId, 1);
   assert.deepEqual(broker.ready.dataDirectories, [data]);
   assert.equal(broker.ready.bootstrap, `127.0.0.1:${broker.ready.port}`);
   const { code, stdout, stderr } = await broker.stop();
   assert.equal(code, 0, stderr);
   assert.equal(fs.existsSync(broker.readyFile), false);
+  const warning = jsonLines(stdout).find(({ level }) => level === 40);
+  assert.match(String(warning?.["msg"]), /num\.partition.*num\.partitions/);
   const messages = jsonLines(stdout).map(({ msg }) => String(msg));
   assert.ok(messages.includes("ready"));
   // The lines that Testcontainers waits for.
@@ -59,15 +62,6 @@ test("the problem of a used port or folder names the process", async () => {
   assert.match(String(folderProblem?.["error"]), new RegExp(`pid ${pid} \\(node\\)`));
 });
 
-test("an unknown setting gives a warning with the most similar name", async () => {
-  const data = join(folder, "five");
-  const args = ["start", "--port", "0", "--data", data, "--set", "num.partition=3"];
-  await using broker = await startBroker(args, { folder });
-  const { stdout } = await broker.stop();
-  const warning = jsonLines(stdout).find(({ level }) => level === 40);
-  assert.match(String(warning?.["msg"]), /num\.partition.*num\.partitions/);
-});
-
 test("a properties file configures a node, and flags take precedence", async () => {
   const file = join(folder, "server.properties");
   const data = join(folder, "six");
@@ -86,7 +80,7 @@ test("a properties file configures a node, and flags take precedence", async () 
   await using broker = await startBroker(["start", file, "--data", data], { folder });
   assert.equal(broker.ready.nodeId, 7);
   assert.deepEqual(broker.ready.dataDirectories, [data]);
-  const created = await moldau(["topic", "create", "t", "-b", broker.ready.bootstrap]);
+  const created = await moldauOnMachine(["topic", "create", "t", "-b", broker.ready.bootstrap]);
   assert.match(created.stdout, /"field":"partitions","before":null,"after":"3"/);
   await broker.stop();
   const missing = await moldau(["start", join(folder, "none.properties")]);

@@ -5,8 +5,9 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { build, stop } from "esbuild";
+import { testBroker } from "../../../src/testing/index.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
-import { outcomeOf, startBroker } from "../cli/process.fixture.ts";
+import { outcomeOf } from "../cli/process.fixture.ts";
 
 const CODECS = ["gzip", "snappy", "lz4", "zstd"];
 const PROGRAM = `
@@ -34,10 +35,8 @@ for (const [format, name] of [
     const outfile = join(folder.path, name);
     const stdin = { contents: PROGRAM, resolveDir: import.meta.dirname };
     await build({ stdin, outfile, format, bundle: true, platform: "node", logLevel: "silent" });
-    await using broker = await startBroker(["dev", "--port", "0", "--console", "off"], {
-      folder: folder.path,
-    });
-    const program = spawn(process.execPath, [outfile, broker.ready.bootstrap]);
+    await using broker = await testBroker({ network: "tcp" });
+    const program = spawn(process.execPath, [outfile, broker.bootstrap]);
     const stdout = `${CODECS.join("\n")}\n`;
     assert.deepEqual(await outcomeOf(program), { code: 0, stdout, stderr: "" });
   });

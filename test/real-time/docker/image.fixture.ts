@@ -21,6 +21,19 @@ export async function removeImages(): Promise<void> {
   for (const folder of scratch.splice(0)) fs.rmSync(folder, { recursive: true, force: true });
 }
 
+let installed: string | undefined;
+
+/** Runs `install.sh` once for all images, because it starts a hundred processes. Returns its folder. */
+function installedFiles(): string {
+  if (installed !== undefined) return installed;
+  const folder = fs.mkdtempSync(join(tmpdir(), "moldau-image-"));
+  process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
+  const { status, stderr } = spawnSync("bash", [join(project, "docker", "install.sh"), folder]);
+  assert.equal(status, 0, stderr.toString());
+  installed = folder;
+  return folder;
+}
+
 /** A call of `moldau`: arguments and environment. */
 export interface Call {
   readonly args: readonly string[];
@@ -38,8 +51,7 @@ export class Image {
   constructor(real = false) {
     this.root = fs.mkdtempSync(join(tmpdir(), "moldau-image-"));
     scratch.push(this.root);
-    const installed = spawnSync("bash", [join(project, "docker", "install.sh"), this.root]);
-    assert.equal(installed.status, 0, installed.stderr.toString());
+    fs.cpSync(installedFiles(), this.root, { recursive: true, verbatimSymlinks: true });
     const bin = join(this.root, "usr", "local", "bin");
     fs.mkdirSync(bin, { recursive: true });
     fs.mkdirSync(join(this.root, "tmp"));
@@ -60,7 +72,9 @@ export class Image {
   }
 
   environment(variables: Variables): NodeJS.ProcessEnv {
-    return { PATH: this.#path, HOME: this.root, MOLDAU_ROOT: this.root, ...variables };
+    const { NODE_COMPILE_CACHE } = process.env;
+    const places = { PATH: this.#path, HOME: this.root, MOLDAU_ROOT: this.root };
+    return { NODE_COMPILE_CACHE, ...places, ...variables };
   }
 
   /** Runs a script to its end; returns its call of `moldau`. */

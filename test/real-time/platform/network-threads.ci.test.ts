@@ -21,7 +21,7 @@ const HOST = "127.0.0.1";
 const FRAME_BYTES_MAX = 1024 * 1024;
 const authority = makeAuthority("An authority");
 const certificate = authority.issue({ commonName: "node", names: [HOST] });
-const content = Buffer.from(Uint32Array.from({ length: 6_000_000 }, (_, index) => index).buffer);
+const content = Buffer.from(new Uint32Array(6_000_000).map((_, index) => index).buffer);
 const PROGRAM = new URL("marking-thread.fixture.ts", import.meta.url);
 
 /** A frame whose first byte is an order for the thread: "+" to collect it, "-" to pass it on, "!" to crash. */

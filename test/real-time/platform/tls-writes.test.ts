@@ -10,20 +10,20 @@ const HUGE_BYTES = 64 * 1024 * 1024;
 const authority = makeAuthority("An authority");
 const certificate = authority.issue({ commonName: "broker", names: [HOST] });
 
-/** Starts a connection. `all` resolves with its bytes when it has closed. */
-function receive(connection: Connection): { first: Promise<void>; all: Promise<Buffer> } {
-  const [first, all] = [Promise.withResolvers<void>(), Promise.withResolvers<Buffer>()];
+/** Starts a connection. `last` resolves with its last byte when it has closed. */
+function receive(connection: Connection): { first: Promise<void>; last: Promise<number> } {
+  const [first, last] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()];
   const buffer = Buffer.alloc(64 * 1024);
-  const parts: Buffer[] = [];
+  let lastByte = -1;
   connection.start({
     receiveBuffer: () => buffer,
     received(length) {
-      parts.push(Buffer.from(buffer.subarray(0, length)));
+      lastByte = buffer[length - 1]!;
       first.resolve();
     },
-    closed: () => all.resolve(Buffer.concat(parts)),
+    closed: () => last.resolve(lastByte),
   });
-  return { first: first.promise, all: all.promise };
+  return { first: first.promise, last: last.promise };
 }
 
 for (const side of ["listener", "client"] as const) {
@@ -45,14 +45,14 @@ for (const side of ["listener", "client"] as const) {
 
   for (const heads of [[], [Buffer.of(0)]]) {
     test(`a ${side} encrypts the end of ${heads.length + 1} huge chunks only after the peer has their start`, async (t) => {
-      const { writer, first, all } = await connected(t);
+      const { writer, first, last } = await connected(t);
       const huge = Buffer.alloc(HUGE_BYTES);
       writer.write([...heads, huge]);
       writer.end();
       await first;
       // Callers must not do this. It shows when the byte is read.
       huge[HUGE_BYTES - 1] = 1;
-      assert.equal((await all).at(-1), 1);
+      assert.equal(await last, 1);
     });
   }
 }
