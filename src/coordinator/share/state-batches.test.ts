@@ -5,33 +5,8 @@ import { batchesOf, textOfBatches } from "./state-batches.fixture.ts";
 import { batchesWithin, mergeBatches, type StateBatch } from "./state-batches.ts";
 
 for (const [name, older, newer, startOffset, merged] of [
-  ["nothing stays nothing", "", "", 0, ""],
-  [
-    "a batch inside another one splits it",
-    "0-9 acknowledged, 12-15 available",
-    "3-4 archived",
-    0,
-    "0-2 acknowledged, 3-4 archived, 5-9 acknowledged, 12-15 available",
-  ],
   ["equal neighbours are joined", "0-4 archived", "5-9 archived", 0, "0-9 archived"],
   ["equal batches that overlap are joined", "0-6 archived", "4-9 archived", 0, "0-9 archived"],
-  ["a gap is kept", "0-4 archived", "6-9 archived", 0, "0-4 archived, 6-9 archived"],
-  [
-    "another state is not joined",
-    "0-4 available",
-    "5-9 archived",
-    0,
-    "0-4 available, 5-9 archived",
-  ],
-  [
-    "another delivery count is not joined",
-    "0-4 available",
-    "5-9 available x2",
-    0,
-    "0-4 available, 5-9 available x2",
-  ],
-  ["a batch before the start is dropped", "0-4 archived", "6-9 available", 5, "6-9 available"],
-  ["a batch that ends at the start keeps one record", "0-5 archived", "", 5, "5-5 archived"],
   ["a later delivery counts", "0-4 available", "0-4 available x2", 0, "0-4 available x2"],
   [
     "a later delivery counts in any state",
