@@ -90,7 +90,7 @@ test("rows whose keys have left the source stop a task, unless retention may exp
   assert.equal(await check(moved, /^$/), true);
   moved.noteGap(1);
   assert.match(parts.takeWarnings(), /may have missed tombstones/);
-  assert.deepEqual(moved.metadata, { complete: 0, gap: true, doubt: true });
+  assert.deepEqual(moved.metadataAt(0), { complete: 0, gap: true, doubt: true });
   const punctual = watch([], { hasOtherUses: true, hasLag: false });
   punctual.noteGap(1);
   assert.equal(punctual.needsCheck, false);

@@ -9,13 +9,15 @@ import {
 } from "../../../src/client/admin/stream-programs/reset-steps.ts";
 import { json, topic } from "../../../src/client/index.ts";
 import { streams, type StartOptions } from "../../../src/streams/index.ts";
+import { CAUGHT_UP_EVERY_MS } from "../../../src/streams/runtime/tasks/tombstone-watch.ts";
 import { CLEANING, Scene } from "./scene.fixture.ts";
 
 const rows = topic("in", { key: json<string>(), value: json<number>(), tombstones: true });
+const MINUTE_MS = 60_000;
 const LOST = { code: "INPUT_LOST", message: /keys of 1 of/, remedy: /reset app.*acceptOffsets/ };
 
 /** A running program whose table has the rows `gone` and `kept`. */
-async function loaded(scene: Scene, repartition = false) {
+async function loaded(scene: Scene, repartition = false, retentionMs?: number) {
   const app = streams("app");
   const table = app.table(rows, { repartition });
   const send = (key: string, value: number | null) =>
@@ -31,12 +33,20 @@ async function loaded(scene: Scene, repartition = false) {
   const start = (options?: StartOptions) =>
     scene.start("a", app, options, { platform: { ...machine, clock } });
   await scene.compact("in");
+  if (retentionMs !== undefined)
+    await scene.kafka.admin.alterConfigs(
+      { type: "topic", name: "in" },
+      { "delete.retention.ms": String(retentionMs) },
+    );
   for (const key of ["gone", "kept"]) await send(key, 1);
   const running = await start();
   await scene.untilRead();
   return {
     running,
     start,
+    skip(durationMs: number): void {
+      aheadMs += durationMs;
+    },
     /** Changes the row `gone`, and lets compaction remove all that it may. */
     async change(value: number | null, afterMs = 600_000): Promise<void> {
       await send("gone", value);
@@ -111,6 +121,35 @@ test("a repartitioned table is degraded from a gap in its unread records until a
     await program.reset(step);
     assert.equal(await program.healthAfterStart(), "running");
   }
+});
+
+test("short runs that catch up do not add up to a long lag", async () => {
+  await using scene = await Scene.open(1, { settings: CLEANING });
+  const program = await loaded(scene, true, 24 * MINUTE_MS);
+  await program.running.close();
+  for (const [minutes, warnings] of [
+    [7, 0],
+    [7, 0],
+    [13, 1],
+  ] as const) {
+    await scene.kafka.producer().send(rows, { key: "gone", value: 0 });
+    await program.change(5, minutes * MINUTE_MS);
+    assert.deepEqual(await program.valuesAfterStart(), [5, 2]);
+    assert.equal(scene.warnings.length, warnings);
+  }
+});
+
+test("the time in which a running table had no input does not count as lag after a restart", async () => {
+  await using scene = await Scene.open(1, { settings: CLEANING });
+  const program = await loaded(scene, true, 24 * MINUTE_MS);
+  await scene.kit.pause(STATUS_EVERY_MS);
+  program.skip(7 * MINUTE_MS);
+  await scene.kit.pause(2 * CAUGHT_UP_EVERY_MS);
+  await program.running.close();
+  await scene.kafka.producer().send(rows, { key: "gone", value: 0 });
+  await program.change(5, 7 * MINUTE_MS);
+  assert.deepEqual(await program.valuesAfterStart(), [5, 2]);
+  assert.deepEqual(scene.warnings, []);
 });
 
 test("a table whose rows may have expired or lost their tombstones is degraded until that is accepted", async () => {

@@ -21,6 +21,8 @@ const UNVERIFIED = 0;
 const RUNNING_BEHIND_MS_MIN = 5 * CAUGHT_UP_EVERY_MS;
 /** During a scan, compaction may replace a record with one beyond the end. The next scan finds that one. */
 const SCANS_MAX = 3;
+/** A task without input commits at most this often within `delete.retention.ms`. */
+const RENEWALS_PER_RETENTION = 24;
 
 interface Parts {
   readonly start: InputStart;
@@ -68,6 +70,8 @@ export function completeAtStart(
  * decide, a gap in the unread offsets leaves a doubt, which lasts until a reset or `acceptOffsets`.
  */
 export class SourceTombstones {
+  /** Grows when the task must commit even without input, so that a quiet time does not count as lag. */
+  renewals = 0;
   readonly #context: RuntimeContext;
   readonly #use: TombstoneUse;
   readonly #parts: Parts;
@@ -98,10 +102,19 @@ export class SourceTombstones {
     );
   }
 
+  get hasDoubt(): boolean {
+    return this.#hasDoubt;
+  }
+
   /** It is committed with the offset, so that the next owner repeats a check that has not passed. */
-  get metadata(): Pick<OffsetMetadata, "complete" | "gap" | "doubt"> {
+  metadataAt(offset: number): Pick<OffsetMetadata, "complete" | "gap" | "doubt"> {
+    // A short run ends before `follow` notices that it has caught up.
+    const completeMs =
+      offset < this.#parts.start.endOffset
+        ? this.#completeMs
+        : Math.max(this.#completeMs, this.#startedMs);
     return {
-      complete: this.needsCheck ? UNVERIFIED : this.#completeMs,
+      complete: this.needsCheck ? UNVERIFIED : completeMs,
       gap: this.#gapEnd !== undefined || undefined,
       doubt: this.#hasDoubt || undefined,
     };
@@ -147,7 +160,8 @@ export class SourceTombstones {
   /** Runs while the task is active. */
   async follow(input: { readonly committedOffset: number }): Promise<never> {
     const { cluster } = this.#context;
-    const { start, signal } = this.#parts;
+    const { start, limits, signal } = this.#parts;
+    let renewedMs = this.#completeMs;
     for (;;) {
       const listedMs = this.#nowMs();
       const endOf = await retry(this.#context, "listing offsets", signal, () =>
@@ -159,6 +173,10 @@ export class SourceTombstones {
       if (this.needsCheck) await this.#check();
       if ((this.#gapEnd ?? 0) <= committedOffset) this.#gapEnd = undefined;
       this.#completeMs = listedMs;
+      if (listedMs - renewedMs <= limits.deleteRetentionMs / RENEWALS_PER_RETENTION) continue;
+      renewedMs = listedMs;
+      this.renewals++;
+      this.#context.wake();
     }
   }
 

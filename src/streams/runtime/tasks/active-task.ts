@@ -90,7 +90,7 @@ export class ActiveTask {
   #isWoken = true;
   #commits: number;
   #lastProgress = "";
-  #positionSum = 0;
+  #progressSum = 0;
   #busyAtMs: number;
 
   constructor(
@@ -160,9 +160,12 @@ export class ActiveTask {
     const hasMore = this.#process();
     this.#run();
     // Transaction markers move positions too.
-    const positionSum = this.inputs.reduce((sum, { position }) => sum + position, 0);
-    if (positionSum !== this.#positionSum) this.isTouched = true;
-    this.#positionSum = positionSum;
+    const progressSum = this.inputs.reduce(
+      (sum, { position, tombstones }) => sum + position + (tombstones?.renewals ?? 0),
+      0,
+    );
+    if (progressSum !== this.#progressSum) this.isTouched = true;
+    this.#progressSum = progressSum;
     return hasMore || processor.hasWork;
   }
 
@@ -233,7 +236,9 @@ export class ActiveTask {
       leaderEpoch: input.positionEpoch,
       times: reports[index]!,
     }));
-    const progress = JSON.stringify(positions.map(({ offset, times }) => [offset, times]));
+    const progress = JSON.stringify(
+      positions.map(({ input, offset, times }) => [offset, times, input.tombstones?.renewals]),
+    );
     if (outputs.length === 0 && !this.#state.hasChanges && progress === this.#lastProgress)
       return undefined;
     this.#lastProgress = progress;
@@ -282,7 +287,7 @@ export class ActiveTask {
         ...timeMetadataOf(times, (topic) => leaderEpochSum(this.#context.cluster, topic)),
         misplaced: input.hasMisplacedKeys || undefined,
         crc32: (input.time.isSource && input.fits("crc32")) || undefined,
-        ...input.tombstones?.metadata,
+        ...input.tombstones?.metadataAt(offset),
         ends,
         inexact,
       });

@@ -87,7 +87,7 @@ export class LocalTask {
           lag: fetchLag([fetched]),
           committedOffset,
           hasUncommitted: fetched.position > committedOffset,
-          ...(tombstones?.metadata.doubt && { mayLackTombstones: true }),
+          ...(tombstones?.hasDoubt && { mayLackTombstones: true }),
         }),
       ),
       hasDueRows: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER) !== undefined,
