@@ -399,9 +399,12 @@ export class Broker implements BrokerParts {
       const isGone = this.replicas.partitionOf(topic, index) !== partition;
       this.#coordinatorOf(topic)?.onResigned(index, isGone ? undefined : partition.leaderEpoch);
     }
-    for (const { topic, partition, leaderEpoch, isFilling, log } of changes.elected) {
+    for (const elected of changes.elected) {
+      const { topic, partition, leaderEpoch, isFilling, isRecovering, state, log } = elected;
       if (isFilling || log.damage.isDamaged) continue;
-      this.#coordinatorOf(topic)?.onElected(partition, leaderEpoch);
+      // An only replica recovers after every crash.
+      const isUnclean = isRecovering && state.replicas.length > 1;
+      this.#coordinatorOf(topic)?.onElected(partition, leaderEpoch, isUnclean);
     }
   }
 

@@ -47,6 +47,8 @@ export function decideEndTransaction(
   if (isNextProducerId(known, end.producerId)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS);
   const isRepeated = end.hasEpochs && isRepetition(known, end);
   if (known.producerId !== end.producerId && !isRepeated) {
+    if (machine.hasReplaced(end.transactionalId, end.producerId))
+      return refuse(ErrorCode.PRODUCER_FENCED);
     return refuse(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   }
   if (known.producerEpoch !== end.producerEpoch && !isRepeated) {

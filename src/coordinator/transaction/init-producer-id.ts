@@ -70,7 +70,10 @@ export function decideInitProducerId(
   const lastProducerEpoch =
     init.producerEpoch === NO_PRODUCER_EPOCH ? NO_PRODUCER_EPOCH : known.producerEpoch;
   const next = { ...known, timeoutMs, lastProducerEpoch, ...emptyAt(nowMs) };
-  if (!isExhausted(known.producerEpoch)) {
+  // With an epoch that was used before, a new producer would continue and commit the open transaction of an earlier one.
+  const mayRepeatEpoch =
+    init.producerId === NO_PRODUCER_ID && machine.doubtfulProducerIds.has(known.producerId);
+  if (!isExhausted(known.producerEpoch) && !mayRepeatEpoch) {
     return store({ ...next, producerEpoch: known.producerEpoch + 1 });
   }
   if (newProducerId === undefined) return { records: [], reply: NEEDS_PRODUCER_ID };

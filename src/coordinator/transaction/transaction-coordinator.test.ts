@@ -29,7 +29,7 @@ class Setting {
   allocate = (): number | undefined => this.#nextProducerId++;
   #nextProducerId = 1000;
 
-  constructor(log = new MemoryLog(), { isElected = true } = {}) {
+  constructor(log = new MemoryLog(), { isElected = true, isUnclean = false } = {}) {
     this.log = log;
     this.coordinator = new TransactionCoordinator({
       clock: this.clock,
@@ -56,7 +56,7 @@ class Setting {
     });
     if (!isElected) return;
     this.coordinator.start(1);
-    this.coordinator.onElected(0, 5);
+    this.coordinator.onElected(0, 5, isUnclean);
   }
 
   /** Sends a request after all that is due now, and advances the time until it has its result. */
@@ -489,3 +489,24 @@ test("after a completed transaction the coordinator rests until its next check",
   await setting.pass(6000);
   assert.deepEqual([setting.state, setting.clock.nextAtMs], ["CompleteCommit", 10_000]);
 });
+
+for (const isOpen of [false, true]) {
+  test(`after an unclean election a new producer gets no epoch that lost records may have used: ${isOpen ? "in" : "outside"} a transaction`, async () => {
+    const log = logWith(newTransactionalId(ID, 900, TIMEOUT_MS, START_MS));
+    const setting = new Setting(log, { isUnclean: true });
+    assert.deepEqual(await setting.init(900, 0), ["NONE", 900, 1]);
+    if (isOpen) {
+      assert.equal(await setting.add(900, 1), "NONE");
+      assert.equal((await setting.init())[0], "CONCURRENT_TRANSACTIONS");
+    }
+    assert.deepEqual(await setting.init(), ["NONE", 1000, 0]);
+    assert.deepEqual(
+      setting.markers.map(({ producerId, commit }) => [producerId, commit]),
+      isOpen ? [[900, false]] : [],
+    );
+    assert.equal(await setting.add(900, 1), "PRODUCER_FENCED");
+    assert.equal((await setting.end(900, 1))[0], "PRODUCER_FENCED");
+    assert.equal((await setting.init(900, 1))[0], "PRODUCER_FENCED");
+    assert.deepEqual(await setting.init(), ["NONE", 1000, 1]);
+  });
+}

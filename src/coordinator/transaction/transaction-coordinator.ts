@@ -70,6 +70,8 @@ export class TransactionCoordinator {
   readonly #timeouts: TransactionTimeouts;
   /** Leader epochs of the partitions that this broker leads. */
   readonly #leaderEpochs = new Map<number, number>();
+  /** The partitions that this broker leads after an unclean election. */
+  readonly #unclean = new Set<number>();
   readonly #timers = new Set<Timer>();
   /**
    * The attempt that writes the markers of each transactional id. A second one would go on after the first has completed
@@ -92,6 +94,7 @@ export class TransactionCoordinator {
       createMachine: (context) =>
         new TransactionMachine(context, {
           sendMarkers: (partition, transaction) => this.#complete(partition, transaction),
+          isUnclean: this.#unclean.has(context.partition),
         }),
     });
     this.#every(settings.timeoutCheckIntervalMs, () => this.#abortTimedOut());
@@ -112,13 +115,15 @@ export class TransactionCoordinator {
     return this.#runtime.partitionFor(transactionalId);
   }
 
-  onElected(partition: number, leaderEpoch: number): void {
+  onElected(partition: number, leaderEpoch: number, isUnclean = false): void {
+    if (isUnclean) this.#unclean.add(partition);
     this.#leaderEpochs.set(partition, leaderEpoch);
     this.#runtime.onElected(partition, leaderEpoch);
   }
 
   onResigned(partition: number, leaderEpoch: number | undefined): void {
     this.#leaderEpochs.delete(partition);
+    this.#unclean.delete(partition);
     this.#runtime.onResigned(partition, leaderEpoch);
   }
 

@@ -17,11 +17,15 @@ import {
 export interface TransactionMachineOptions {
   /** Writes the markers of a transaction whose outcome is committed in the log. */
   readonly sendMarkers: (partition: number, transaction: TransactionMetadata) => void;
+  /** Whether the election of this coordinator may have lost records of the partition. */
+  readonly isUnclean?: boolean;
 }
 
 /** The transactional ids of one partition of `__transaction_state`. */
 export class TransactionMachine implements CoordinatorMachine<TransactionRecord> {
   readonly partition: number;
+  /** The producer ids that may have had later epochs than the log shows. */
+  readonly doubtfulProducerIds = new Set<number>();
   readonly #ids: TimelineMap<string, TransactionMetadata>;
   readonly #options: TransactionMachineOptions;
 
@@ -37,6 +41,12 @@ export class TransactionMachine implements CoordinatorMachine<TransactionRecord>
   /** The newest state of an id, committed or not. */
   get(transactionalId: string): TransactionMetadata | undefined {
     return this.#ids.get(transactionalId);
+  }
+
+  /** Whether a new producer has taken the transactional id from this doubtful producer id, and so has fenced it. */
+  hasReplaced(transactionalId: string, producerId: number): boolean {
+    const known = this.get(transactionalId);
+    return this.doubtfulProducerIds.has(producerId) && known?.previousProducerId === producerId;
   }
 
   /** The newest state of all ids. */
@@ -81,8 +91,10 @@ export class TransactionMachine implements CoordinatorMachine<TransactionRecord>
 
   /** Completes the transactions that the previous coordinator had decided. */
   onLoaded(): void {
-    for (const transaction of this.all())
+    for (const transaction of this.all()) {
+      if (this.#options.isUnclean === true) this.doubtfulProducerIds.add(transaction.producerId);
       if (isPrepared(transaction)) this.sendMarkers(transaction);
+    }
   }
 
   onMetadata(): Decision<TransactionRecord, undefined> {

@@ -36,7 +36,7 @@ export interface TransactionMetadata {
   readonly transactionalId: string;
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** The previous producer id, whose epochs are exhausted. */
+  /** The previous producer id, whose epochs are exhausted or in doubt. */
   readonly previousProducerId: number;
   /** The producer id after this transaction. */
   readonly nextProducerId: number;
