@@ -10,7 +10,7 @@ export type Command = readonly string[];
 
 export interface Part {
   readonly about: string;
-  /** This command runs before any test of the foreground. */
+  /** This command runs before the tests of all parts. */
   readonly preparation?: Command;
   /** The commands run side by side. */
   readonly commands?: (seed: number) => readonly Command[];
@@ -18,7 +18,7 @@ export interface Part {
   readonly tests?: readonly string[];
   /**
    * A part that checks a time bound of the product runs `alone`, before the others. A part in the `background` uses the
-   * CPU time that the others leave, so it must have no time limit and need no program.
+   * CPU time that the others leave, so it must have no time limit.
    */
   readonly turn?: "alone" | "background";
   /** Environment variables of the commands. */

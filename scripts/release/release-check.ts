@@ -148,18 +148,19 @@ async function runInOrder(queue: Iterable<Named>): Promise<void> {
 }
 
 /** Preparations change the machine and the clone, so they come before all tests that could notice it. */
-async function runInForeground(all: readonly Named[]): Promise<void> {
+async function runAll(all: readonly Named[]): Promise<void> {
   const prepared: Named[] = [];
   for (const named of all) {
     if (await prepare(named)) prepared.push(named);
     else record({ part: named[0], isOk: false, seconds: 0, tree: hashWorkTree(root) });
   }
-  await runInOrder(prepared.filter(([, { turn }]) => turn === "alone"));
-  await inParallel(
-    PARTS_AT_ONCE,
-    prepared.filter(([, { turn }]) => turn !== "alone"),
-    runInOrder,
-  );
+  const withTurn = (wanted: Part["turn"]): Named[] =>
+    prepared.filter(([, { turn }]) => turn === wanted);
+  await runInOrder(withTurn("alone"));
+  await Promise.all([
+    inParallel(PARTS_AT_ONCE, withTurn(undefined), runInOrder),
+    inParallel(PARTS_AT_ONCE, withTurn("background"), runInOrder),
+  ]);
 }
 
 const progress = chooseRun();
@@ -170,11 +171,7 @@ process.env.PATH = [process.env.PATH, join(root, ".cache", "programs", "bin")].j
 mkdirSync(FOLDER, { recursive: true });
 if (isWhole) writeProgress(PROGRESS_FILE, progress);
 
-const background = chosen.filter(([, { turn }]) => turn === "background");
-await Promise.all([
-  inParallel(PARTS_AT_ONCE, background, runInOrder),
-  runInForeground(chosen.filter((named) => !background.includes(named))),
-]);
+await runAll(chosen);
 
 const seconds = Math.round(performance.now() / 1000);
 console.log(`\n== the release check, with --seed ${progress.seed}: ${seconds} s`);
