@@ -113,33 +113,23 @@ async function readRows(running: Running, table: Table<Key, string>): Promise<st
   return rows.sort();
 }
 
-/** Starts the program, or continues it, and waits until its join equals that of PostgreSQL. */
+/** Starts or continues a program with declared repartitions and one without, and waits until each join equals that of PostgreSQL. */
 async function compareJoins(kafka: Kafka, postgres: Postgres, rows: number): Promise<void> {
   const expected = (await postgres.query(JOIN)).sort();
   assert.equal(expected.length, rows);
-  const app = streams("debezium-join");
-  const joined = declareJoin(app, true);
-  await using running = await app.start(kafka);
-  const isEqual = async (): Promise<true> => {
-    assert.deepEqual(await readRows(running, joined), expected);
-    return true;
-  };
-  await eventually(nodeClock, "the joins are equal", isEqual, {
-    everyMs: 500,
-    withinMs: CATCH_UP_MS_MAX,
-  });
-}
-
-async function expectRefusal(kafka: Kafka): Promise<void> {
-  const app = streams("debezium-unpartitioned");
-  declareJoin(app, false);
-  let failure: unknown;
-  app
-    .start(kafka)
-    .then(({ ended }) => ended)
-    .catch((thrown: unknown) => (failure = thrown));
-  await eventually(nodeClock, "the program stops", () => failure, { withinMs: CATCH_UP_MS_MAX });
-  assert.partialDeepStrictEqual({ ...Object(failure) }, { code: "WRONG_PARTITION" });
+  for (const repartition of [true, false]) {
+    const app = streams(repartition ? "debezium-declared" : "debezium-automatic");
+    const joined = declareJoin(app, repartition);
+    await using running = await app.start(kafka);
+    const isEqual = async (): Promise<true> => {
+      assert.deepEqual(await readRows(running, joined), expected);
+      return true;
+    };
+    await eventually(nodeClock, "the joins are equal", isEqual, {
+      everyMs: 500,
+      withinMs: CATCH_UP_MS_MAX,
+    });
+  }
 }
 
 export const debeziumPart: Part = {
@@ -170,7 +160,6 @@ export const debeziumPart: Part = {
       await report.test(name, "the join of a snapshot equals PostgreSQL's", () =>
         compareJoins(kafka, postgres, 300),
       );
-      await report.test(name, "without repartition, the program stops", () => expectRefusal(kafka));
       await postgres.query(CHANGES);
       await report.test(name, "the join follows updates, deletions and a new key schema", () =>
         compareJoins(kafka, postgres, 317),
