@@ -122,7 +122,7 @@ export class BucketObserver {
     const byEnd = new Map<string, { readonly host: string; readonly producers: string }>();
     for (const { host, replica } of tieredReplicas(cluster)) {
       const { log, topic } = replica;
-      if (this.#deletions.deletableTo(topic) > 0) continue;
+      if (this.#deletions.deletableTo(topic) > 0 || log.damage.isEndLost) continue;
       const end = `${log.name} up to offset ${log.logEndOffset} of epoch ${log.epochOf(log.logEndOffset - 1)}`;
       const producers = producersOf(replica);
       const first = byEnd.get(end) ?? { host, producers };
