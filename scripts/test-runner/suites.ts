@@ -15,6 +15,8 @@ export const CPU_BUDGETS_MS: Readonly<Partial<Record<Suite, number>>> = {
  * file that a process has loaded. The long files follow, so that no process ends long after the others.
  */
 const FOLDERS = [
+  // It takes snapshots of the heap, which would include all that earlier files have left there.
+  "test/ageing",
   "src/records",
   "src/protocol",
   "src/wire",
