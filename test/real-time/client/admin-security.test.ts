@@ -89,10 +89,8 @@ test("a delegation token is created, described, used, renewed and expired", asyn
   assert.equal(token.owner, "User:alice");
   assert.equal(token.requester, "User:alice");
   assert.ok(token.maxTimestamp - token.issueTimestamp <= 3_600_000);
-  await eventually(
-    clock,
-    "the token is known",
-    async () => (await admin.describeDelegationTokens()).length > 0,
+  await eventually(clock, "the token is known", async () =>
+    (await admin.describeDelegationTokens()).some(({ tokenId }) => tokenId === token.tokenId),
   );
   const found = await admin.describeDelegationTokens({ owners: ["User:alice"] });
   const same = found.find(({ tokenId }) => tokenId === token.tokenId);
