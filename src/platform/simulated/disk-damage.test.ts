@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PAGE_BYTES } from "./disk-file.ts";
+import { SimRegion } from "./file-regions.ts";
 import { SimWorld } from "./platform.ts";
 
 function syncedFile() {
@@ -51,3 +52,16 @@ test("a file in a deleted folder cannot be created, and the error has its path, 
   const path = "/deleted/file";
   assert.throws(() => syncedFile().disk.open(path, "create"), { kind: "not-found", path });
 });
+
+for (const restart of ["reboot", "losePower"] as const) {
+  test(`bytes that a socket has taken may be truncated only after ${restart}`, () => {
+    const { disk, file } = syncedFile();
+    const region = file.regions!.at(0, 10);
+    assert.ok(region instanceof SimRegion);
+    region.send(0, 10);
+    assert.throws(() => file.truncate(5), /must not be truncated/);
+    disk[restart]();
+    disk.open("/file", "write").truncate(5);
+    assert.equal(disk.readFile("/file").length, 5);
+  });
+}

@@ -74,8 +74,9 @@ export class SimDisk implements Disk {
     return `boot-${this.#machine.boots}`;
   }
 
-  /** The machine restarts while no process runs, and the files stay as they are. */
+  /** The machine restarts while no process runs, and the files stay as they are. No socket refers to them any more. */
   reboot(): void {
+    for (const path of this.files()) this.#fileAt(path, "reboot").content.sentBytes = 0;
     this.#machine.boots++;
   }
 
