@@ -21,7 +21,7 @@ export interface FileResult {
   readonly passed: number;
   readonly skipped: readonly string[];
   readonly failures: readonly Failure[];
-  /** On Linux, this includes the programs that the tests started. */
+  /** On Linux, this includes the programs that the tests started and waited for. */
   readonly cpuMs: number;
   readonly wallMs: number;
   /** The mutants whose code ran, in `npm run mutate`. */
