@@ -17,7 +17,7 @@ export interface Part {
   /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
   readonly tests?: readonly string[];
   /**
-   * A part that checks a time bound of the product runs `alone`, before the others. A part in the `background` uses the
+   * A part that depends on short timeouts runs `alone`, before the others. A part in the `background` uses the
    * CPU time that the others leave, so it must have no time limit.
    */
   readonly turn?: "alone" | "background";
@@ -85,7 +85,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     interop: {
       about:
         "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
-      commands: () => [["interop", "--rest"]],
+      commands: () => [["interop", "--rest", "--only", "together"]],
       debian: CLIENT_PROGRAMS,
     },
     "long-tests": {
@@ -145,6 +145,13 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       about: "damaged files of three nodes, with every connection on a network thread",
       commands: (seed) => [["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`]],
       env: ALL_ON_THREADS,
+      debian: CLIENT_PROGRAMS,
+    },
+    load: {
+      turn: "alone",
+      about:
+        "the parts of the interop suite that need the machine alone, such as the kills of stream programs",
+      commands: () => [["interop", "--only", "alone"]],
       debian: CLIENT_PROGRAMS,
     },
     sql: {

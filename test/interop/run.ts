@@ -35,6 +35,7 @@ Arguments
 Options
       --core         run the parts of .ci/run
       --rest         run all other parts, as the release check does
+      --only KIND    of the chosen parts, run those that need the machine "alone", or those that run "together"
       --list         print the chosen parts instead of running them
       --record       replace the recordings of the chosen parts with Apache Kafka's answers
       --target NAME  test moldau (the default) or kafka
@@ -49,12 +50,15 @@ function parseOptions(): Options {
   const { values, positionals } = readArguments(USAGE, {
     core: { type: "boolean", default: false },
     rest: { type: "boolean", default: false },
+    only: { type: "string" },
     list: { type: "boolean", default: false },
     record: { type: "boolean", default: false },
     target: { type: "string", default: "moldau" },
     keep: { type: "boolean", default: false },
   });
-  const { target } = values;
+  const { target, only } = values;
+  if (only !== undefined && only !== "alone" && only !== "together")
+    refuseUsage(`there is no kind ${only}`, USAGE);
   if (target !== "moldau" && target !== "kafka") refuseUsage(`there is no target ${target}`, USAGE);
   const unknown = positionals.find((name) => !parts.some((part) => part.name === name));
   if (unknown !== undefined) refuseUsage(`there is no part ${unknown}; see --list`, USAGE);
@@ -64,7 +68,11 @@ function parseOptions(): Options {
       (values.core && coreParts.includes(part)) ||
       (values.rest && restParts.includes(part)),
   );
-  const chosen = named.length === 0 ? parts : named;
+  const chosen = (named.length === 0 ? parts : named).filter(
+    (part) =>
+      only === undefined ||
+      (only === "alone") === (part.ownBrokers === true && part.runsAlone === true),
+  );
   if (values.list) {
     for (const part of chosen) {
       const kind = coreParts.includes(part) ? "core" : "rest";
