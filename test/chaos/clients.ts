@@ -62,12 +62,12 @@ export interface ClientOptions {
 
 export function startClient(options: ClientOptions): Client {
   const { commands, kind, mode, name, scratch } = options;
+  const [program, ...first] = commands[kind];
   const args = Object.entries({ ...options.args, name }).flatMap(([key, value]) => [
     `--${key}`,
     value,
   ]);
   const log = join(scratch, `${name}.log`);
-  // The clients stand for other machines. At the priority of the nodes, their load would decide the time of a start.
-  const running = start("nice", [...commands[kind], mode, ...args], log);
+  const running = start(program, [...first, mode, ...args], log);
   return { name, running, facts: new FactReader(log) };
 }
