@@ -510,3 +510,12 @@ for (const isOpen of [false, true]) {
     assert.deepEqual(await setting.init(), ["NONE", 1000, 1]);
   });
 }
+
+test("an unclean election fences no running producer, whatever previous producer id is stored", async () => {
+  for (const previousProducerId of [-1, 899, 900]) {
+    const known = newTransactionalId(ID, 900, TIMEOUT_MS, START_MS);
+    const setting = new Setting(logWith({ ...known, previousProducerId }), { isUnclean: true });
+    assert.equal(await setting.add(900, 0), "NONE");
+    assert.deepEqual(await setting.end(900, 0), ["NONE", 900, 1]);
+  }
+});

@@ -45,8 +45,9 @@ export class TransactionMachine implements CoordinatorMachine<TransactionRecord>
 
   /** Whether a new producer has taken the transactional id from this doubtful producer id, and so has fenced it. */
   hasReplaced(transactionalId: string, producerId: number): boolean {
+    if (!this.doubtfulProducerIds.has(producerId)) return false;
     const known = this.get(transactionalId);
-    return this.doubtfulProducerIds.has(producerId) && known?.previousProducerId === producerId;
+    return known?.previousProducerId === producerId && known.producerId !== producerId;
   }
 
   /** The newest state of all ids. */
