@@ -36,7 +36,7 @@ export const inventoryEntry = message("InventoryEntry", FORMAT_TRAITS, {
   segments: array("0+", segmentSummary),
   /** Compacted segments that may have replaced the segments from their base offset up to `toOffset`. */
   swaps: array("0+", struct("Swap", { ...segmentSummary.fields, toOffset: int64("0+") })),
-  /** It is saved before the log loses or skips an older value. Its offset is -1 in the files of earlier versions. */
+  /** The basis is saved before the log loses or skips an older value. Its offset is -1 in the files of earlier versions. */
   basis: nested("0+", compactionBasis, { tag: 0, taggedVersions: "0+" }),
 });
 export type InventoryEntry = ValueOf<typeof inventoryEntry>;

@@ -29,7 +29,7 @@ export class LogListing {
   inventory: Inventory | undefined;
   /** The cleaner sets it. */
   cleanedTo = 0;
-  /** It outlasts a truncation, because the rest of the log still lacks the older values. */
+  /** The basis outlasts a truncation, because the rest of the log still lacks the older values. */
   basis = NO_BASIS;
   /** The last basis that {@link adoptBasis} has saved. */
   #savedBasis: CompactionBasis | undefined;

@@ -106,7 +106,7 @@ export class SourceTombstones {
     return this.#hasDoubt;
   }
 
-  /** It is committed with the offset, so that the next owner repeats a check that has not passed. */
+  /** This metadata is committed with the offset, so that the next owner repeats a check that has not passed. */
   metadataAt(offset: number): Pick<OffsetMetadata, "complete" | "gap" | "doubt"> {
     // A short run ends before `follow` notices that it has caught up.
     const completeMs =
