@@ -1,6 +1,11 @@
 import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
-import { readFileIfExists, writeFileAtomicallyAsync, type Disk } from "../platform/disk.ts";
+import {
+  parentOf,
+  readFileIfExists,
+  writeFileAtomicallyAsync,
+  type Disk,
+} from "../platform/disk.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { UNDEFINED_EPOCH } from "../protocol/constants.ts";
 import { baseOffsetAt, batchSizeAt, leaderEpochAt, magicAt } from "../records/record-batch.ts";
@@ -206,6 +211,25 @@ export class LeaderEpochCache {
 
   clear(): void {
     this.#replace([], 0);
+  }
+
+  /** Removes all epochs from the file durably, and also from the temporary file that a write under way will rename. */
+  clearFileNow(): void {
+    if (!this.#fileHasEntries && this.#persisting === undefined) return;
+    // Earlier removals of segments must be durable before their epochs go.
+    this.#disk.syncDirectory(parentOf(this.#path));
+    const content = Buffer.from(formatLeaderEpochs([]));
+    for (const path of [this.#path, `${this.#path}.tmp`]) {
+      if (this.#disk.status(path) === undefined) continue;
+      const file = this.#disk.open(path, "write");
+      try {
+        file.truncate(0);
+        file.write(content, 0, content.length, 0);
+        file.datasyncNow();
+      } finally {
+        file.close();
+      }
+    }
   }
 
   /** Writes the file. Resolves when it is on the disk. */

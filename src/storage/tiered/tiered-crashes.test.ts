@@ -30,3 +30,29 @@ test("a truncation below the local start survives a loss of power", async () => 
     assert.deepEqual(scene.offsets, [0, 0, 0]);
   }
 });
+
+for (const crash of ["kill", "losePower"] as const) {
+  for (const isSavingEpochs of [false, true]) {
+    const when = isSavingEpochs ? " while it saves its epochs" : "";
+    test(`a log that skips offsets${when} does not claim them after a crash (${crash})`, async () => {
+      for (let calls = 0, hasCrashed = true; hasCrashed; calls++) {
+        const scene = await TieredScene.filled({}, calls);
+        const { host, log } = scene;
+        await scene.copiedUpTo(3);
+        if (isSavingEpochs) {
+          log.leaderEpochs.markUnsynced();
+          void log.tiering.saveLogStart();
+        }
+        host.disk.interruptAfter(calls, () => host[crash]());
+        scene.clock.setTimer(0, () => log.truncateFullyAndStartAt(20));
+        await scene.settle();
+        host.disk.clearInterruption();
+        hasCrashed = host.process === undefined;
+        if (!hasCrashed) host[crash]();
+        await scene.start();
+        if (scene.log.logEndOffset > 8)
+          assert.deepEqual(scene.offsets, [20, 20, 20], `call ${calls}`);
+      }
+    });
+  }
+}
