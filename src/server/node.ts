@@ -324,7 +324,7 @@ class Node implements RunningNode {
     this.#phase = "unfencing";
     if ([...this.#logManager.logs()].some(({ damage }) => damage.isDamaged))
       await this.#withdrawDamaged(broker);
-    await roles.lifecycle?.unfence();
+    await this.#untilAborted(roles, roles.lifecycle?.unfence());
     await broker.replicas.settled();
     broker.replicas.checksFiles = true;
     this.#checkAborted();
@@ -376,20 +376,29 @@ class Node implements RunningNode {
 
   /** Waits for the other nodes, and ends with the signal of the start. */
   async #joinCluster(roles: NodeRoles): Promise<void> {
-    const { signal } = this.#options;
-    const stop = (): void => roles.lifecycle?.stop();
-    signal?.addEventListener("abort", stop);
     const { platform, logger, config } = this.#options;
     const notice = platform.clock.setTimer(JOIN_NOTICE_MS, () =>
       logger.warn(joinNotice(config, roles.quorum)),
     );
     try {
-      await roles.join();
+      await this.#untilAborted(roles, roles.join());
     } finally {
       notice.cancel();
-      signal?.removeEventListener("abort", stop);
     }
     this.#checkAborted();
+  }
+
+  /** The lifecycle waits for the controller without a time limit, so an aborted start has to stop it. */
+  async #untilAborted(roles: NodeRoles, waiting: Promise<void> | undefined): Promise<void> {
+    const { signal } = this.#options;
+    const stop = (): void => roles.lifecycle?.stop();
+    if (signal?.aborted === true) stop();
+    signal?.addEventListener("abort", stop);
+    try {
+      await waiting;
+    } finally {
+      signal?.removeEventListener("abort", stop);
+    }
   }
 
   close(): Promise<void> {

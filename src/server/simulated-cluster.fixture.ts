@@ -92,7 +92,12 @@ export class SimulatedCluster {
    */
   async start(
     id: number,
-    { roles = this.#options.roles, host = this.hostOf(id), own = [] as readonly string[] } = {},
+    {
+      roles = this.#options.roles,
+      host = this.hostOf(id),
+      own = [] as readonly string[],
+      signal = new AbortController().signal,
+    } = {},
   ): Promise<void> {
     const { set = [], logger = this.#loggerOf(id), replaceRoute } = this.#options;
     const place =
@@ -108,6 +113,7 @@ export class SimulatedCluster {
       config,
       logger,
       clusterId: CLUSTER_ID,
+      signal,
       ...(replaceRoute === undefined ? {} : { replaceRoute }),
     });
     this.#nodes.set(id, node);

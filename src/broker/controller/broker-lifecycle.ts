@@ -293,11 +293,23 @@ export class BrokerLifecycle {
       const { errorCode, isFenced } = await this.#heartbeat({});
       const isListed = metadata().brokers.get(nodeId)?.fenced === false;
       if (errorCode === ErrorCode.NONE && !isFenced && isListed) break;
-      if (errorCode !== ErrorCode.NONE && !passing.has(errorCode))
+      // A delayed request of this broker's former process can replace a registration that is still fenced.
+      const isReplaced = errorCode === ErrorCode.STALE_BROKER_EPOCH;
+      if (errorCode !== ErrorCode.NONE && !isReplaced && !passing.has(errorCode))
         throw refused("unfence", errorCode);
       await this.#pause();
+      if (isReplaced) await this.#joinAgain();
     }
     this.#scheduleHeartbeat();
+  }
+
+  #joinAgain(): Promise<void> {
+    const { nodeId, logger } = this.#options;
+    logger.warn(
+      `another process has registered with node.id=${nodeId} during this start, so this broker registers again`,
+    );
+    this.#brokerEpoch = -1;
+    return this.join();
   }
 
   /** Another controller is active. It elects only brokers that it has heard from, so the next heartbeat does not wait. */
