@@ -16,6 +16,9 @@ import {
 } from "./known-interval.ts";
 import { readTimes } from "./timeline-objects.ts";
 
+/** If a change in a point seems to be this much later than the point, a clock was wrong. */
+const METADATA_DELAY_MS_MAX = 60_000;
+
 /** The state at the time was `first`, `last`, or one between them. Usually the two are equal. */
 export interface PossibleSettings {
   readonly first: MetadataImage;
@@ -52,21 +55,40 @@ export async function readPossibleSettings(
     ? await replay(reader, after, possible)
     : await readState(reader, pair, after);
   let first = last;
-  if (!isListed || includesStart) first = await readState(reader, pair, before);
+  const late = changesAfter(before, timeMs);
+  if (late.length > 0)
+    first = await replay(reader, before, before.settingChanges.length - late.length);
+  else if (!isListed || includesStart) first = await readState(reader, pair, before);
   else if (certain < possible) first = await replay(reader, after, certain);
   return {
     first: first ?? pair.earlier.image,
     last: last ?? pair.later.image,
-    createdAcls: changes
-      .slice(certain, possible)
+    createdAcls: [...late, ...changes.slice(late.length > 0 ? 0 : certain, possible)]
       .flatMap(({ records }) => records.map((record) => decodeClusterRecord(record)))
       .flatMap(({ kind, value }) => (kind === "AccessControlEntryRecord" ? value : [])),
     hasGap:
       lacksEnd ||
+      lacksStart(before, after, timeMs) ||
       first === undefined ||
       last === undefined ||
       (!isListed && lacksChanges(before, after)),
   };
+}
+
+/** A point reads its metadata after it has taken its time, so it can have changes from after a later time. */
+export function changesAfter(state: KnownState, timeMs: number): Times["settingChanges"] {
+  const first = state.settingChanges.findIndex(
+    ({ latestMs }) => latestMs > timeMs && latestMs <= state.timeMs + METADATA_DELAY_MS_MAX,
+  );
+  return first < 0 ? [] : state.settingChanges.slice(first);
+}
+
+/** The object that would list the {@link changesAfter} is lost. */
+function lacksStart(before: KnownState, after: KnownState, timeMs: number): boolean {
+  const previous = parseTimesKey(after.previousKey);
+  const isLost =
+    before.settingsKey === "" && previous !== undefined && comparePoints(previous, before) === 0;
+  return isLost && timeMs <= before.timeMs + METADATA_DELAY_MS_MAX;
 }
 
 /** An object is lost, or its writer started during the interval. Other points without an object had no changes. */

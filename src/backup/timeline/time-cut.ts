@@ -24,7 +24,7 @@ import {
   type PartitionGrowth,
   type PointPair,
 } from "./known-interval.ts";
-import { readPossibleSettings } from "./possible-settings.ts";
+import { changesAfter, readPossibleSettings } from "./possible-settings.ts";
 import { decideSettings } from "./safe-settings.ts";
 
 export interface CutRequest {
@@ -225,7 +225,9 @@ async function cutMetadata(
 
 function settingsDelay({ interval: { before, after }, wantedMs, cutMs }: CutFacts): number {
   const mayDiffer =
-    before.settingsDigest !== after.settingsDigest || after.settingChanges.length > 0;
+    before.settingsDigest !== after.settingsDigest ||
+    after.settingChanges.length > 0 ||
+    changesAfter(before, cutMs).length > 0;
   return mayDiffer ? wantedMs - cutMs : 0;
 }
 

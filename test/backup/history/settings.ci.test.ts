@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { parseTimesKey } from "../../../src/backup/format/keys.ts";
 import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
 import { formatAcl } from "../../../src/backup/restore/reverted-metadata.ts";
 import { ConfigResourceType, type MetadataImage } from "../../../src/metadata/image.ts";
+import { Step } from "../../../src/broker/backup/step-messages.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
 import { loadSample } from "../restore/sample.fixture.ts";
 import { withOperator, type Operator } from "../topic-restore/operator.fixture.ts";
@@ -120,6 +122,32 @@ test("a plan warns that ACLs are unknown if their times are lost, but not if the
     assert.ok(await warns(atMs), "a gap must cause the warning");
     for (const each of backup.keys(".times")) await backup.store.delete(each);
     assert.deepEqual([await warns(idleMs), await warns(atMs)], [true, true]);
+  }));
+
+test("access that was granted while a point was being made does not count for an earlier time", () =>
+  withOperator(OPTIONS, async (operator, tiered, backup) => {
+    await using kafka = await operator.connect();
+    await change(operator, 0);
+    await backup.next();
+    let atMs = 0;
+    backup.after(Step.HOLD_COMMITS, async () => {
+      atMs = await moment(tiered);
+      await kafka.admin.deleteAcls([{ permission: "deny" }]);
+      await operator.ok("acl create eve read topic:orders");
+    });
+    const { sequence, timeMs } = await backup.next();
+    assert.ok(timeMs < atMs, "the requested time must be within the point");
+    await backup.write("a");
+    await backup.next();
+    const { image, point } = await planRestore(backup.store, { atMs });
+    assert.deepEqual(stateOf(image), stateAfter(0));
+    assert.deepEqual(stateOf((await planRestore(backup.store, point.name)).image), stateAfter(0));
+
+    await backup.store.delete(
+      backup.keys(".times").find((key) => parseTimesKey(key)?.sequence === sequence)!,
+    );
+    const { differences = [] } = await planRestore(backup.store, { atMs });
+    assert.ok(differences.some(({ kind }) => kind === "more-readers"));
   }));
 
 test("a topic that was deleted just before the time returns with its deny rules", () =>
