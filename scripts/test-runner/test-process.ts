@@ -16,6 +16,13 @@ const NODE_OPTIONS = [
   // Otherwise each 64 MB of new buffers causes a full collection. Other versions may lack the flag.
   ...(process.version.startsWith("v24.") ? ["--external-memory-accounted-in-global-limit"] : []),
 ];
+/** With these settings glibc uses huge pages and keeps freed memory, which avoids many page faults. */
+const GLIBC_TUNABLES = [
+  "glibc.malloc.hugetlb=1",
+  `glibc.malloc.top_pad=${16 * 2 ** 20}`,
+  `glibc.malloc.mmap_threshold=${32 * 2 ** 20}`,
+  `glibc.malloc.trim_threshold=${256 * 2 ** 20}`,
+].join(":");
 const WORKER = fileURLToPath(new URL("worker.ts", import.meta.url));
 
 export interface TestProcessOptions {
@@ -73,7 +80,7 @@ export class TestProcess implements Disposable {
     const output = isSilent ? "ignore" : "inherit";
     return fork(WORKER, {
       cwd: root,
-      env: { ...process.env, ...env },
+      env: { ...process.env, GLIBC_TUNABLES, ...env },
       execArgv: [...NODE_OPTIONS, ...nodeOptions],
       stdio: ["ignore", output, output, "ipc"],
     });

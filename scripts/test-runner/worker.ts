@@ -3,6 +3,9 @@ import asyncHooks from "node:async_hooks";
 import { takeCoverage } from "node:v8";
 import type { FileOrder, FileResult } from "./file-result.ts";
 
+// The programs that tests start must use memory as they do for users.
+delete process.env.GLIBC_TUNABLES;
+
 // Node's runner follows every promise, only to name the test of an error that nothing caught. That makes tests on
 // virtual time take much longer. Without it such an error fails the file instead.
 const { createHook } = asyncHooks;
