@@ -55,6 +55,11 @@ export class NeededSegments {
     }
   }
 
+  /** The expired and deleted segments that a kept point is known to need. */
+  ids(): Iterable<Uuid> {
+    return this.#neededBy.keys();
+  }
+
   async keeps(segment: SegmentName): Promise<boolean> {
     const { id } = segment;
     if (this.#neededBy.has(id)) return true;

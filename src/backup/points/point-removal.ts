@@ -38,8 +38,13 @@ export class PointRemoval {
   readonly #needed = new Map<string, Float64Array>();
   /** The number of objects in the last listing, minus the listing budget of each point since. */
   #listed = 0;
+  /** The fingerprints of the needed objects that the last listing lacked. */
+  #lost: ReadonlySet<number> = new Set();
+  readonly #onLoss: (() => void) | undefined;
 
-  constructor(context: RemovalContext) {
+  /** @param onLoss called when a listing lacks a further object of any kept point */
+  constructor(context: RemovalContext, onLoss?: () => void) {
+    this.#onLoss = onLoss;
     this.#context = context;
   }
 
@@ -66,18 +71,22 @@ export class PointRemoval {
     for (const key of await listPointKeys(store, { signal }))
       if (!kept.has(key) && isRemovable(key, newest.point)) await this.#remove([key], signal);
     const missing = new Set(dataKeysOf(newest));
+    const lost = new Set(needed);
     const unused: string[] = [];
     let listed = 0;
     for await (const { key } of listObjects(store, DATA_PREFIX, { signal })) {
       missing.delete(key);
-      const isNeeded =
-        needed.has(fingerprint(key)) || unreadable.some((point) => mayNeed(point, key));
+      const print = fingerprint(key);
+      lost.delete(print);
+      const isNeeded = needed.has(print) || unreadable.some((point) => mayNeed(point, key));
       if (!isNeeded && isRemovable(key, newest.point)) unused.push(key);
       else listed++;
       if (unused.length >= DELETIONS_MAX) await this.#remove(unused.splice(0), signal);
     }
     await this.#remove(unused, signal);
     this.#listed = listed;
+    if (!lost.isSubsetOf(this.#lost)) this.#onLoss?.();
+    this.#lost = lost;
     return [...missing];
   }
 

@@ -16,6 +16,8 @@ export interface VerifyOptions extends InventoryScope {
   readonly chooseData?: (items: readonly DataItem[]) => readonly DataItem[];
   /** The ids of items that are read as if they had a damage mark. */
   readonly suspects?: ReadonlySet<string>;
+  /** Gets the key of each listed object that none of the chosen points needs. */
+  readonly onOtherKey?: (key: string) => void;
   readonly onProgress?: (doneItems: number, totalItems: number) => void;
 }
 
@@ -47,6 +49,7 @@ export function verifyBackup(
     const marks = new Set<string>();
     const listing = await ItemListing.read(bucket, inventory.items, ({ key }) => {
       if (key.startsWith(DAMAGED_PREFIX)) marks.add(key);
+      options.onOtherKey?.(key);
     });
     const marked: DataItem[] = [];
     const others: DataItem[] = [];

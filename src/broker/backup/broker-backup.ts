@@ -113,7 +113,9 @@ export class BrokerBackup {
     this.#options = options;
     this.#context = context;
     const known = new KnownPoint(options.disk, storageSettingsOf(options.config).metadataLogDir);
-    this.#selfCheck = new SelfCheck(context, tiering, known);
+    this.#selfCheck = new SelfCheck(context, tiering, known, () =>
+      this.#maker.neededSegments.ids(),
+    );
     this.replicaHistory = new ReplicaHistory(context);
     this.#maker = new PointMaker(context, {
       claim: options.claim,

@@ -84,7 +84,7 @@ export class PointMaker {
     this.#options = options;
     this.neededSegments = new NeededSegments(context);
     this.#guard = new RollbackGuard(context, options.send);
-    this.removal = new PointRemoval(context);
+    this.removal = new PointRemoval(context, () => this.suspectLoss());
     this.timeline = new TimelineWriter(context);
   }
 

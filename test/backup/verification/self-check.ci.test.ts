@@ -30,6 +30,25 @@ test("damage to a deleted topic is reported after a start, until a copy has repa
     await tiered.logged("infos", /is intact again/);
   }));
 
+for (const suffix of [".metadata", ".contents", ".part", ".pack", ".log", ".indexes"]) {
+  test(`the next round notices the loss of a ${suffix} object that only old points need`, () =>
+    withBackup({ set }, async (tiered, backup) => {
+      await tiered.writeSegments(1);
+      await backup.write("not tiered");
+      await backup.next(2);
+      const keys = backup.keys(suffix);
+      await tiered.deleteTopic();
+      await backup.next(20);
+      await tiered.stop();
+      await tiered.start();
+      await untilVerified(tiered, { damagedObjects: 0 });
+      await backup.next(4);
+      for (const key of keys) await backup.store.delete(key);
+      await backup.next(13);
+      assert.ok(tiered.node().broker.backup!.figures().verification!.damagedObjects > 0);
+    }));
+}
+
 test("new points are not built on damage that cannot be repaired", () =>
   withBackup({ set }, async (tiered, backup) => {
     await backup.write("one");

@@ -16,6 +16,7 @@ import {
   type VerifyOptions,
 } from "../../../backup/verification/verify.ts";
 import { countText } from "../../../core/quantity-text.ts";
+import type { Uuid } from "../../../core/uuid.ts";
 import type { ObjectStore } from "../../../platform/object-store.ts";
 import type { VerificationReport } from "../../../protocol/bucket-report.ts";
 import { sleepInTask } from "../../../tiering/tasks/sleep.ts";
@@ -23,6 +24,7 @@ import { REMOTE_LOG_METADATA_TOPIC } from "../../metadata/internal-topics.ts";
 import type { BrokerTiering } from "../../tiering/broker-tiering.ts";
 import type { BackupContext } from "../backup-context.ts";
 import type { HistoryState } from "../point-maker.ts";
+import { ExpectedSegments } from "./expected-segments.ts";
 import { repairItem } from "./local-repair.ts";
 import { LostSegments } from "./lost-segments.ts";
 import { RepairTurns } from "./repair-turns.ts";
@@ -60,6 +62,8 @@ export class SelfCheck {
   #repairedObjects = 0;
   #hasNotedVersions = false;
   readonly #known: KnownPoint | undefined;
+  /** The segments that only earlier points need. */
+  readonly #oldSegmentIds: () => Iterable<Uuid>;
   readonly #turns: RepairTurns;
   readonly #timeline: TimelineWatch;
   #history: HistoryState = { newest: undefined, lostKeys: [], isBroken: false };
@@ -71,7 +75,13 @@ export class SelfCheck {
   /** How many of the next points start a round, because local retention has missed a segment. */
   #watchedPoints = 0;
 
-  constructor(context: BackupContext, tiering: BrokerTiering, known?: KnownPoint) {
+  constructor(
+    context: BackupContext,
+    tiering: BrokerTiering,
+    known?: KnownPoint,
+    oldSegmentIds = (): Iterable<Uuid> => [],
+  ) {
+    this.#oldSegmentIds = oldSegmentIds;
     this.#known = known;
     this.#context = context;
     this.#tiering = tiering;
@@ -180,15 +190,18 @@ export class SelfCheck {
     if (newest !== undefined && awaitsOwnPoint(newest, this.#context.clusterId)) return periodMs;
     await this.#repeatErasure(signal);
     const isFirst = this.#verifiedAtMs === undefined;
+    const expected = new ExpectedSegments(this.#oldSegmentIds());
     const routine = await this.#verify(signal, {
       choosePoints: (keys) => this.#scope.choosePoints(keys),
       // Local retention waits for the first round, so that round downloads no sample.
       chooseData: (items) => (isFirst ? [] : this.#scope.chooseData(items)),
       wantsSegments: this.#isOwn,
+      onOtherKey: (key) => expected.noteKey(key),
     });
     if (routine.pointKeys.length === 0) return periodMs;
     const pauseMs = pausePeriods(this.#store.requests) * periodMs;
-    const isSuspicious = this.#suspects.size + routine.marks.size > 0;
+    const isSuspicious =
+      this.#suspects.size + routine.marks.size > 0 || expected.lacksAny(routine.inventory);
     if (isSuspicious || this.#isFullRoundDue || (this.figures()?.damagedObjects ?? 0) > 0)
       await this.#investigate(routine, signal);
     else if (isFirst) {
