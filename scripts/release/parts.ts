@@ -136,7 +136,10 @@ export const parts: ReadonlyMap<string, Part> = new Map(
     chaos: {
       turn: "alone",
       about: "kills of three nodes, with every connection on a network thread",
-      commands: () => [["chaos", "--nodes", "3", "--cycles", "10", "--transactions"]],
+      // At the default rate the clients saturate two cores, and would decide how long a start takes.
+      commands: () => [
+        ["chaos", "--nodes", "3", "--cycles", "10", "--transactions", "--rate", "25"],
+      ],
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
