@@ -454,7 +454,7 @@ export class Log implements TopicPartition {
         for (const one of this.#segments.all.toReversed()) this.#unlink(one.renameToDeleted(), 0);
       this.#flusher.removed(this.#segments.all);
       // A tiered log starts where its epochs do. After a crash the old ones would claim the skipped offsets.
-      if (!keepsStart && this.config.tiered && offset > this.#logEndOffset)
+      if (!keepsStart && this.config.tiered && offset > this.#logStartOffset)
         this.#epochs.clearFileNow();
       this.#segments.replaceAll(this.#newSegment(offset));
       this.#logEndOffset = offset;

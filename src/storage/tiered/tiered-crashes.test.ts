@@ -32,9 +32,12 @@ test("a truncation below the local start survives a loss of power", async () => 
 });
 
 for (const crash of ["kill", "losePower"] as const) {
-  for (const isSavingEpochs of [false, true]) {
+  for (const [offset, isSavingEpochs] of [
+    [8, false],
+    [20, true],
+  ] as const) {
     const when = isSavingEpochs ? " while it saves its epochs" : "";
-    test(`a log that skips offsets${when} does not claim them after a crash (${crash})`, async () => {
+    test(`a log that starts again at ${offset}${when} claims no earlier offsets after a crash (${crash})`, async () => {
       for (let calls = 0, hasCrashed = true; hasCrashed; calls++) {
         const scene = await TieredScene.filled({}, calls);
         const { host, log } = scene;
@@ -44,14 +47,14 @@ for (const crash of ["kill", "losePower"] as const) {
           void log.tiering.saveLogStart();
         }
         host.disk.interruptAfter(calls, () => host[crash]());
-        scene.clock.setTimer(0, () => log.truncateFullyAndStartAt(20));
+        scene.clock.setTimer(0, () => log.truncateFullyAndStartAt(offset));
         await scene.settle();
         host.disk.clearInterruption();
         hasCrashed = host.process === undefined;
         if (!hasCrashed) host[crash]();
         await scene.start();
-        if (scene.log.logEndOffset > 8)
-          assert.deepEqual(scene.offsets, [20, 20, 20], `call ${calls}`);
+        if (scene.log.localStartOffset === offset)
+          assert.deepEqual(scene.offsets, [offset, offset, offset], `call ${calls}`);
       }
     });
   }
