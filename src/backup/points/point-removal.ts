@@ -74,10 +74,12 @@ export class PointRemoval {
     const lost = new Set(needed);
     const unused: string[] = [];
     let listed = 0;
-    for await (const { key } of listObjects(store, DATA_PREFIX, { signal })) {
+    for await (const { key, isArchived, sizeBytes } of listObjects(store, DATA_PREFIX, {
+      signal,
+    })) {
       missing.delete(key);
       const print = fingerprint(key);
-      lost.delete(print);
+      if (isArchived !== true && sizeBytes > 0) lost.delete(print);
       const isNeeded = needed.has(print) || unreadable.some((point) => mayNeed(point, key));
       if (!isNeeded && isRemovable(key, newest.point)) unused.push(key);
       else listed++;

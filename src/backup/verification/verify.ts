@@ -1,5 +1,5 @@
 import { MoldauError } from "../../core/errors.ts";
-import type { ObjectStore } from "../../platform/object-store.ts";
+import type { ListedObject, ObjectStore } from "../../platform/object-store.ts";
 import type { Random } from "../../platform/random.ts";
 import { DAMAGED_PREFIX, damageMarkKey, parseNumberedKey, pointName } from "../format/keys.ts";
 import { listPointKeys } from "../format/points.ts";
@@ -16,8 +16,8 @@ export interface VerifyOptions extends InventoryScope {
   readonly chooseData?: (items: readonly DataItem[]) => readonly DataItem[];
   /** The ids of items that are read as if they had a damage mark. */
   readonly suspects?: ReadonlySet<string>;
-  /** Gets the key of each listed object that none of the chosen points needs. */
-  readonly onOtherKey?: (key: string) => void;
+  /** Gets each listed object that none of the chosen points needs. */
+  readonly onOther?: (object: ListedObject) => void;
   readonly onProgress?: (doneItems: number, totalItems: number) => void;
 }
 
@@ -47,9 +47,9 @@ export function verifyBackup(
     // A point is written after its objects, so a later listing must show all of them.
     const inventory = await Inventory.read(bucket, options);
     const marks = new Set<string>();
-    const listing = await ItemListing.read(bucket, inventory.items, ({ key }) => {
-      if (key.startsWith(DAMAGED_PREFIX)) marks.add(key);
-      options.onOtherKey?.(key);
+    const listing = await ItemListing.read(bucket, inventory.items, (object) => {
+      if (object.key.startsWith(DAMAGED_PREFIX)) marks.add(object.key);
+      options.onOther?.(object);
     });
     const marked: DataItem[] = [];
     const others: DataItem[] = [];

@@ -30,8 +30,14 @@ test("damage to a deleted topic is reported after a start, until a copy has repa
     await tiered.logged("infos", /is intact again/);
   }));
 
-for (const suffix of [".metadata", ".contents", ".part", ".pack", ".log", ".indexes"]) {
-  test(`the next round notices the loss of a ${suffix} object that only old points need`, () =>
+for (const [suffix, damage] of [
+  [".metadata", "deletion"],
+  [".part", "deletion"],
+  [".pack", "truncation"],
+  [".log", "deletion"],
+  [".indexes", "truncation"],
+] as const) {
+  test(`the next round notices the ${damage} of a ${suffix} object that only old points need`, () =>
     withBackup({ set }, async (tiered, backup) => {
       await tiered.writeSegments(1);
       await backup.write("not tiered");
@@ -43,7 +49,10 @@ for (const suffix of [".metadata", ".contents", ".part", ".pack", ".log", ".inde
       await tiered.start();
       await untilVerified(tiered, { damagedObjects: 0 });
       await backup.next(4);
-      for (const key of keys) await backup.store.delete(key);
+      for (const key of keys)
+        await (damage === "deletion"
+          ? backup.store.delete(key)
+          : backup.store.put(key, Buffer.alloc(0)));
       await backup.next(13);
       assert.ok(tiered.node().broker.backup!.figures().verification!.damagedObjects > 0);
     }));

@@ -1,5 +1,6 @@
 import type { Inventory } from "../../../backup/verification/inventory.ts";
 import type { Uuid } from "../../../core/uuid.ts";
+import type { ListedObject } from "../../../platform/object-store.ts";
 import { OBJECT_KINDS, parseObjectKey } from "../../../tiering/objects/object-keys.ts";
 
 const ALL_KINDS = (1 << OBJECT_KINDS.length) - 1;
@@ -8,20 +9,25 @@ const ALL_KINDS = (1 << OBJECT_KINDS.length) - 1;
 export class ExpectedSegments {
   /** Bit n is set if the listing has the segment's object of kind n. */
   readonly #listed = new Map<Uuid, number>();
+  readonly #neededIds: () => Iterable<Uuid>;
 
-  constructor(ids: Iterable<Uuid>) {
-    for (const id of ids) this.#listed.set(id, 0);
+  constructor(neededIds: () => Iterable<Uuid>) {
+    this.#neededIds = neededIds;
+    for (const id of neededIds()) this.#listed.set(id, 0);
   }
 
-  noteKey(key: string): void {
+  note({ key, isArchived, sizeBytes }: ListedObject): void {
+    if (isArchived === true || sizeBytes === 0) return;
     const object = parseObjectKey(key);
     const kinds = object && this.#listed.get(object.segment.id);
     if (object === undefined || kinds === undefined) return;
     this.#listed.set(object.segment.id, kinds | (1 << OBJECT_KINDS.indexOf(object.kind)));
   }
 
-  /** The round has checked the segments of its own inventory. */
+  /** Leaves out the segments that the round has checked itself, and those that have expired meanwhile. */
   lacksAny({ items }: Inventory): boolean {
-    return this.#listed.entries().some(([id, kinds]) => kinds !== ALL_KINDS && !items.has(id));
+    return [...this.#neededIds()].some(
+      (id) => (this.#listed.get(id) ?? ALL_KINDS) !== ALL_KINDS && !items.has(id),
+    );
   }
 }

@@ -133,6 +133,22 @@ for (const [name, records, damagedObjects] of [
     }));
 }
 
+test("a verification of all points stays due if an outage interrupts it", () =>
+  SmallBackup.run(async (backup) => {
+    for (let count = 0; count < 10; count++) await backup.addPoint();
+    const { check, run } = arrange(backup);
+    await run();
+    const lostKey = backup.keys(".pack")[0]!;
+    await backup.store.delete(lostKey);
+    check.noteLoss();
+    backup.calls
+      .hold("get", { name: backup.keys(".contents").sort()[0]! })
+      .fail(new Error("outage"));
+    await assert.rejects(run(), /outage/);
+    await run();
+    assert.deepEqual(check.damagedKeys, [lostKey]);
+  }));
+
 test("the first round covers all points, and later rounds take the earlier ones in turn", () =>
   SmallBackup.run(async (backup) => {
     for (let count = 0; count < 4; count++) await backup.addPoint();

@@ -190,13 +190,13 @@ export class SelfCheck {
     if (newest !== undefined && awaitsOwnPoint(newest, this.#context.clusterId)) return periodMs;
     await this.#repeatErasure(signal);
     const isFirst = this.#verifiedAtMs === undefined;
-    const expected = new ExpectedSegments(this.#oldSegmentIds());
+    const expected = new ExpectedSegments(this.#oldSegmentIds);
     const routine = await this.#verify(signal, {
       choosePoints: (keys) => this.#scope.choosePoints(keys),
       // Local retention waits for the first round, so that round downloads no sample.
       chooseData: (items) => (isFirst ? [] : this.#scope.chooseData(items)),
       wantsSegments: this.#isOwn,
-      onOtherKey: (key) => expected.noteKey(key),
+      onOther: (object) => expected.note(object),
     });
     if (routine.pointKeys.length === 0) return periodMs;
     const pauseMs = pausePeriods(this.#store.requests) * periodMs;
@@ -228,7 +228,10 @@ export class SelfCheck {
     const { clock, logger, store, policy } = this.#context;
     const covered = this.#history.isBroken ? undefined : this.#unverifiedKeys;
     this.#isFullRoundDue = false;
-    let result = await this.#verify(signal, {});
+    let result = await this.#verify(signal, {}).catch((error: unknown) => {
+      this.#isFullRoundDue = true;
+      throw error;
+    });
     await this.#record(result);
     if (this.#unverifiedKeys === covered) this.#unverifiedKeys = [];
     const before = this.#repairedObjects;
