@@ -10,6 +10,7 @@ import { chooseCut, isCutName } from "../timeline/cut-choice.ts";
 import { pointIsOlder } from "../timeline/cut-differences.ts";
 import type { SavedPoint } from "../topic-restore/saved-point.ts";
 import { restoreRefused } from "./refusal.ts";
+import { lateDifferences } from "../timeline/late-changes.ts";
 import { repeatedTime } from "../timeline/repeated-time.ts";
 
 export type NamedPoint = RecoveryPoint &
@@ -90,7 +91,11 @@ export async function choosePoint(
       : findPoint(points, wanted);
   if (point === undefined) throw noSuchPoint(store.url, points, wanted);
   if (typeof wanted === "object") {
-    const differences = [...repeated, ...pointIsOlder("the cluster", point, wanted.atMs)];
+    const differences = [
+      ...repeated,
+      ...pointIsOlder("the cluster", point, wanted.atMs),
+      ...(await lateDifferences(store, point, wanted.atMs)),
+    ];
     return { point, points, needsChoice: false, differences };
   }
   const isOfUndoneRestore = claim !== undefined && claim.clusterId !== point.clusterId;

@@ -14,10 +14,8 @@ import {
   type KnownState,
   type PointPair,
 } from "./known-interval.ts";
+import { changesAfter } from "./late-changes.ts";
 import { readTimes } from "./timeline-objects.ts";
-
-/** If a change in a point seems to be this much later than the point, a clock was wrong. */
-const METADATA_DELAY_MS_MAX = 60_000;
 
 /** The state at the time was `first`, `last`, or one between them. Usually the two are equal. */
 export interface PossibleSettings {
@@ -68,27 +66,10 @@ export async function readPossibleSettings(
       .flatMap(({ kind, value }) => (kind === "AccessControlEntryRecord" ? value : [])),
     hasGap:
       lacksEnd ||
-      lacksStart(before, after, timeMs) ||
       first === undefined ||
       last === undefined ||
       (!isListed && lacksChanges(before, after)),
   };
-}
-
-/** A point reads its metadata after it has taken its time, so it can have changes from after a later time. */
-export function changesAfter(state: KnownState, timeMs: number): Times["settingChanges"] {
-  const first = state.settingChanges.findIndex(
-    ({ latestMs }) => latestMs > timeMs && latestMs <= state.timeMs + METADATA_DELAY_MS_MAX,
-  );
-  return first < 0 ? [] : state.settingChanges.slice(first);
-}
-
-/** The object that would list the {@link changesAfter} is lost. */
-function lacksStart(before: KnownState, after: KnownState, timeMs: number): boolean {
-  const previous = parseTimesKey(after.previousKey);
-  const isLost =
-    before.settingsKey === "" && previous !== undefined && comparePoints(previous, before) === 0;
-  return isLost && timeMs <= before.timeMs + METADATA_DELAY_MS_MAX;
 }
 
 /** An object is lost, or its writer started during the interval. Other points without an object had no changes. */

@@ -6,6 +6,7 @@ import { encodeClusterRecord } from "../../metadata/record-codec.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { isComplete, type RecoveryPoint, type Times } from "../format/schemas.ts";
 import { inSlices } from "../slices.ts";
+import { changesAfter } from "./late-changes.ts";
 
 /** With more changes between two points, the times of the first ones are unknown. */
 export const CHANGES_MAX = 1000;
@@ -56,7 +57,10 @@ export class SettingsRecorder {
   dropUpTo(point: RecoveryPoint): void {
     const { metadataOffset: offset, timeMs } = point;
     if (!isComplete(point) || offset < (this.#start?.offset ?? Infinity)) return;
-    this.#changes = this.#changes.filter((change) => change.offset > offset);
+    const settingChanges = this.#changes.filter((change) => change.offset <= offset);
+    // The next object claims to list all changes since the point's time, so it needs the late ones too.
+    const late = changesAfter({ timeMs, settingChanges }, timeMs);
+    this.#changes = this.#changes.slice(settingChanges.length - late.length);
     this.#start = { offset, timeMs };
   }
 

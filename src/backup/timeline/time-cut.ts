@@ -24,7 +24,8 @@ import {
   type PartitionGrowth,
   type PointPair,
 } from "./known-interval.ts";
-import { changesAfter, readPossibleSettings } from "./possible-settings.ts";
+import { changesAfter, lateDeletions } from "./late-changes.ts";
+import { readPossibleSettings } from "./possible-settings.ts";
 import { decideSettings } from "./safe-settings.ts";
 
 export interface CutRequest {
@@ -213,6 +214,7 @@ async function cutMetadata(
   if (includesStart)
     possible = await readPossibleSettings(reader, pair, interval, { timeMs, includesStart });
   const { settings, differences } = decideSettings(possible, only);
+  if (only === undefined) pushAll(differences, lateDeletions(interval.before, timeMs));
   const image = await mergeImages(reader.clock, { ...images, settings }, counts);
   const wantedId = only && (image.topic(only)?.id ?? only);
   const hasOtherSettings = await haveOtherSettings(

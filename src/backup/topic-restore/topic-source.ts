@@ -18,6 +18,7 @@ import { incompleteDifferences } from "./incomplete-point.ts";
 import { choosePoint, earlierEvents, type TopicLookup } from "./point-choice.ts";
 import { readImage, SavedPoint, savedSize, type BucketReader } from "./saved-point.ts";
 import { explainMissing } from "./missing-source.ts";
+import { lateDifferences } from "../timeline/late-changes.ts";
 import { repeatedTime } from "../timeline/repeated-time.ts";
 
 /** The clock of a client may be ahead by this much. */
@@ -65,7 +66,12 @@ export async function findSource(
       throw await explainMissing(reader, history, choice, error);
     },
   );
-  const differences = isTimed ? pointIsOlder(topic, point, timeMs) : [];
+  const differences = isTimed
+    ? [
+        ...pointIsOlder(topic, point, timeMs),
+        ...(await lateDifferences(reader.store, point, timeMs, topic)),
+      ]
+    : [];
   if (choice.point === "" && !isTimed) differences.push(unsavedRecords(topic, point));
   const saved = await SavedPoint.read(reader, point);
   return {

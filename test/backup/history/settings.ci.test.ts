@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseTimesKey } from "../../../src/backup/format/keys.ts";
 import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
 import { formatAcl } from "../../../src/backup/restore/reverted-metadata.ts";
 import { ConfigResourceType, type MetadataImage } from "../../../src/metadata/image.ts";
@@ -128,26 +127,34 @@ test("access that was granted while a point was being made does not count for an
   withOperator(OPTIONS, async (operator, tiered, backup) => {
     await using kafka = await operator.connect();
     await change(operator, 0);
+    await operator.ok("topic create gone");
     await backup.next();
     let atMs = 0;
     backup.after(Step.HOLD_COMMITS, async () => {
       atMs = await moment(tiered);
       await kafka.admin.deleteAcls([{ permission: "deny" }]);
       await operator.ok("acl create eve read topic:orders");
+      await kafka.admin.deleteTopics(["gone"]);
     });
-    const { sequence, timeMs } = await backup.next();
+    const { timeMs } = await backup.next();
     assert.ok(timeMs < atMs, "the requested time must be within the point");
+    const warnings = async (): Promise<string> =>
+      (await planRestore(backup.store, { atMs })).differences
+        ?.map(({ message }) => message)
+        .join() ?? "";
+    await tiered.until("the point has its times", () =>
+      assert.ok(backup.keys(`${timeMs}.times`).length > 0),
+    );
+    assert.match(await warnings(), /made just after the requested time.*gone does not return/);
     await backup.write("a");
     await backup.next();
     const { image, point } = await planRestore(backup.store, { atMs });
     assert.deepEqual(stateOf(image), stateAfter(0));
     assert.deepEqual(stateOf((await planRestore(backup.store, point.name)).image), stateAfter(0));
+    assert.match(await warnings(), /gone does not return/);
 
-    await backup.store.delete(
-      backup.keys(".times").find((key) => parseTimesKey(key)?.sequence === sequence)!,
-    );
-    const { differences = [] } = await planRestore(backup.store, { atMs });
-    assert.ok(differences.some(({ kind }) => kind === "more-readers"));
+    await backup.store.delete(backup.keys(`${timeMs}.times`)[0]!);
+    assert.deepEqual(stateOf((await planRestore(backup.store, { atMs })).image), stateAfter(0));
   }));
 
 test("a topic that was deleted just before the time returns with its deny rules", () =>
