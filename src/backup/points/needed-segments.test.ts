@@ -29,6 +29,21 @@ for (const [name, listings, keeps] of waits) {
     }));
 }
 
+test("a segment goes although the machine is suspended before each point", () =>
+  BucketScene.run(async (scene, context) => {
+    const needed = new NeededSegments(context);
+    for (const round of [1, 2, 3]) {
+      assert.equal(await needed.keeps(segment), true);
+      await sleep(context.clock, 86_400_000);
+      needed.update({
+        newest: scene.addPoint(round),
+        round,
+        listedAtMs: context.clock.monotonicMs(),
+      });
+    }
+    assert.equal(await needed.keeps(segment), false);
+  }));
+
 for (const [name, last] of Object.entries({
   "is dropped": {},
   "has forgotten its topic": { keeps: [1], erasures: 1 },

@@ -7,12 +7,15 @@ import { ReplacedSegments } from "./replaced-segments.ts";
 
 /** A segment is forgotten if no task has asked about it for this many task intervals. */
 const FORGOTTEN_INTERVALS = 1000;
+/** More points than these must have been made meanwhile, because no task can ask while the machine is suspended. */
+const FORGOTTEN_ROUNDS = 2;
 
 type Context = Pick<TaskContext, "store" | "clock" | "intervalMs">;
 
 interface KeepRequest {
   readonly firstAtMs: number;
   lastAtMs: number;
+  lastRound: number;
   /** The round of the first listing that started after the first request. */
   round?: number;
 }
@@ -50,8 +53,8 @@ export class NeededSegments {
     if (newest?.key !== this.#newest?.key) this.#setNewest(newest, listedAtMs);
     for (const [id, request] of this.#requests) {
       if (request.firstAtMs < listedAtMs) request.round ??= round;
-      if (listedAtMs - request.lastAtMs > FORGOTTEN_INTERVALS * this.#context.intervalMs)
-        this.#requests.delete(id);
+      const isOld = listedAtMs - request.lastAtMs > FORGOTTEN_INTERVALS * this.#context.intervalMs;
+      if (isOld && round - request.lastRound > FORGOTTEN_ROUNDS) this.#requests.delete(id);
     }
   }
 
@@ -64,8 +67,13 @@ export class NeededSegments {
     const { id } = segment;
     if (this.#neededBy.has(id)) return true;
     const nowMs = this.#context.clock.monotonicMs();
-    const request = this.#requests.get(id) ?? { firstAtMs: nowMs, lastAtMs: nowMs };
+    const request = this.#requests.get(id) ?? {
+      firstAtMs: nowMs,
+      lastAtMs: nowMs,
+      lastRound: this.#round,
+    };
     request.lastAtMs = nowMs;
+    request.lastRound = this.#round;
     this.#requests.set(id, request);
     // The next point may have started before the segment expired. Only the point after it is sure to reflect
     // the expiry.
@@ -90,7 +98,12 @@ export class NeededSegments {
       if (!hasErasure && this.#kept.has(key)) continue;
       this.#neededBy.delete(id);
       // The segment has already waited for its two points.
-      this.#requests.set(id, { firstAtMs: nowMs, lastAtMs: nowMs, round: -Infinity });
+      this.#requests.set(id, {
+        firstAtMs: nowMs,
+        lastAtMs: nowMs,
+        lastRound: this.#round,
+        round: -Infinity,
+      });
     }
   }
 }
