@@ -22,6 +22,7 @@ import { runAtEachChange } from "./watch.ts";
 const FILE_MS_MAX = 10 * 60_000;
 /** These files share the cores with another part of the release check. */
 const RELEASE_FILE_MS_MAX = 2 * FILE_MS_MAX;
+const REASON_LINES_AT_ONCE = 12;
 const SLOWEST_SHOWN = 10;
 /** If more files of a suite are left out, only their number is printed. */
 const LEFT_OUT_SHOWN = 20;
@@ -150,7 +151,7 @@ await inParallel(jobs, chosen, async (files) => {
     console.log(`${state} ${times} ${String(result.passed).padStart(5)} ${file}`);
     // The whole reasons come at the end, which an interrupted run never reaches.
     for (const { name, reason } of result.failures.slice(0, 1))
-      console.log(`       ${name}: ${reason.split("\n", 1)[0]}`);
+      console.log(`       ${name}: ${reason.split("\n", REASON_LINES_AT_ONCE).join("\n       ")}`);
   }
   await shared.end();
 });
