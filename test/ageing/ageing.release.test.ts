@@ -39,7 +39,7 @@ test("after a year of changing clients, all tables and files are back at their l
       const named = monthIn(text);
       return named !== undefined && named <= month - QUARTER_MONTHS ? named : undefined;
     });
-    countFiles(site, counts);
+    await countFiles(site, counts);
     quarters.push(counts);
     oldNames = labels;
   }
