@@ -17,6 +17,8 @@ export const BOUNDED_KINDS: readonly BoundedKinds[] = [
   { kinds: /^rows of recentKeys$/, countMax: 1100 },
   // Each node remembers the last 256 deleted segments of a partition.
   { kinds: /^rows of SegmentCatalogue\.#deleted$/, countMax: 3 * 256 },
+  // These are the lists of the 20 or so requests that happen to be in flight. The requests have their own count.
+  { kinds: /^rows of TypedExchange\.#waiter$/, countMax: 150 },
   // A volume has one sample for each 30 seconds of the last day.
   { kinds: /^rows of DiskTrend\.#usedBytes$/, countMax: 3 * 2880 },
   // A node has one histogram for each API that it has served, and two samples of it. There are fewer than 100 APIs.

@@ -140,7 +140,9 @@ function ownerBehind(graph: HeapGraph, node: number, edge: Edge, parent: Owner):
   if (edge.type === "context") return { name: String(edge.name), parent };
   if (!isInstance(graph, node)) return parent;
   const field = edge.type === "property" ? edge.name : "(internal)";
-  return { name: `${graph.nameOf(node)}.${field}`, parent };
+  const name = `${graph.nameOf(node)}.${field}`;
+  // Both maps have the same topics, and the shorter path to a topic changes by chance.
+  return { name: name.replace(/^(MetadataImage\.topics)By(Id|Name)$/, "$1"), parent };
 }
 
 function pathOf({ name, parent }: Owner): string {
