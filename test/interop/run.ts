@@ -134,13 +134,15 @@ class Runner {
     const scratch = join(this.#scratch, name);
     mkdirSync(scratch, { recursive: true });
     const began = performance.now();
+    const failedBefore = this.#report.failed;
     try {
       await run({ product, report: this.#report, records, scratch, start: startBroker });
     } catch (error) {
       this.#report.fail(name, "the part runs", String(error));
     }
     console.log(`# ${name}: ${secondsSince(began)} s`);
-    if (!keep) rmSync(scratch, { recursive: true, force: true });
+    if (!keep && this.#report.failed === failedBefore)
+      rmSync(scratch, { recursive: true, force: true });
   }
 }
 
@@ -171,7 +173,7 @@ async function main(): Promise<void> {
   } catch (error) {
     report.fail("suite", "the broker starts", String(error));
   }
-  if (options.keep) console.log(`# kept: ${scratch}`);
+  if (options.keep || report.failed > 0) console.log(`# kept: ${scratch}`);
   else rmSync(scratch, { recursive: true, force: true });
   console.log(`# ${secondsSince(began)} s`);
   for (const failure of report.failures) console.log(`# failed: ${failure}`);

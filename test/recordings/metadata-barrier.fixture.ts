@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import * as p from "../../src/protocol/index.ts";
 import { RawClient } from "../../src/server/raw-client.fixture.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
@@ -39,9 +40,10 @@ export class MetadataBarrier {
     }));
     const value = ++this.#changes;
     const entity = [{ entityType: "client-id", entityName: this.#name }];
-    await client.send(p.alterClientQuotasRequest, p.alterClientQuotasResponse, 1, {
+    const altered = await client.send(p.alterClientQuotasRequest, p.alterClientQuotasResponse, 1, {
       entries: [{ entity, ops: [{ key: "producer_byte_rate", value, remove: false }] }],
     });
+    assert.partialDeepStrictEqual(altered.entries, [{ errorCode: 0 }]);
     const filter = { components: [{ entityType: "client-id", matchType: 0, match: this.#name }] };
     await eventually(
       clock,
