@@ -87,7 +87,7 @@ export class PointRemoval {
     }
     await this.#remove(unused, signal);
     this.#listed = listed;
-    if (!lost.isSubsetOf(this.#lost)) this.#onLoss?.();
+    if ([...lost].some((print) => !this.#lost.has(print))) this.#onLoss?.();
     this.#lost = lost;
     return [...missing];
   }

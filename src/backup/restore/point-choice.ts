@@ -7,10 +7,9 @@ import { listPointKeys, readPoint } from "../format/points.ts";
 import { isComplete, type Claim, type RecoveryPoint } from "../format/schemas.ts";
 import { earliestTimeNote, listHistory, pointAt, type HistoryPoint } from "../history/history.ts";
 import { chooseCut, isCutName } from "../timeline/cut-choice.ts";
-import { pointIsOlder } from "../timeline/cut-differences.ts";
 import type { SavedPoint } from "../topic-restore/saved-point.ts";
 import { restoreRefused } from "./refusal.ts";
-import { lateDifferences } from "../timeline/late-changes.ts";
+import { uncutDifferences } from "../timeline/late-changes.ts";
 import { repeatedTime } from "../timeline/repeated-time.ts";
 
 export type NamedPoint = RecoveryPoint &
@@ -91,11 +90,7 @@ export async function choosePoint(
       : findPoint(points, wanted);
   if (point === undefined) throw noSuchPoint(store.url, points, wanted);
   if (typeof wanted === "object") {
-    const differences = [
-      ...repeated,
-      ...pointIsOlder("the cluster", point, wanted.atMs),
-      ...(await lateDifferences(store, point, wanted.atMs)),
-    ];
+    const differences = [...repeated, ...(await uncutDifferences(store, point, wanted.atMs))];
     return { point, points, needsChoice: false, differences };
   }
   const isOfUndoneRestore = claim !== undefined && claim.clusterId !== point.clusterId;

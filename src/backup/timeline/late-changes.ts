@@ -4,6 +4,7 @@ import type { ObjectStore } from "../../platform/object-store.ts";
 import { differenceOf, type RestoreDifference } from "../../protocol/restore-difference.ts";
 import { pointName, timesKey, type PointNumber } from "../format/keys.ts";
 import type { Times } from "../format/schemas.ts";
+import { pointIsOlder } from "./cut-differences.ts";
 import { readTimes } from "./timeline-objects.ts";
 
 /** If a change in a point seems to be this much later than the point, a clock was wrong. */
@@ -44,21 +45,23 @@ export function lateDeletions(point: TimedPoint & Times, timeMs: number): Restor
 }
 
 /**
- * The differences that late changes cause if a point is restored as it is.
+ * The differences of a restore that uses a point as it is for a later time.
  * @param topic the only topic that is restored
  */
-export async function lateDifferences(
+export async function uncutDifferences(
   store: ObjectStore,
   point: TimedPoint,
   timeMs: number,
   topic?: string,
 ): Promise<RestoreDifference[]> {
-  if (timeMs >= point.timeMs + METADATA_DELAY_MS_MAX) return [];
+  const older = pointIsOlder(topic ?? "the cluster", { ...point, name: pointName(point) }, timeMs);
+  if (timeMs >= point.timeMs + METADATA_DELAY_MS_MAX) return older;
   const times = await readTimes(store, timesKey(point));
   const state = times && { ...point, ...times };
-  if (state === undefined || changesAfter(state, timeMs).length === 0) return [];
+  if (state === undefined || changesAfter(state, timeMs).length === 0) return older;
   const message = `Recovery point ${pointName(point)} may have changes of settings, ACLs and users that were made just after the requested time. To leave them out, choose a time before ${new Date(point.timeMs).toISOString()}.`;
   return [
+    ...older,
     differenceOf("more-readers", { subject: "*", message }),
     ...(topic === undefined ? lateDeletions(state, timeMs) : []),
   ];

@@ -12,13 +12,13 @@ import {
   sourceName,
   type ChosenCut,
 } from "../timeline/cut-choice.ts";
-import { formatTime, pointIsOlder, unsavedRecords } from "../timeline/cut-differences.ts";
+import { formatTime, unsavedRecords } from "../timeline/cut-differences.ts";
 import { isClusterTopic } from "./deleted-topics.ts";
 import { incompleteDifferences } from "./incomplete-point.ts";
 import { choosePoint, earlierEvents, type TopicLookup } from "./point-choice.ts";
 import { readImage, SavedPoint, savedSize, type BucketReader } from "./saved-point.ts";
 import { explainMissing } from "./missing-source.ts";
-import { lateDifferences } from "../timeline/late-changes.ts";
+import { uncutDifferences } from "../timeline/late-changes.ts";
 import { repeatedTime } from "../timeline/repeated-time.ts";
 
 /** The clock of a client may be ahead by this much. */
@@ -66,12 +66,7 @@ export async function findSource(
       throw await explainMissing(reader, history, choice, error);
     },
   );
-  const differences = isTimed
-    ? [
-        ...pointIsOlder(topic, point, timeMs),
-        ...(await lateDifferences(reader.store, point, timeMs, topic)),
-      ]
-    : [];
+  const differences = isTimed ? await uncutDifferences(reader.store, point, timeMs, topic) : [];
   if (choice.point === "" && !isTimed) differences.push(unsavedRecords(topic, point));
   const saved = await SavedPoint.read(reader, point);
   return {
