@@ -151,7 +151,14 @@ export type UserFiles = Pick<Disk, "readFile" | "status" | "list">;
  */
 export function writeFileAtomically(disk: Disk, path: string, content: Uint8Array): void {
   const temporary = `${path}.tmp`;
-  const file = disk.open(temporary, "write");
+  overwriteFile(disk, temporary, content);
+  disk.rename(temporary, path);
+  disk.syncDirectory(parentOf(path));
+}
+
+/** Replaces the content of a file in place, and syncs it. A crash may leave the file empty. */
+export function overwriteFile(disk: Disk, path: string, content: Uint8Array): void {
+  const file = disk.open(path, "write");
   try {
     file.truncate(0);
     file.write(content, 0, content.length, 0);
@@ -159,8 +166,6 @@ export function writeFileAtomically(disk: Disk, path: string, content: Uint8Arra
   } finally {
     file.close();
   }
-  disk.rename(temporary, path);
-  disk.syncDirectory(parentOf(path));
 }
 
 /** Like {@link writeFileAtomically}, without blocking the event loop. Only one call at a time for a path. */

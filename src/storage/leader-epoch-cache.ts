@@ -1,6 +1,7 @@
 import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
 import {
+  overwriteFile,
   parentOf,
   readFileIfExists,
   writeFileAtomicallyAsync,
@@ -219,17 +220,8 @@ export class LeaderEpochCache {
     // Earlier removals of segments must be durable before their epochs go.
     this.#disk.syncDirectory(parentOf(this.#path));
     const content = Buffer.from(formatLeaderEpochs([]));
-    for (const path of [this.#path, `${this.#path}.tmp`]) {
-      if (this.#disk.status(path) === undefined) continue;
-      const file = this.#disk.open(path, "write");
-      try {
-        file.truncate(0);
-        file.write(content, 0, content.length, 0);
-        file.datasyncNow();
-      } finally {
-        file.close();
-      }
-    }
+    for (const path of [this.#path, `${this.#path}.tmp`])
+      if (this.#disk.status(path) !== undefined) overwriteFile(this.#disk, path, content);
   }
 
   /** Writes the file. Resolves when it is on the disk. */
