@@ -92,7 +92,11 @@ export function damageFile(disk: SimDisk, path: string, random: SimRandom): File
   }
   const { firstLost, detail } = inflict(disk, { harm, path, bytes, position }, random);
   const damage = { harm, path, detail, partition: partitionOf(path) };
-  if (!isSegment(path) || /-(stray|delete)$/.test(dirname(path))) return damage;
+  if (/-(stray|delete)$/.test(dirname(path))) return damage;
+  // With the valid id of another topic, the folder looks like that topic's, whose records must not be served.
+  if (isMisdirected && kindOf(path) === "partition.metadata" && firstLost < Infinity)
+    return { ...damage, segments: { fromOffset: 0, toOffset: Infinity } };
+  if (!isSegment(path)) return damage;
   const isAll = harm === "deleted segments" || harm === "deleted folder";
   const next = isAll ? undefined : siblings[siblings.indexOf(path) + 1];
   const segments = {
