@@ -80,6 +80,12 @@ function findLoss(
   history: readonly HistoryPoint[],
   { point }: Wanted,
 ): Explanation {
+  const remedy = `If you have a copy of the backup, run "moldau backup copy COPY ${store.url} --repair", and repeat this command.`;
+  if (history.length === 0)
+    return [
+      "the bucket has no readable point, so the backup is new or has lost all its points",
+      remedy,
+    ];
   const readable = new Set(history.map(({ key }) => key));
   const lost = (history[0]?.earlier ?? [])
     .filter(({ key, isExpiring }) => !isExpiring && !readable.has(key))
@@ -89,7 +95,7 @@ function findLoss(
   const more = lost.length > NAMED_POINTS_MAX ? " and others" : "";
   return [
     `the bucket has lost or damaged recovery point ${lost.slice(0, NAMED_POINTS_MAX).join(", ")}${more}`,
-    `If you have a copy of the backup, run "moldau backup copy COPY ${store.url} --repair", and repeat this command.`,
+    remedy,
   ];
 }
 
