@@ -70,7 +70,9 @@ export class Shell {
 /** The last command in a message that begins with these words, without `moldau`. */
 export function adviceIn(text: string, words: string): string | undefined {
   const pattern = new RegExp(`moldau (${words}.*?)(?=[.,;]?$|[.,;] |["\`)])`, "gm");
-  return [...text.matchAll(pattern)].at(-1)?.[1];
+  // A quoted command in a paragraph may continue on the next line.
+  const unwrapped = text.replaceAll(/`[^`]*`/g, (quoted) => quoted.replaceAll(/\s+/g, " "));
+  return [...unwrapped.matchAll(pattern)].at(-1)?.[1];
 }
 
 /** The differences in the output of a plan, which is one JSON object per line. */
