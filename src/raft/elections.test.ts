@@ -312,6 +312,30 @@ for (const [name, what, request, answers, state, reason] of counts) {
   });
 }
 
+for (const [cause, refusing, factors] of [
+  ["silent voters wait longer each time", [], [0, 1, 3]],
+  ["one silent voter wait longer each time", [2], [0, 1, 3]],
+  ["split votes do not wait longer", [2, 3], [0, 0, 0]],
+] as const) {
+  test(`candidacies after ${cause}`, () => {
+    const raft = nodes.unattached();
+    const waitsMs = [5, 6, 7].map((epoch) => {
+      const nowMs = NOW + timerMs(raft)!;
+      raft.tick(nowMs);
+      raft.answered(2, voteRequest({ ...pre, epoch }), voteResponse({ epoch }), nowMs);
+      const next = { epoch: epoch + 1 };
+      for (const from of refusing)
+        raft.answered(from, voteRequest(next), voteResponse({ ...no, ...next }), nowMs);
+      assert.equal(stateOf(raft), `candidate ${next.epoch}, voted 1`);
+      return NOW + timerMs(raft)! - nowMs;
+    });
+    assert.deepEqual(
+      waitsMs.map((waitMs) => (waitMs - waitsMs[0]!) / 1000),
+      factors,
+    );
+  });
+}
+
 // ---- BeginQuorumEpoch and EndQuorumEpoch
 
 // prettier-ignore

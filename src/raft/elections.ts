@@ -166,6 +166,9 @@ export class Elections {
       case "prospective":
         return this.#giveUpPreVote(state, nowMs, "no majority granted a pre-vote in time");
       case "candidate":
+        // If all voters have answered, as in a split vote, a longer wait would not help.
+        if (this.#voters.voters.ids.every((id) => state.votes.answered(id)))
+          this.#candidacies = Math.max(0, this.#candidacies - 1);
         return this.#becomeProspective(nowMs, "no majority granted a vote in time");
       case "follower":
         return state.leaderHasEnded
