@@ -56,6 +56,22 @@ for (const kind of [".point", ".contents", ".part"]) {
     }));
 }
 
+for (const kind of [".point", ".metadata", ".contents", ".part"]) {
+  test(`a copy applies an erasure although a point expires while its ${kind} is read`, () =>
+    withCopy(async (from, to) => {
+      await from.rewritePoints({ erasures: 1 });
+      const { isErasurePending } = await from.during(
+        from.keys(kind)[0]!,
+        () => copyBackup({ from, to, prunes: true }),
+        () => from.expire(1),
+      );
+      assert.deepEqual(
+        [isErasurePending, await hasSecret(to), await to.damagedPoints()],
+        [false, false, []],
+      );
+    }));
+}
+
 for (const isErased of [false, true]) {
   test(`a point that only the copy has ${isErased ? "does not return after" : "stays and returns without"} an erasure`, () =>
     withCopy(async (live, vault) => {

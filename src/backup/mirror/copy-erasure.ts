@@ -14,14 +14,14 @@ export function copyMark(erasures: number): Buffer {
 }
 
 /**
- * Erases unused bytes from the packs of a copy. The copy must already have the points of the inventory.
+ * Erases unused bytes from the packs of a copy. The copy must already have the points of the inventory, whose damage is confirmed.
  * @returns false, and erases nothing, if an unreadable point hides which bytes are in use
  */
 export async function applyErasures(copy: BucketAccess, inventory: Inventory): Promise<boolean> {
   const { store, signal = new AbortController().signal } = copy;
+  if (inventory.hasUnreadablePoint) return false;
   const usage = new PointUsage();
   for (const item of inventory.items.values()) {
-    if (item.kind === "description" && item.problem !== undefined) return false;
     if (item.kind === "pack") for (const range of item.copies.values()) usage.add(range);
   }
   const clean = await readStoredPoint(copy, inventory.pointKeys[0]!, { signal });

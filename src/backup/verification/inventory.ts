@@ -39,6 +39,7 @@ export class Inventory {
   readonly #scope: InventoryScope;
   /** The points of which it is unknown which ranges of packs they use, as a set of bits. */
   #unreadable = 0n;
+  #hasUnreadablePoint = false;
   readonly #topicNames = new Map<Uuid, string>();
 
   private constructor(bucket: BucketAccess, scope: InventoryScope, keys: readonly string[]) {
@@ -56,6 +57,11 @@ export class Inventory {
   /** How often `backup forget` had run when the points were read. */
   get erasures(): number {
     return this.points.values().next().value?.erasures ?? 0;
+  }
+
+  /** Whether {@link confirmDamage} has found a point still kept whose description could not be read. */
+  get hasUnreadablePoint(): boolean {
+    return this.#hasUnreadablePoint;
   }
 
   /** Whether an unreadable point may use ranges of a pack that its item lacks. */
@@ -84,6 +90,10 @@ export class Inventory {
         changed.add(key);
     }
     const kept = new Set(affected.length === 0 ? [] : await listKeptKeys(this.#bucket));
+    this.#hasUnreadablePoint = suspects.some(
+      ({ kind, points }) =>
+        kind === "description" && this.keysOf(points).some((key) => kept.has(key)),
+    );
     let expired = 0n;
     for (const key of affected)
       if (changed.has(key) || !kept.has(key)) expired |= pointBit(this.pointKeys.indexOf(key));
