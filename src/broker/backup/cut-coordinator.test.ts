@@ -108,7 +108,7 @@ test("brokers are asked in the order of their ids, and a failed one only hears o
     const { contentsKey } = scene.bucket.addPoint(1).point;
     const asked: unknown[] = [];
     scene.answer = (id, request) => {
-      asked.push([id, request.contentsKey]);
+      if (request.step === Step.PREPARE) asked.push([id, request.contentsKey]);
       return id === 1 ? { status: StepStatus.FAILED } : undefined;
     };
     await scene.make(true);

@@ -22,6 +22,7 @@ import { SILENCE_MS_MAX } from "./step-server.ts";
 import { within } from "./within.ts";
 
 const CONFIRM_MS_MAX = 10_000;
+const NUMBER_CHECK_MS_MAX = 1000;
 
 export type SendStep = (brokerId: number, request: StepRequest) => Promise<StepResult>;
 
@@ -92,6 +93,7 @@ export class CutCoordinator {
 
   async #cut(): Promise<ClusterCut & CutVerdict> {
     const { clock, metadata } = this.#context;
+    await this.#checkNumber();
     await this.#step(Step.PREPARE);
     await this.#step(Step.OPEN);
     const timeMs = clock.nowMs();
@@ -115,6 +117,24 @@ export class CutCoordinator {
     const topic = "__cluster_metadata";
     const changes = [{ reason: Reason.RECORDS_LOST, topic }, ...verdict.changes];
     return { ...verdict, losses: [`${topic}-0`, ...verdict.losses], changes, timeMs };
+  }
+
+  /**
+   * A broker that leads nothing takes no part, but it may have made a point with this number, which the bucket has lost.
+   * A fenced broker is usually down, so it is asked only if the bucket has lost other points too.
+   */
+  async #checkNumber(): Promise<void> {
+    const { clock, metadata } = this.#context;
+    const ask = async ({ id }: { readonly id: number }): Promise<void> => {
+      const result = await within(clock, NUMBER_CHECK_MS_MAX, this.#send(id, Step.KEEP_ALIVE));
+      if (result?.status === StepStatus.BUSY)
+        throw new BackupInterruptedError(`broker ${id} knows a later recovery point`);
+    };
+    const others = [...metadata.image.brokers.values()].filter(
+      ({ id, fenced }) =>
+        !this.#results.has(id) && (!fenced || this.#options.plan.joined !== undefined),
+    );
+    await Promise.all(others.map(ask));
   }
 
   #reportedTimes({ image }: ClusterCut): ReportedTimes | undefined {

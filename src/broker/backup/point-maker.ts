@@ -1,6 +1,6 @@
 import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
 import { unlessLost } from "../../backup/format/framing.ts";
-import { type PointNumber, parseNumberedKey } from "../../backup/format/keys.ts";
+import { type ClaimName, type PointNumber, parseNumberedKey } from "../../backup/format/keys.ts";
 import { logDefaultsOf } from "../../backup/format/log-defaults.ts";
 import { readPoint } from "../../backup/format/points.ts";
 import { isComplete, type RecoveryPoint } from "../../backup/format/schemas.ts";
@@ -72,7 +72,7 @@ export class PointMaker {
   readonly #guard: RollbackGuard;
   #newest: StoredPoint | undefined;
   #complete: { readonly key: string; readonly timeMs: number | undefined } | undefined;
-  #known: PointNumber | undefined;
+  #claim: ClaimName | undefined;
   #isBroken = false;
   #missingKeys: readonly string[] = [];
   /** Holds whose points are gone. */
@@ -99,7 +99,8 @@ export class PointMaker {
 
   /** Whether the cluster has already made a point with this number, even if the bucket has lost it. */
   isNumberTaken({ generation, sequence }: PointNumber): boolean {
-    return generation === this.#known?.generation && sequence <= this.#known.sequence;
+    const known = this.#claim && this.#options.known.under(this.#claim)?.point;
+    return generation === known?.generation && sequence <= known.sequence;
   }
 
   /**
@@ -127,7 +128,7 @@ export class PointMaker {
     const isBroken =
       known !== undefined && (newest === undefined || !continues(newest.point, known.point));
     const joined = isBroken ? joinHistories(known, newest) : undefined;
-    this.#known = known?.point;
+    this.#claim = claim;
     this.#isBroken = isBroken;
     const listed = new Set(listing.keys);
     const head = joined ?? newest;

@@ -18,6 +18,10 @@ const requestSchema = message(
   backupRequest.fields,
 );
 
+export function requestOf(fields: Partial<BackupRequest>): BackupRequest {
+  return withDefaults(requestSchema, fields);
+}
+
 /** A broker that keeps its points for a day, and serves the requests of clients about them. */
 export class RequestScene {
   readonly infos: unknown[][] = [];
@@ -46,7 +50,7 @@ export class RequestScene {
 
   /** Repeats the request until its operation has ended, as a client does. */
   async ask(action: number, fields: Partial<BackupRequest> = {}): Promise<BackupAnswer> {
-    const answer = await this.requests.serve(withDefaults(requestSchema, { action, ...fields }));
+    const answer = await this.requests.serve(requestOf({ action, ...fields }));
     return answer.status === BackupStatus.RUNNING ? this.ask(action, fields) : answer;
   }
 

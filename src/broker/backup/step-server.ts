@@ -64,6 +64,8 @@ export class StepServer {
     if (request.timeMs === -1 && this.#hasHistory()) return emptyStepResult(StepStatus.BUSY);
     let session = this.#session;
     if (session?.first.attemptId !== attemptId) {
+      // That coordinator knows less of the history than this broker, which takes over.
+      if (this.#isNumberTaken(request)) return emptyStepResult(StepStatus.BUSY);
       if (step !== Step.PREPARE)
         return emptyStepResult(
           StepStatus.FAILED,
@@ -71,8 +73,6 @@ export class StepServer {
         );
       if (session !== undefined && session.first.coordinatorId !== coordinatorId)
         return emptyStepResult(StepStatus.BUSY);
-      // That coordinator knows less of the history than this broker, which takes over.
-      if (this.#isNumberTaken(request)) return emptyStepResult(StepStatus.BUSY);
       session = this.#begin(request);
     }
     session.expiry?.cancel();
