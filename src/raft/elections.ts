@@ -417,7 +417,7 @@ export class Elections {
     }
   }
 
-  /** Each further attempt waits twice as long, because a voter may need longer than the timeout to write its vote. */
+  /** The wait doubles after an attempt that a voter did not answer, because it may need longer than the timeout to write its vote. */
   #becomeCandidate(epoch: number, nowMs: number, reason: string): void {
     const { electionTimeoutMs } = this.#options.timeouts;
     const longerMs = (2 ** this.#candidacies++ - 1) * electionTimeoutMs;
