@@ -16,6 +16,11 @@ import { reservePorts } from "../../real-time/ports.fixture.ts";
 import { confirmRecording } from "../recording.ts";
 
 const name = "authorization";
+/**
+ * Apache Kafka derives SCRAM keys for each delegation token, and applies no other metadata meanwhile. Without the
+ * optimizing compiler of Java, the tokens of all users can take minutes.
+ */
+const OPTIMIZING_JVM = ["-XX:TieredStopAtLevel=4"];
 
 /** A data directory with the ports of its brokers. */
 interface Directory {
@@ -42,6 +47,7 @@ async function withBroker<T>(
     port: ports.own,
     controllerPort: ports.quorum,
     settings: settingsAt(ports),
+    ...(product === "kafka" && { runtimeArgs: OPTIMIZING_JVM }),
   });
   try {
     using broker = new AuthorizingBroker(nodePlatform, ports);
