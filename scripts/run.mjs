@@ -13,9 +13,9 @@ import { swallowedFlagMessage } from "./setup/swallowed-flags.mjs";
 const PARENT_CHECK_MS = 250;
 
 /**
- * The file of each npm script. `bundled`: runs as a bundle, and needs no development tools; `withPage`: needs the console's page;
+ * The file of each npm script. `bundled`: runs as a bundle, and needs no development tools;
  * `startsBundle`: its nodes and commands run the bundle, unless `MOLDAU_BIN` names another Moldau.
- * @type {Record<string, { file: string, before?: string[], bundled?: boolean, fromSource?: boolean, withPage?: boolean, startsBundle?: boolean }>}
+ * @type {Record<string, { file: string, before?: string[], bundled?: boolean, fromSource?: boolean, startsBundle?: boolean }>}
  */
 const commands = {
   start: { file: "src/cli/bin.ts", before: ["start"], bundled: true },
@@ -35,7 +35,7 @@ const commands = {
   soak: { file: "test/real-time/client/soak.ts" },
   "soak-cluster": { file: "test/real-time/soak/run.ts", startsBundle: true },
   chaos: { file: "test/chaos/run.ts", startsBundle: true },
-  "stream-store": { file: "examples/stream-store/run.ts", fromSource: true, withPage: true },
+  "stream-store": { file: "examples/stream-store/run.ts", fromSource: true, startsBundle: true },
   nexmark: { file: "examples/nexmark/run.ts", fromSource: true },
   "streams-sql": { file: "test/streams/sql/run.ts" },
   scenarios: { file: "test/scenarios/run.ts" },
@@ -104,7 +104,7 @@ if (name === "test" && node === process.execPath && parseInt(process.versions.no
 }
 const args = [...(command.before ?? []), ...rest];
 let bundle;
-if (command.bundled || command.withPage || command.startsBundle) {
+if (command.bundled || command.startsBundle) {
   bundle = cachedBundle() ?? (await makeCachedBundle(node));
 }
 if (command.startsBundle && bundle !== undefined) {

@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { pause } from "./service.ts";
 
-const cli = fileURLToPath(new URL("../../src/cli/bin.ts", import.meta.url));
+const cli =
+  process.env["MOLDAU_BIN"] ?? fileURLToPath(new URL("../../src/cli/bin.ts", import.meta.url));
 /** Delay before the cluster is restarted. */
 const RESTART_MS = 3000;
 /**
@@ -108,7 +109,7 @@ export class OwnCluster {
     args.push(...SETTINGS.flatMap((setting) => ["--set", setting]), "--log-level", "warn");
     if (tier !== undefined)
       args.push("--tier", tier, "--set", "rsm.config.backup.interval.ms=10000");
-    // In a clone of the repository, the brokers run from source. Otherwise the package provides the command.
+    // Outside a clone of the repository, the package provides the command.
     const [file, before] = existsSync(cli) ? [process.execPath, [cli]] : ["moldau", []];
     const child = spawn(file, [...before, ...args], {
       stdio: ["ignore", "ignore", "inherit"],
