@@ -17,8 +17,8 @@ export interface Part {
   /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
   readonly tests?: readonly string[];
   /**
-   * A part that depends on short timeouts runs `alone`, before the others. A part in the `background` uses the
-   * CPU time that the others leave, so it must have no time limit.
+   * A part that depends on short timeouts runs `alone`, before the others. A part in the `background` begins at
+   * once, and uses only the CPU time that all others leave, so it must have no time limit.
    */
   readonly turn?: "alone" | "background";
   /** Environment variables of the commands. */

@@ -156,9 +156,10 @@ async function runAll(all: readonly Named[]): Promise<void> {
   }
   const withTurn = (wanted: Part["turn"]): Named[] =>
     prepared.filter(([, { turn }]) => turn === wanted);
-  await runInOrder(withTurn("alone"));
   await Promise.all([
-    inParallel(PARTS_AT_ONCE, withTurn(undefined), runInOrder),
+    runInOrder(withTurn("alone")).then(() =>
+      inParallel(PARTS_AT_ONCE, withTurn(undefined), runInOrder),
+    ),
     inParallel(PARTS_AT_ONCE, withTurn("background"), runInOrder),
   ]);
 }
