@@ -1,6 +1,7 @@
 /** Mistakes in a running cluster, each with the steps that undo it. */
 import { checkApplication } from "./application-checks.ts";
 import type { Wish } from "./comparisons.ts";
+import type { ShopRecord } from "./model.ts";
 import { SCHEMAS } from "./registry.ts";
 import {
   goUnnoticed,
@@ -93,25 +94,32 @@ export async function writeBadRecords(scene: Scene): Promise<void> {
 
 /** The operator asks for a time shortly after an earlier restore, when the name has belonged to two topics. */
 export async function restoreTwice(scene: Scene): Promise<void> {
-  const { site, shell, application, writer, random } = scene;
+  const { site, shell, model, application, writer, random } = scene;
   const topic = random.pick(TOPICS);
   await application.stop();
   // Each compaction keeps a point, which would hide that the points after the first restore are dropped.
   await site.passPeriods(COMPACTION_PERIODS);
+  const fromMs = site.nowMs;
+  let replaced: ShopRecord | undefined;
   if (random.chance(0.5)) {
     const { command } = await destroy(scene, `topic delete ${topic}`);
     await shell.ok(`${command} --yes`);
   } else {
     const good = await noteRequestedTime(scene);
-    // The model does not know this record, so it must never return.
     await using kafka = await site.connect(HOST);
-    await kafka.producer().send(topic, { key: "bad", value: "bad" });
+    const bad = { key: "bad", value: `bad@${fromMs}`, timestamp: Math.floor(site.nowMs) };
+    const { partition, offset } = await kafka.producer().send(topic, bad);
+    replaced = { ...bad, partition, offset };
     await shell.ok(`topic restore ${topic} --at ${good.at} --groups --replace --yes`);
   }
+  const [firstRestore, epochs] = [{ fromMs, toMs: site.nowMs }, site.leaderEpochs];
   await writer.sendByGateway(topic, {});
   await site.passPeriods(random.between(0, 3));
   const time = await site.spanFrom(site.nowMs);
   await site.passPeriods(THINNING_PERIODS);
+  // Only a leader knows when it has committed records. Unless one has changed, no plan excuses the replaced record.
+  if (replaced !== undefined && site.addresses.length > 1 && site.leaderEpochs !== epochs)
+    model.records(topic).add(replaced, firstRestore).ends = firstRestore;
   const at = new Date(time.toMs).toISOString();
   await undo(scene, { topic, command: `topic restore ${topic} --at ${at}` }, roughly(scene, time));
 }

@@ -177,6 +177,14 @@ export class Site {
     }
   }
 
+  /** The sum over all partitions, which rises with each election. */
+  get leaderEpochs(): number {
+    const [node] = this.#nodes.values();
+    return [...node!.broker.image.topicsById.values()]
+      .flatMap(({ partitions }) => partitions)
+      .reduce((sum, { leaderEpoch }) => sum + leaderEpoch, 0);
+  }
+
   untilWhole(): Promise<void> {
     return this.until("liveness", () =>
       [...this.#nodes]
