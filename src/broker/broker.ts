@@ -217,7 +217,7 @@ export class Broker implements BrokerParts {
     const forTransactions = { metadata, peers, markerPeers, ofTransactions };
     this.transactionPeers = new TransactionPeers({ ...options, ...forTransactions });
     const forShares = { metadata, replicas, topicCreator, coordinator, peers };
-    this.shareState = new ShareStateClient({ ...options, ...forShares });
+    this.shareState = new ShareStateClient({ ...options, ...forShares, leaderPeers: markerPeers });
     this.tiering = options.makeTiering?.(this);
     const sources = { state: this.shareState, tieredReader: this.tiering?.reader };
     this.shareGroups = new ShareGroups({ ...forShares, ...sources, clock, config, logger });
@@ -418,9 +418,16 @@ export class Broker implements BrokerParts {
   }
 }
 
-function shareCoordinatorOf({ clock, logger, config, replicas }: Broker): ShareCoordinator {
+function shareCoordinatorOf(broker: Broker): ShareCoordinator {
+  const { clock, logger, config, replicas } = broker;
   const log = new InternalTopicLog(clock, replicas, SHARE_GROUP_STATE_TOPIC);
-  return new ShareCoordinator({ clock, logger, log, settings: shareCoordinatorSettingsOf(config) });
+  return new ShareCoordinator({
+    clock,
+    logger,
+    log,
+    settings: shareCoordinatorSettingsOf(config),
+    epochEnd: (key, epochs) => broker.shareState.epochEnd(key, epochs),
+  });
 }
 
 /** Connections to coordinators on other brokers, and to leaders that write markers or tell their offsets. */

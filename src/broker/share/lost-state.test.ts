@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SharePartitionKey } from "../../coordinator/share/share-state-records.ts";
+import { MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import {
   shareGroupHeartbeatRequest,
@@ -16,15 +17,23 @@ const options = {
 const START = 7;
 const brokerOf = (cluster: SimulatedCluster): Broker => cluster.running[0]!.broker;
 
-/** A member joins the group and sends some more heartbeats. */
-async function beat(cluster: SimulatedCluster): Promise<void> {
+/** A member joins the group and sends some more heartbeats. Returns its partitions. */
+async function beat(cluster: SimulatedCluster): Promise<readonly number[] | undefined> {
   const client = await cluster.connect(cluster.running[0]!);
   const request = { groupId: "g", memberId: "a", memberEpoch: 0, subscribedTopicNames: ["jobs"] };
+  let partitions: readonly number[] | undefined;
   for (let i = 0; i < 3; i++) {
-    await client.send(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, 1, request);
+    const { assignment } = await client.send(
+      shareGroupHeartbeatRequest,
+      shareGroupHeartbeatResponse,
+      1,
+      request,
+    );
+    partitions = assignment?.topicPartitions[0]?.partitions;
     await cluster.pause(500);
   }
   client.close();
+  return partitions;
 }
 
 /** A group that has begun three partitions, loses the state of some, and is loaded again. */
@@ -40,7 +49,10 @@ async function loseState(
   const keys = [0, 1, 2].map((partition) => ({ groupId: "g", topicId, partition }));
   for (const key of keys) {
     const read = await shareState.read(key, 0);
-    assert.equal(errorName(await shareState.write(key, { ...read, startOffset: START })), "NONE");
+    assert.equal(
+      errorName(await shareState.initialize(key, { ...read, startOffset: START })),
+      "NONE",
+    );
     if (lost.includes(key.partition)) await shareState.delete(key);
   }
   cluster.kill(cluster.running[0]!);
@@ -52,7 +64,9 @@ async function loseState(
 function startsOf(cluster: SimulatedCluster, keys: readonly SharePartitionKey[]) {
   return Promise.all(
     keys.map(async (key) => {
-      const { errorCode, startOffset } = await brokerOf(cluster).shareState.read(key, 10);
+      const { image, shareState } = brokerOf(cluster);
+      const { leaderEpoch } = image.partition("jobs", key.partition)!;
+      const { errorCode, startOffset } = await shareState.read(key, leaderEpoch);
       return errorCode === ErrorCode.NONE ? startOffset : errorName(errorCode);
     }),
   );
@@ -83,6 +97,42 @@ test("a share coordinator that is loading is asked again, and its silence is not
     await beat(cluster);
     assert.deepEqual(await startsOf(cluster, keys), [START, "INVALID_REQUEST", START]);
     summary.mock.restore();
+    await beat(cluster);
+    assert.deepEqual(await startsOf(cluster, keys), [START, -1, START]);
+  }));
+
+for (const stateEpoch of [1, 9]) {
+  test(`a group that its coordinator has lost continues with its state of epoch ${stateEpoch}`, () =>
+    SimulatedCluster.run(options, async (cluster) => {
+      const { shareState, topicCreator } = brokerOf(cluster);
+      for (const topic of ["__share_group_state", "__consumer_offsets", "jobs"])
+        await topicCreator.ensure(topic);
+      const key = {
+        groupId: "g",
+        topicId: brokerOf(cluster).image.topic("jobs")!.id,
+        partition: 0,
+      };
+      assert.equal(
+        errorName(await shareState.initialize(key, { stateEpoch, startOffset: START })),
+        "NONE",
+      );
+      await beat(cluster);
+      assert.deepEqual(await beat(cluster), [0, 1, 2]);
+      assert.deepEqual(await startsOf(cluster, [key]), [START]);
+    }));
+}
+
+test("a group looks for lost state again after the election of a share coordinator", (t) =>
+  SimulatedCluster.run(options, async (cluster) => {
+    const keys = await loseState(cluster, []);
+    await beat(cluster);
+    const { image, shareState } = brokerOf(cluster);
+    await shareState.delete(keys[1]!);
+    const stateTopic = image.topic("__share_group_state")!;
+    const partitions = stateTopic.partitions.map((state) => ({ ...state, leaderEpoch: 99 }));
+    const topicOf = (name: string) =>
+      name === stateTopic.name ? { ...stateTopic, partitions } : image.topicsByName.get(name);
+    t.mock.method(MetadataImage.prototype, "topic", topicOf);
     await beat(cluster);
     assert.deepEqual(await startsOf(cluster, keys), [START, -1, START]);
   }));

@@ -257,6 +257,8 @@ function leaderErrorOf(error: ErrorCode): ErrorCode {
     case ErrorCode.FENCED_LEADER_EPOCH:
     case ErrorCode.FENCED_STATE_EPOCH:
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    // The coordinator has lost the state, and the group will initialize it again.
+    case ErrorCode.INVALID_REQUEST:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
     case ErrorCode.NOT_COORDINATOR:

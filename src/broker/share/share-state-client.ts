@@ -1,4 +1,5 @@
 import type {
+  LeaderChange,
   ReadState,
   ShareCoordinator,
   WrittenState,
@@ -15,6 +16,10 @@ import {
   initializeShareGroupStateResponse,
 } from "../../protocol/messages/initialize-share-group-state.ts";
 import { listOffsetsRequest, listOffsetsResponse } from "../../protocol/messages/list-offsets.ts";
+import {
+  offsetForLeaderEpochRequest,
+  offsetForLeaderEpochResponse,
+} from "../../protocol/messages/offset-for-leader-epoch.ts";
 import {
   readShareGroupStateRequest,
   readShareGroupStateResponse,
@@ -62,6 +67,11 @@ const deleteCall = apiCall(
 );
 
 const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
+const epochEndCall = apiCall(
+  ApiKey.OFFSET_FOR_LEADER_EPOCH,
+  offsetForLeaderEpochRequest,
+  offsetForLeaderEpochResponse,
+);
 
 /** Timestamp of ListOffsets. */
 const LATEST = -1;
@@ -69,6 +79,8 @@ const LATEST = -1;
 export interface ShareStateClientOptions {
   readonly nodeId: number;
   readonly peers: BrokerPeers;
+  /** For questions to a leader that waits for this coordinator. Over `peers`, two brokers could wait for each other. */
+  readonly leaderPeers: BrokerPeers;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
   readonly topicCreator: TopicCreator;
@@ -185,6 +197,33 @@ export class ShareStateClient {
       const { topics } = await peers.request(leader, listOffsetsCall, body);
       const found = topics[0]?.partitions[0];
       return found?.errorCode === ErrorCode.NONE ? found.offset : undefined;
+    } catch (thrown) {
+      if (!(thrown instanceof WireError)) throw thrown;
+      return undefined;
+    }
+  }
+
+  /** Where the former epoch ends in the log of the new leader. Infinite if the log has no later epoch, `undefined` without an answer. */
+  async epochEnd(
+    { topicId, partition }: SharePartitionKey,
+    { formerEpoch, leaderEpoch }: LeaderChange,
+  ): Promise<number | undefined> {
+    const { metadata, nodeId, leaderPeers, replicas } = this.#options;
+    const topic = metadata.topicName(topicId) ?? "";
+    const leader = metadata.image.partition(topic, partition)?.leader ?? -1;
+    if (leader < 0) return undefined;
+    if (leader === nodeId) {
+      const own = replicas.partitionOf(topic, partition);
+      if (own?.checkLeader(leaderEpoch) !== ErrorCode.NONE) return undefined;
+      return own.log.endOffsetForEpoch(formerEpoch)?.endOffset ?? Infinity;
+    }
+    try {
+      const partitions = [{ partition, currentLeaderEpoch: leaderEpoch, leaderEpoch: formerEpoch }];
+      const body = { replicaId: -1, topics: [{ topic, partitions }] };
+      const { topics } = await leaderPeers.request(leader, epochEndCall, body);
+      const found = topics[0]?.partitions[0];
+      if (found?.errorCode !== ErrorCode.NONE) return undefined;
+      return found.endOffset < 0 ? Infinity : found.endOffset;
     } catch (thrown) {
       if (!(thrown instanceof WireError)) throw thrown;
       return undefined;

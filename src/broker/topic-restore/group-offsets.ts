@@ -93,7 +93,7 @@ async function commitOffsets(
 /** Sets the start offsets, and then the acknowledgements and delivery counts of the records after them. */
 async function setShareState(
   context: RestoreContext,
-  { name, id: topicId }: TopicImage,
+  { name, id: topicId, partitions: states }: TopicImage,
   groupId: string,
   offsets: readonly SavedOffset[],
 ): Promise<void> {
@@ -112,8 +112,10 @@ async function setShareState(
   for (const { partition, offset: startOffset, shareBatches: batches = [] } of offsets) {
     if (batches.length === 0) continue;
     const key = { groupId, topicId, partition };
-    const { errorCode, stateEpoch, leaderEpoch } = await shareState.summary(key);
+    const { errorCode, stateEpoch, leaderEpoch: storedEpoch } = await shareState.summary(key);
     check(groupId, errorCode);
+    // The state would otherwise be truncated to the end of the stored epoch.
+    const leaderEpoch = Math.max(storedEpoch, states[partition]?.leaderEpoch ?? 0);
     const deliveryCompleteCount = batches
       .filter(
         ({ deliveryState }) =>

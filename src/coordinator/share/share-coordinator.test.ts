@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MetadataDelta } from "../../metadata/delta.ts";
 import { MetadataImage } from "../../metadata/image.ts";
+import { promisesSettled } from "../../platform/simulated/clock.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { MemoryLog } from "../runtime/memory-log.fixture.ts";
@@ -33,6 +34,8 @@ class Scene {
   readonly clock = new TestClock();
   readonly log: MemoryLog;
   readonly coordinator: ShareCoordinator;
+  /** What a new leader names as the end of the former epoch. */
+  epochEnd: number | undefined = Infinity;
   #seen = 0;
 
   constructor(log = new MemoryLog()) {
@@ -41,6 +44,7 @@ class Scene {
       clock: this.clock,
       logger: silentLogger,
       log,
+      epochEnd: () => Promise.resolve(this.epochEnd),
       settings: {
         compression: "none",
         appendLingerMs: -1,
@@ -63,8 +67,12 @@ class Scene {
     return scene;
   }
 
-  done<T>(promise: Promise<T>): Promise<T> {
-    this.clock.advance();
+  async done<T>(promise: Promise<T>): Promise<T> {
+    // The request of a new leader takes up to three decisions.
+    for (let step = 0; step < 3; step++) {
+      this.clock.advance();
+      await promisesSettled();
+    }
     return promise;
   }
 
@@ -198,6 +206,43 @@ test("a read by a new leader returns the state, keeps it, and fences the leader 
   assert.equal(await scene.write(), "FENCED_LEADER_EPOCH");
 });
 
+for (const [epochEnd, start, batches] of [
+  [7, 4, "5-6 acknowledged"],
+  [6, 4, "5-5 acknowledged"],
+  [2, 2, ""],
+] as const) {
+  test(`a new leader in whose log the former epoch ends at ${epochEnd} gets no state after that`, async () => {
+    // The third write is a snapshot.
+    for (const writes of [1, 3]) {
+      const scene = await Scene.begun();
+      for (let count = 0; count < writes; count++) await scene.write();
+      scene.epochEnd = epochEnd;
+      const read = await scene.done(scene.coordinator.read(key, 5));
+      for (const state of [read, await scene.state()])
+        assert.deepEqual([state.startOffset, state.batches], [start, batchesOf(batches)]);
+    }
+  });
+}
+
+test("the write of a leader that the coordinator has forgotten waits for the end of the former epoch", async () => {
+  const scene = await Scene.begun();
+  await scene.write();
+  const later = { leaderEpoch: 5, startOffset: 2, batches: [] };
+  scene.epochEnd = undefined;
+  assert.equal(await scene.write(later), "COORDINATOR_NOT_AVAILABLE");
+  scene.epochEnd = 1;
+  assert.equal(await scene.write(later), "NONE");
+  assert.equal((await scene.state()).startOffset, 2);
+});
+
+test("an operator's start after the end of the former epoch stays", async () => {
+  const scene = await Scene.begun();
+  await scene.initialize(4, 90);
+  scene.epochEnd = 7;
+  await scene.read(5);
+  assert.equal((await scene.state()).startOffset, 90);
+});
+
 test("updates have the new batches alone, and a snapshot has those of all updates before it", async () => {
   const scene = await Scene.begun();
   const writes = ["5-6 acknowledged", "8-8 archived", "9-9 available", "11-11 acknowledged"];
@@ -209,6 +254,7 @@ test("updates have the new batches alone, and a snapshot has those of all update
       ["update", 0, batchesOf("5-6 acknowledged")],
       ["update", 0, batchesOf("8-8 archived")],
       ["snapshot", 1, batchesOf(all)],
+      ["update", 1, []],
       ["update", 1, batchesOf("11-11 acknowledged")],
     ],
   );
@@ -229,7 +275,7 @@ for (const [kind, before] of [
       const scene = await Scene.begun();
       for (let count = 0; count < before; count++) await scene.write();
       await scene.write({ startOffset: written, batches: [] });
-      const record = scene.written().at(-1);
+      const record = scene.written()[before];
       assert.deepEqual([record?.kind, record?.value?.startOffset], [kind, startOffset]);
       const state = await scene.state();
       assert.deepEqual([state.startOffset, state.batches], [startOffset, batchesOf(batches)]);
@@ -329,7 +375,10 @@ test("old snapshots are written again, so that the log can be shortened", async 
   scene.clock.advance();
   assert.deepEqual(
     scene.written().map((record) => [record.kind, record.key, record.value?.snapshotEpoch]),
-    [["snapshot", other, 1]],
+    [
+      ["snapshot", other, 1],
+      ["update", other, 1],
+    ],
   );
   assert.ok([...coordinator.unneeded()][0]!.beforeOffset > 1000);
   assert.deepEqual(await scene.state(other), idle);

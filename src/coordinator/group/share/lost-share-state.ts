@@ -11,13 +11,18 @@ import { FROM_RESET } from "./share-state-partitions.ts";
 
 /** The first epoch of a group, so that a start which is set meanwhile is not replaced. */
 const FIRST_STATE_EPOCH = 1;
+const STATE_TOPIC = "__share_group_state";
 
 /**
- * Initializes the listed partitions that have no state, once after the group was loaded. Their leaders would otherwise refuse
- * every fetch, and the group would never get their records.
+ * Initializes the listed partitions that have no state, after the group was loaded or a share coordinator was elected. Their
+ * leaders would otherwise refuse every fetch, and the group would never get their records.
  */
 export function restoreLostState(machine: GroupMachine, group: ShareGroup): void {
   const { groupId, state } = group;
+  const coordinators = machine.image.topic(STATE_TOPIC)?.partitions ?? [];
+  const elections = coordinators.reduce((sum, { leaderEpoch }) => sum + leaderEpoch, 0);
+  if (elections !== group.stateElections) group.unchecked = undefined;
+  group.stateElections = elections;
   const keys =
     group.unchecked ??
     state.initializedTopics.flatMap(({ topicId, partitions }) =>

@@ -45,6 +45,8 @@ export class ShareGroup extends EpochGroup<
   readonly initializing = new Set<string>();
   /** Partitions whose state this coordinator has yet to look for; `undefined` before the first heartbeat. */
   unchecked: SharePartitionKey[] | undefined;
+  /** The sum of the leader epochs of `__share_group_state` at the last heartbeat. It grows with each election. */
+  stateElections = 0;
 
   constructor(groupId: string, timeline: Timeline) {
     super(groupId, timeline);

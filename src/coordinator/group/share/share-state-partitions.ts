@@ -61,12 +61,14 @@ async function initialize(
       // Partitions that a topic gets later are read from their first record on.
       const startOffset = isKnownTopic(topicId) ? FROM_FIRST_RECORD : FROM_RESET;
       const errors = await Promise.all(
-        partitions.map((partition) =>
-          machine.inputs.shareState.initialize(
-            { groupId, topicId, partition },
-            { stateEpoch, startOffset },
-          ),
-        ),
+        partitions.map(async (partition) => {
+          const { shareState } = machine.inputs;
+          const key = { groupId, topicId, partition };
+          const found = await shareState.summary(key);
+          // If `__consumer_offsets` has lost the group, its state is still there. A new start would skip records, or be fenced.
+          if (found.errorCode !== ErrorCode.NONE || found.stateEpoch > 0) return found.errorCode;
+          return shareState.initialize(key, { stateEpoch, startOffset });
+        }),
       );
       const ready = partitions.filter((_, i) => errors[i] === ErrorCode.NONE);
       return { topicId, topicName, partitions: ready };
