@@ -25,6 +25,10 @@ export const uncleanParts = [
   "compaction",
   "transactions",
   "transaction version 1",
+  "share group",
+  "lost share state",
+  "offsets in transactions",
+  "lost offsets",
 ] as const;
 export type UncleanPart = (typeof uncleanParts)[number];
 

@@ -16,6 +16,8 @@ export function planUncleanOf(seed: number): SeedPlan {
     "replica.fetch.wait.max.ms=500",
     "offsets.topic.num.partitions=1",
     "transaction.state.log.num.partitions=1",
+    "share.coordinator.state.topic.num.partitions=1",
+    `share.coordinator.snapshot.update.records.per.snapshot=${new SimRandom(seed, "snapshots").pick([3, 500])}`,
   ];
   const replaced = new Set([...settings.map(nameOf), ...FAILOVER_TIMEOUTS]);
   const others = planClusterOf(seed, REPLICA_IDS.length).brokerSettings;

@@ -1,3 +1,4 @@
+import { GROUP_METADATA_TOPIC } from "../../broker/metadata/internal-topics.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
@@ -5,6 +6,7 @@ import { between, NetworkCuts } from "../faults/network-cuts.ts";
 import { REBOOT_MS_MIN } from "../faults/outages.ts";
 import type { UncleanPart } from "../knobs/seed-plan.ts";
 import type { Scene } from "../workloads/scene.ts";
+import type { CopyLedger } from "./copy-ledger.ts";
 import { readReplica, type StoredRecord } from "./replica-records.ts";
 import { replicaOn, servedRecords, type ReplicaSet } from "./replica-set.ts";
 import type { WriteLedger } from "./write-ledger.ts";
@@ -14,7 +16,7 @@ const PAUSES_MS_MAX = [500, 3000, 6000] as const;
 const CALL = { timeoutMs: 60_000 };
 const CATCH_UP_MS_MAX = 200;
 
-/** For each ledger, in their order, the records of some disks. */
+/** For each topic of the replicas, in their order, the records of some disks. */
 type Records = readonly (readonly StoredRecord[])[];
 
 /** Lets replicas fall behind and take over, and tells the ledgers which records each new leader had. */
@@ -24,12 +26,19 @@ export class ElectionNemesis {
   readonly #replicas: ReplicaSet;
   readonly #random: SimRandom;
   readonly #trimmed: WriteLedger | undefined;
+  readonly #copies: CopyLedger | undefined;
 
-  constructor(scene: Scene, kafka: Kafka, replicas: ReplicaSet, trimmed: WriteLedger | undefined) {
+  constructor(
+    scene: Scene,
+    kafka: Kafka,
+    replicas: ReplicaSet,
+    { trimmed, copies }: { trimmed: WriteLedger | undefined; copies: CopyLedger | undefined },
+  ) {
     this.#scene = scene;
     this.#kafka = kafka;
     this.#replicas = replicas;
     this.#trimmed = trimmed;
+    this.#copies = copies;
     this.#random = scene.random("election nemesis");
   }
 
@@ -121,10 +130,12 @@ export class ElectionNemesis {
       const count = ledger.elect(kept[index]!, written[index]!);
       this.#scene.world.trace.reached("records that a new leader lacked", count);
     }
+    const offsets = this.#replicas.topics.indexOf(GROUP_METADATA_TOPIC);
+    if (offsets >= 0) this.#copies?.elect(kept[offsets]!, written[offsets]!);
   }
 
   #read(nodes: readonly NodeUnderTest[]): Records {
-    return this.#replicas.ledgers.map(({ topic }) =>
+    return this.#replicas.topics.map((topic) =>
       nodes.flatMap(({ host, hasLostPower }) =>
         readReplica(host.disk, topic, { endsAtGap: hasLostPower }),
       ),

@@ -9,6 +9,7 @@ export interface StoredRecord {
   readonly id: number;
   readonly offset: number;
   readonly key: string;
+  readonly value?: Buffer | null;
   readonly isTombstone: boolean;
   state: "visible" | "open" | "aborted";
 }
@@ -34,6 +35,7 @@ export function readReplica(disk: SimDisk, topic: string, reading: Reading = {})
         id: Number(String(headers[0]?.value)),
         offset,
         key: String(key),
+        value,
         isTombstone: value === null,
         state: batch.isTransactional ? "open" : "visible",
       };

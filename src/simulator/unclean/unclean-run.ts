@@ -1,3 +1,8 @@
+import {
+  GROUP_METADATA_TOPIC,
+  SHARE_GROUP_STATE_TOPIC,
+  TRANSACTION_STATE_TOPIC,
+} from "../../broker/metadata/internal-topics.ts";
 import { Kafka } from "../../client/kafka.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { SimWorld } from "../../platform/simulated/platform.ts";
@@ -7,17 +12,26 @@ import { REPLICA_IDS } from "../knobs/unclean-plan.ts";
 import { playStory } from "../play-story.ts";
 import { runLogger } from "../run-logger.ts";
 import { STEPS, type RunOptions } from "../run-options.ts";
+import { SHARE_GROUP } from "../workloads/client-sharer.ts";
 import { makeScene } from "../workloads/make-scene.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { untilSettled, untilTransactionsAreComplete } from "../workloads/transactional-programs.ts";
+import { Copier } from "./copier.ts";
+import { COPYING_GROUP, CopyLedger } from "./copy-ledger.ts";
 import { ElectionNemesis } from "./election-nemesis.ts";
 import { Reader, readerKinds } from "./reader.ts";
 import type { StoredRecord } from "./replica-records.ts";
 import { ReplicaSet, servedRecords } from "./replica-set.ts";
+import { Sharer } from "./sharer.ts";
 import { describeRecord, findDifference, WriteLedger } from "./write-ledger.ts";
 import { Writers } from "./writers.ts";
 
-const INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state"];
+/** The topics of the coordinators, each with the parts that put it on the failing brokers. */
+const INTERNAL_TOPICS = new Map<string, readonly UncleanPart[]>([
+  [GROUP_METADATA_TOPIC, ["lost records of coordinators", "lost offsets"]],
+  [TRANSACTION_STATE_TOPIC, ["lost records of coordinators"]],
+  [SHARE_GROUP_STATE_TOPIC, ["lost share state"]],
+]);
 const END_MS_MAX = 60_000;
 /** Every absence of a replica is longer than the time for which tombstones and markers stay. */
 const COMPACTION = {
@@ -35,6 +49,7 @@ export class UncleanRun {
   readonly #trimmed: WriteLedger | undefined;
   readonly #table: WriteLedger | undefined;
   readonly #payments: WriteLedger | undefined;
+  readonly #copies: CopyLedger | undefined;
   readonly #replicas: ReplicaSet;
 
   constructor(world: SimWorld, plan: SeedPlan, options: RunOptions) {
@@ -47,10 +62,13 @@ export class UncleanRun {
     if (this.#has("deleted records")) this.#trimmed = new WriteLedger("trimmed");
     if (this.#has("compaction")) this.#table = new WriteLedger("table", { isCompacted: true });
     if (this.#has("transactions")) this.#payments = new WriteLedger("payments");
+    if (this.#has("offsets in transactions")) this.#copies = new CopyLedger(this.#events);
     this.#replicas = new ReplicaSet(
       this.scene,
-      present(this.#events, this.#trimmed, this.#table, this.#payments),
-      this.#has("lost records of coordinators") ? INTERNAL_TOPICS : [],
+      present(this.#events, this.#trimmed, this.#table, this.#payments, this.#copies?.output),
+      [...INTERNAL_TOPICS]
+        .filter(([, parts]) => parts.some((part) => this.#has(part)))
+        .map(([name]) => name),
     );
   }
 
@@ -72,14 +90,18 @@ export class UncleanRun {
     for (const ledger of present(this.#events, this.#trimmed, this.#table))
       writers.writeRecords(ledger);
     if (this.#payments !== undefined) {
-      const ledgers = present(this.#payments, this.#table);
-      writers.writeTransactions(ledgers, 2);
-      if (this.#has("transaction version 1")) writers.writeTransactions(ledgers, 1);
+      const targets = present(this.#payments, this.#table);
+      writers.writeTransactions(targets, 2);
+      if (this.#has("transaction version 1")) writers.writeTransactions(targets, 1);
     }
     const kafka = await this.#connect("readers");
     const readers = readerKinds.map((kind) => new Reader(scene, kafka, this.#events.topic, kind));
+    const sharer = this.#has("share group") ? new Sharer(scene, kafka, this.#events) : undefined;
+    const copier = this.#copies && new Copier(scene, await this.#connect("copier"), this.#copies);
+    copier?.start();
 
-    await new ElectionNemesis(scene, operator, this.#replicas, this.#trimmed).run();
+    const ledgers = { trimmed: this.#trimmed, copies: this.#copies };
+    await new ElectionNemesis(scene, operator, this.#replicas, ledgers).run();
 
     writers.isFinishing = true;
     await this.#until("client-liveness", () => {
@@ -87,9 +109,12 @@ export class UncleanRun {
       return name === undefined ? undefined : `${name} does not succeed again`;
     });
     const auditor = await this.#connect("auditor");
+    if (copier !== undefined) await this.#stop(copier);
     await this.#endTransactions(auditor);
+    if (copier !== undefined) await this.#checkCopies(auditor, copier);
     await this.#checkLogs(auditor);
     await this.#checkReaders(auditor, readers);
+    if (sharer !== undefined) await this.#checkSharer(auditor, sharer);
     scene.end();
   }
 
@@ -116,10 +141,13 @@ export class UncleanRun {
         assignments: [REPLICA_IDS],
         config: { ...common, ...(isCompacted && COMPACTION) },
       })),
-      ...INTERNAL_TOPICS.map((name) => ({
+      ...[...INTERNAL_TOPICS.keys()].map((name) => ({
         name,
         assignments: [topics.includes(name) ? REPLICA_IDS : [steadyId]],
-        config: { ...common, "cleanup.policy": "compact" },
+        config: {
+          ...common,
+          "cleanup.policy": name === SHARE_GROUP_STATE_TOPIC ? "delete" : "compact",
+        },
       })),
     ]);
     for (const { error } of outcomes)
@@ -132,12 +160,14 @@ export class UncleanRun {
     await untilTransactionsAreComplete(scene, kafka);
     await this.#replicas.untilInSync();
     this.#replicas.check("ended-transactions", (ledger, log) => ledger.findHanging(log));
-    for (const { topic } of this.#replicas.ledgers) {
+    const pending = this.#copies?.findPending(this.#logOf(GROUP_METADATA_TOPIC));
+    if (pending !== undefined) scene.history.violate("ended-transactions", pending);
+    for (const topic of this.#replicas.topics) {
       const place = { topic, partition: 0 };
       const [outcome] = await kafka.admin.describeProducers([place]);
       for (const { currentTransactionStartOffset: startOffset } of outcome?.value ?? []) {
         if (startOffset === null) continue;
-        scene.world.trace.reached("hanging transactions");
+        scene.world.trace.reached(`hanging transactions in ${topic}`);
         await kafka.admin.abortTransaction({ ...place, startOffset });
       }
     }
@@ -171,13 +201,53 @@ export class UncleanRun {
   }
 
   async #checkReaders({ admin }: Kafka, readers: readonly Reader[]): Promise<void> {
-    const log = servedRecords(this.#replicas.nodes[0]!, this.#events.topic).map(describeRecord);
+    const log = this.#logOf(this.#events.topic).map(describeRecord);
     for (const reader of readers)
       await this.#until("noticed-truncation", () => reader.findDifference(log));
-    await this.#until("group-progress", async () => {
-      const offset = (await admin.groupOffsets("readers"))[0]?.offset;
-      return offset === log.length ? undefined : `the group stays at ${offset} of ${log.length}`;
+    await this.#untilAtEnd("readers", async () => (await admin.groupOffsets("readers"))[0]?.offset);
+  }
+
+  async #checkSharer({ admin }: Kafka, sharer: Sharer): Promise<void> {
+    const log = this.#logOf(this.#events.topic);
+    await this.#until("shared-records", () => sharer.findSkipped(log));
+    await this.#untilAtEnd(
+      SHARE_GROUP,
+      async () => (await admin.shareGroupOffsetsOf([SHARE_GROUP]))[0]?.value?.[0]?.startOffset,
+    );
+  }
+
+  async #checkCopies(kafka: Kafka, copier: Copier): Promise<void> {
+    const copies = this.#copies!;
+    const findFlaw = (): string | undefined =>
+      copies.findFlaw(this.#logOf(copies.input.topic), this.#logOf(copies.output.topic));
+    copier.start();
+    await this.#until("exactly-once", findFlaw);
+    await this.#untilAtEnd(
+      COPYING_GROUP,
+      async () => (await kafka.admin.groupOffsets(COPYING_GROUP))[0]?.offset,
+    );
+    await this.#stop(copier);
+    await untilTransactionsAreComplete(this.scene, kafka);
+    await this.#until("exactly-once", findFlaw);
+  }
+
+  #stop(copier: Copier): Promise<void> {
+    copier.isStopping = true;
+    return this.#until("client-liveness", () =>
+      copier.isRunning ? "the copier hangs" : undefined,
+    );
+  }
+
+  #untilAtEnd(group: string, ask: () => Promise<number | null | undefined>): Promise<void> {
+    const end = this.#logOf(this.#events.topic).length;
+    return this.#until("group-progress", async () => {
+      const offset = await ask();
+      return offset === end ? undefined : `the group ${group} stays at ${offset} of ${end}`;
     });
+  }
+
+  #logOf(topic: string): StoredRecord[] {
+    return servedRecords(this.#replicas.nodes[0]!, topic);
   }
 
   #until(

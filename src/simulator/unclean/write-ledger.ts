@@ -55,6 +55,10 @@ export class WriteLedger {
     return state !== "open";
   }
 
+  wasForfeited(id: number): boolean {
+    return this.#writes[id]!.wasForfeited === true;
+  }
+
   delete(records: readonly StoredRecord[]): void {
     for (const { id } of records) this.#writes[id]!.isDeleted = true;
   }

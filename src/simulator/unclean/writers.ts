@@ -8,9 +8,9 @@ import type { Write, WriteLedger } from "./write-ledger.ts";
 
 const PAUSES_MS_MAX = [200, 1000, 3000] as const;
 const KEYS = 12;
-const TRANSACTION_TIMEOUT_MS = 8000;
+export const TRANSACTION_TIMEOUT_MS = 8000;
 /** A partition or a coordinator has forgotten a part of what the producer did. */
-const lossErrors = [
+export const lossErrors = [
   ...transactionErrors,
   "OUT_OF_ORDER_SEQUENCE_NUMBER",
   "INVALID_PRODUCER_ID_MAPPING",
@@ -116,6 +116,6 @@ export class Writers {
   }
 }
 
-function recordOf({ id, key, isTombstone }: Write): Outgoing {
+export function recordOf({ id, key, isTombstone }: Write): Outgoing {
   return { key, value: isTombstone ? null : "value ".repeat(30), headers: { id: String(id) } };
 }

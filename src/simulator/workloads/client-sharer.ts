@@ -9,7 +9,7 @@ export const SHARE_GROUP = "workers";
 const POISON_EVERY = 20;
 
 /** The lock has expired, the partition or its state has a new leader, or no response came in time. */
-const acknowledgementErrors = [
+export const acknowledgementErrors = [
   "INVALID_RECORD_STATE",
   "SHARE_SESSION_NOT_FOUND",
   "INVALID_SHARE_SESSION_EPOCH",
