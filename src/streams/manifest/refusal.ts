@@ -47,6 +47,6 @@ export function changelogLoss(program: string, task: { readonly id: string }): M
   return refusal(
     "STATE_LOST",
     `program ${program}: a changelog of task ${task.id} has lost committed records`,
-    `${resetRemedy(program)} To continue without these changes, start once with acceptOffsets: true.`,
+    `${resetRemedy(program)} To continue without these changes, delete the state folders of all instances, and start once with acceptOffsets: true.`,
   );
 }

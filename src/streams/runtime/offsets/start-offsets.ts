@@ -7,7 +7,7 @@ import type { TopicPartition } from "../../../core/topic-partition.ts";
 import { hasState } from "../../manifest/decide-manifest.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { InputSpec, TaskSpec } from "../layout.ts";
-import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
+import { endEpochs, highWatermarks, logStarts } from "../reading/log-bounds.ts";
 import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
 import { pause, retry } from "../retries.ts";
 import { decideStart, type StartDecision } from "./decide-start.ts";
@@ -76,7 +76,12 @@ export async function startOffsets(
       );
     }
   }
-  return starts;
+  if (!settings.acceptOffsets) return starts;
+  // An accepted offset refers to the current leader's log. Without an epoch, a later loss would go unnoticed.
+  const epochOf = await retry(context, "listing offsets", signal, () =>
+    endEpochs(cluster, starts, signal),
+  );
+  return starts.map((start) => ({ ...start, leaderEpoch: epochOf(start) }));
 }
 
 async function lookUp(
@@ -85,7 +90,7 @@ async function lookUp(
   spec: TaskSpec,
   signal: AbortSignal,
 ): Promise<InputStart[]> {
-  const { cluster, plan, settings } = context;
+  const { cluster, plan } = context;
   const { inputs } = spec;
   // In this order, a concurrent commit or purge cannot put the offset outside the bounds.
   const startOf = await logStarts(cluster, inputs, signal);
@@ -132,13 +137,11 @@ async function lookUp(
       hasState: hasState(plan),
       restore,
     });
-    const leaderEpoch =
-      committed?.offset === decision.offset && !settings.acceptOffsets ? committed.leaderEpoch : -1;
     return {
       ...input,
       ...decision,
       topicId,
-      leaderEpoch,
+      leaderEpoch: committed?.offset === decision.offset ? committed.leaderEpoch : -1,
       committed,
       // The times of a restored commit do not apply to another offset.
       metadata:

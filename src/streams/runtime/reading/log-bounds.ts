@@ -26,6 +26,16 @@ export function logStarts(
   return listed(cluster, partitions, OffsetSpec.earliest, signal);
 }
 
+/** Lists the leader epochs at the ends. The epoch in the cached metadata may be older than the last record. */
+export async function endEpochs(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  signal: AbortSignal,
+): Promise<(partition: TopicPartition) => number> {
+  const find = byPartition(await listOffsets(cluster, partitions, OffsetSpec.latest, { signal }));
+  return (partition) => find(partition)?.leaderEpoch ?? -1;
+}
+
 async function listed(
   cluster: Cluster,
   partitions: readonly TopicPartition[],

@@ -208,7 +208,9 @@ export class GlobalTable {
       const ends = await retry(this.#context, "listing offsets", signal, () =>
         this.#listEnds(signal),
       );
-      this.#ends ??= ends;
+      // An unclean election may have removed the records before an earlier end.
+      this.#ends =
+        this.#ends?.map((end, partition) => Math.min(end, ends[partition] ?? end)) ?? ends;
       wake();
       await pause(cluster, CAUGHT_UP_EVERY_MS, signal);
     }

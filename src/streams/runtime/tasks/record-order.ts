@@ -1,11 +1,13 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Processor } from "../../task/contract.ts";
 import type { RuntimeContext } from "../context.ts";
-import { highWatermarks, type OffsetOf } from "../reading/log-bounds.ts";
-import { inBackground, retry } from "../retries.ts";
+import { highWatermarks, leaderEpochSum, type OffsetOf } from "../reading/log-bounds.ts";
+import { inBackground, pause, retry } from "../retries.ts";
 import { earliestInput, type Times } from "../time/partition-clock.ts";
 import type { CatchUp, GlobalTable } from "./global-table.ts";
 import type { TaskInput } from "./task-input.ts";
+
+const LEADERS_EVERY_MS = 10_000;
 
 const hasHead = ({ clock }: TaskInput): boolean => clock.head !== undefined;
 
@@ -24,6 +26,8 @@ export class RecordOrder {
   /** The oldest listing that timers wait for. A busy task would never reach the newest one. */
   #barrier: { readonly wallMs: number; readonly endOf: OffsetOf } | undefined;
   #isListing = false;
+  /** The sum of the leader epochs before the oldest listing that may still be in use. */
+  #listedEpochs: number | undefined;
   /** Whether no other input had a record at the last choice. */
   #isAlone = false;
 
@@ -37,6 +41,7 @@ export class RecordOrder {
     this.#context = context;
     this.#inputs = inputs;
     this.#closed = closed;
+    inBackground(context, closed, this.#followLeaders());
   }
 
   /**
@@ -87,9 +92,28 @@ export class RecordOrder {
     return this.#globalChecks.length > 0;
   }
 
+  /** Lists the ends again after an election, because an unclean one may put them out of reach. */
+  async #followLeaders(): Promise<never> {
+    for (;;) {
+      await pause(this.#context.cluster, LEADERS_EVERY_MS, this.#closed);
+      const listed = this.#listedEpochs;
+      if (this.#isListing || listed === undefined || listed === this.#leaderEpochs()) continue;
+      this.#listedEpochs = undefined;
+      this.#barrier = undefined;
+      await this.#listEnds();
+      this.#context.wake();
+    }
+  }
+
+  #leaderEpochs(): number {
+    const read = [...this.#inputs, ...this.#globals.map(({ source }) => source)];
+    return read.reduce((sum, { topic }) => sum + leaderEpochSum(this.#context.cluster, topic), 0);
+  }
+
   async #listEnds(): Promise<void> {
     const wallMs = this.#context.cluster.platform.clock.nowMs();
     this.#isListing = true;
+    this.#listedEpochs ??= this.#leaderEpochs();
     const known = this.#inputs.map((input) => ({
       input,
       end: Math.max(input.fetched.fetchOffset, input.fetched.lastStableOffset),

@@ -176,8 +176,10 @@ function reachedBy(reports: readonly (Report | undefined)[]): number {
 function passBarriers(sender: Sender, newest: Barrier, commitOf: CommitOf): InputSpec | undefined {
   for (const barrier of [sender.barrier ?? newest, newest]) {
     sender.barrier = barrier;
+    // An unclean election may have removed the records before an earlier end.
     const unread = sender.inputs.find(
-      (input) => (commitOf(input)?.offset ?? -1) < barrier.endOf(input),
+      (input) =>
+        (commitOf(input)?.offset ?? -1) < Math.min(barrier.endOf(input), newest.endOf(input)),
     );
     if (unread !== undefined) return unread;
     sender.passed = barrier;

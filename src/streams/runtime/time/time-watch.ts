@@ -1,4 +1,5 @@
 import { fetchOffsets } from "../../../client/group/group-offsets.ts";
+import { leaderEpochOf } from "../../../client/reading/leaders.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { Layout } from "../layout.ts";
 import { decodeMetadata } from "../offsets/offset-metadata.ts";
@@ -34,7 +35,8 @@ export class TimeWatch {
     if (areInformed && rounds > QUIET_ROUNDS && rounds % QUIET_ROUNDS !== 0) return;
     const query = { group: plan.name, partitions: this.#layout.partitions };
     const offsets = await fetchOffsets(cluster, query, cluster.deadline({ signal }));
-    const text = offsets.map(({ metadata }) => metadata).join();
+    // An unclean election changes the ends without a commit.
+    const text = offsets.map((commit) => [commit.metadata, leaderEpochOf(cluster, commit)]).join();
     if (areInformed && text === this.#lastOffsets) return;
     this.#unchangedRounds = 0;
     const commitOf = byPartition(

@@ -1,0 +1,44 @@
+import { test } from "node:test";
+import { checkElection, type Election } from "./check.fixture.ts";
+
+const UNREAD: Election = {
+  topic: "in",
+  partitions: 1,
+  instances: 1,
+  standbys: 0,
+  lostRounds: 2,
+  isUnread: true,
+  restart: "none",
+  fate: "running",
+  laterRounds: 0,
+  remedy: "reset",
+};
+
+test("a task does not wait for the lost records of a table", () =>
+  checkElection({ ...UNREAD, topic: "merged" }));
+
+test("a task does not wait for the lost records of a global table", () =>
+  checkElection({ ...UNREAD, topic: "rows" }));
+
+test("a start does not wait for the lost records of a global table", () =>
+  checkElection({ ...UNREAD, topic: "rows", restart: "plain" }));
+
+test("the lost records of a source do not hold back time downstream of a repartition", () =>
+  checkElection({ ...UNREAD, partitions: 2 }));
+
+test("a loss of input is noticed after a start with acceptOffsets has read nothing", () =>
+  checkElection({
+    ...UNREAD,
+    isUnread: false,
+    restart: "acceptOffsets",
+    fate: "closed",
+    laterRounds: 3,
+  }));
+
+test("the remedy for a changelog leaves no lost rows in the folders", () =>
+  checkElection({
+    ...UNREAD,
+    topic: "app-first-changelog",
+    isUnread: false,
+    remedy: "acceptOffsets",
+  }));

@@ -1,0 +1,328 @@
+/**
+ * Elects a stale replica of one partition under a stream program. The rule: the results and the global table are those
+ * of the records that remain, or the program stops and names the loss, and the remedy of its error works.
+ */
+import assert from "node:assert/strict";
+import { MoldauError } from "../../../src/core/errors.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { SimRandom } from "../../../src/platform/simulated/random.ts";
+import type { Running } from "../../../src/streams/index.ts";
+import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
+import { commandPlatform, moldauHere } from "../../cli/moldau.fixture.ts";
+import { numbers } from "../../client/kit-scene.fixture.ts";
+import { input, Scene } from "../runtime/scene.fixture.ts";
+import {
+  ascending,
+  checkResults,
+  declareProgram,
+  keyOf,
+  KEYS,
+  merged,
+  results,
+  rows,
+  type Result,
+} from "./model.fixture.ts";
+
+/** The error that may name a loss in each topic. A global table follows its topic instead. */
+const ERRORS = {
+  in: /^INPUT_LOST.* in-0/,
+  "app-by-repartition": /^INPUT_LOST.* app-by-repartition-0/,
+  "app-first-changelog": /^STATE_LOST.* a changelog of task/,
+  "app-second-changelog": /^STATE_LOST.* a changelog of task/,
+  merged: /^INPUT_LOST.* merged-0/,
+  rows: undefined,
+};
+const SETTINGS = {
+  "min.insync.replicas": 1,
+  "transaction.state.log.min.isr": 1,
+  "offsets.topic.num.partitions": 1,
+  "transaction.state.log.num.partitions": 1,
+};
+/** A restore takes two minutes to give up on a short changelog. */
+const WAIT = { withinMs: 200_000, everyMs: 1_000 };
+
+export interface Election {
+  readonly topic: keyof typeof ERRORS;
+  readonly partitions: number;
+  readonly instances: number;
+  readonly standbys: number;
+  /** The rounds of records that the elected replica lacks. */
+  readonly lostRounds: number;
+  /** Whether an open transaction hides the lost records from their readers. */
+  readonly isUnread: boolean;
+  /** A restart just before the election, after which the instances have offsets but have read no record. */
+  readonly restart: "none" | "plain" | "acceptOffsets";
+  /** What happens to the instances during the election. */
+  readonly fate: "running" | "cut off" | "closed" | "killed" | "wiped";
+  /** The rounds that are written after the election, before the instances return. */
+  readonly laterRounds: number;
+  readonly remedy: "reset" | "acceptOffsets";
+}
+
+export function generateElection(seed: number): Election {
+  const random = new SimRandom(seed, "election");
+  const pick = <const V>(...values: V[]): V => values[random.below(values.length)]!;
+  const topics = [
+    "in",
+    "app-by-repartition",
+    "app-first-changelog",
+    "app-second-changelog",
+    "rows",
+    "merged",
+  ] as const;
+  const election: Election = {
+    topic: topics[seed % topics.length]!,
+    partitions: pick(1, 2),
+    instances: pick(1, 2),
+    standbys: pick(0, 1),
+    lostRounds: pick(0, 1, 1, 1, 2, 5),
+    isUnread: pick(false, false, true),
+    restart: pick("none", "none", "plain", "acceptOffsets"),
+    fate: pick("running", "cut off", "closed", "killed", "wiped"),
+    laterRounds: pick(0, 1, 3),
+    remedy: pick("reset", "acceptOffsets"),
+  };
+  return withoutUnnoticedLosses(election);
+}
+
+/** Replaces the cases that `docs/develop/streams.md` lists as unnoticed. They are faults of the program, not of the protocol. */
+function withoutUnnoticedLosses(election: Election): Election {
+  const { topic, lostRounds, isUnread, fate } = election;
+  if (lostRounds === 0) return election;
+  // A commit does not store where its records end in a repartition topic.
+  if (topic === "app-by-repartition") return { ...election, isUnread: false };
+  // A folder stores offsets without their leader epochs.
+  if (topic === "rows" && !isUnread && fate !== "wiped")
+    return { ...election, restart: "none", fate: fate === "running" ? fate : "cut off" };
+  return election;
+}
+
+export async function checkElection(election: Election, seed = 1): Promise<void> {
+  await using scene = await Scene.open(election.partitions, {
+    seed,
+    brokers: 3,
+    settings: SETTINGS,
+  });
+  await new Trial(scene, election).run().catch((cause: unknown) => {
+    throw new Error(`${JSON.stringify(election)}: ${[...new Set(scene.warnings)].join("; ")}`, {
+      cause,
+    });
+  });
+}
+
+async function valuesOf<V>(records: AsyncIterable<{ readonly value: V }>): Promise<V[]> {
+  const values = [];
+  for await (const { value } of records) values.push(value);
+  return values;
+}
+
+/** One run of an instance. */
+interface Run {
+  readonly name: string;
+  running?: Running;
+  failure?: unknown;
+}
+
+class Trial {
+  readonly #scene: Scene;
+  readonly #election: Election;
+  readonly #program = declareProgram();
+  readonly #folders: readonly MemoryFolder[];
+  #runs: Run[] = [];
+  #nextId = 0;
+  #firstId = 0;
+  #resultsBeforeReset = 0;
+
+  constructor(scene: Scene, election: Election) {
+    this.#scene = scene;
+    this.#election = election;
+    this.#folders = numbers(election.instances).map((index) => new MemoryFolder(`folder-${index}`));
+  }
+
+  async run(): Promise<void> {
+    const { admin } = this.#scene.kafka;
+    const { topic, partitions, isUnread, lostRounds } = this.#election;
+    for (const { name } of [rows, merged]) await admin.createTopic({ name, partitions });
+    this.#start();
+    await this.#feed();
+    await this.#expectResults("at first");
+    await admin.alterPartitionReassignments([{ topic, partition: 0, replicas: [2, 3] }]);
+    await this.#elect(2, 2);
+    await this.#loseRecords();
+    await this.#outcome("after the election");
+    await this.#feed();
+    const failure = await this.#outcome("after the election and new records");
+    if (failure !== undefined) await this.#repair(failure);
+    else
+      assert.ok(topic !== "merged" || isUnread || lostRounds === 0, "a table has kept lost rows");
+    // A folder may hide the faults of a changelog.
+    await this.#stop("wiped");
+    this.#start();
+    await this.#feed();
+    await this.#expectResults("with empty folders");
+  }
+
+  async #loseRecords(): Promise<void> {
+    const { faults, kafka, kit } = this.#scene;
+    const { topic, lostRounds, isUnread, restart, fate, laterRounds } = this.#election;
+    await faults.stop({ broker: 3 });
+    const open = isUnread ? await kafka.transactionalProducer("other").begin() : undefined;
+    await open?.send(topic, { key: "other", value: "0", partition: 0 });
+    await this.#feed(lostRounds);
+    const work = (): Promise<void> =>
+      isUnread ? kit.pause(3_000) : this.#expectResults("before the election");
+    await work();
+    if (restart !== "none") {
+      await this.#stop("closed");
+      this.#start(restart === "acceptOffsets");
+      await work();
+    }
+    // That option is meant for one start.
+    if (restart === "acceptOffsets") {
+      await this.#stop("closed");
+      this.#start();
+      await work();
+    }
+    if (fate === "cut off") for (const { name } of this.#runs) faults.cut({ client: name });
+    else if (fate !== "running") await this.#stop(fate);
+    await faults.stop({ broker: 2 });
+    await faults.start({ broker: 3 });
+    await this.#elect(3, 1);
+    await faults.start({ broker: 2 });
+    await open?.abort();
+    await this.#feed(laterRounds);
+    faults.heal();
+    if (this.#runs.length === 0) this.#start();
+  }
+
+  async #repair(failure: unknown): Promise<void> {
+    const { topic, lostRounds, remedy } = this.#election;
+    const error = ERRORS[topic];
+    if (!(failure instanceof MoldauError) || error === undefined || lostRounds === 0) throw failure;
+    assert.match(`${failure.code} ${failure.message}`, error);
+    await this.#stop("closed");
+    if (remedy === "reset") await this.#reset(failure.remedy ?? "");
+    else {
+      assert.match(failure.remedy ?? "", /start once with acceptOffsets: true/);
+      if (failure.remedy?.includes("delete the state folders") === true) await this.#stop("wiped");
+      // Other instances accept the loss of a changelog, so that old folders return after it has grown again.
+      this.#start(
+        true,
+        failure.code === "STATE_LOST" ? [new MemoryFolder("other")] : this.#folders,
+      );
+      this.#firstId = this.#nextId;
+      await this.#expectResults("with acceptOffsets");
+      await this.#scene.untilRead();
+      await this.#feed();
+      await this.#expectResults("with acceptOffsets and new records");
+      await this.#stop("closed");
+    }
+    this.#start();
+    await this.#feed();
+    await this.#expectResults("after the remedy");
+  }
+
+  async #reset(remedy: string): Promise<void> {
+    const { broker } = this.#scene.kit;
+    const line = /moldau (streams reset [\w -]+)/.exec(remedy)?.[1];
+    assert.ok(line !== undefined, remedy);
+    await this.#scene.until("the killed instances have left the group", async () => {
+      const { members } = await this.#scene.kafka.admin.describeGroup("app");
+      return members.length === 0;
+    });
+    const { code, stderr } = await moldauHere([...line.split(" "), "--yes"], {
+      platform: commandPlatform(broker.platform()),
+      env: { MOLDAU_BOOTSTRAP: broker.bootstrap, XDG_CONFIG_HOME: "/nonexistent" },
+    });
+    assert.equal(code, 0, stderr);
+    this.#resultsBeforeReset = (await this.#results()).length;
+  }
+
+  async #elect(leader: number, inSync: number): Promise<void> {
+    const { admin } = this.#scene.kafka;
+    const { topic } = this.#election;
+    await this.#scene.until(`broker ${leader} leads`, async () => {
+      for (const type of ["preferred", "unclean"] as const)
+        await admin.electLeaders(type, [{ topic, partition: 0 }]);
+      const [found] = (await admin.describeTopic(topic)).partitions;
+      return found?.leader === leader && found.replicas.length === 2 && found.isr.length === inSync;
+    });
+  }
+
+  /** A round changes each key of both stages. */
+  async #feed(rounds = 1): Promise<void> {
+    const producer = this.#scene.kafka.producer();
+    const ids = numbers(rounds * KEYS[0]).map(() => this.#nextId++);
+    await producer.sendAll(
+      rows,
+      ids.map((id) => ({ key: String(id), value: id })),
+    );
+    for (const topic of [merged, input])
+      await producer.sendAll(
+        topic,
+        ids.map((id) => ({ key: keyOf(id, 0), value: id })),
+      );
+  }
+
+  #start(acceptOffsets = false, folders = this.#folders): void {
+    const { standbys } = this.#election;
+    this.#runs = folders.map((folder, index) => {
+      const run: Run = { name: `instance-${index}` };
+      this.#scene
+        .start(run.name, this.#program.app, { folder: folder.open(), standbys, acceptOffsets })
+        .then((running) => (run.running = running).ended)
+        .catch((thrown: unknown) => (run.failure = thrown));
+      return run;
+    });
+  }
+
+  async #stop(fate: "closed" | "killed" | "wiped"): Promise<void> {
+    const scene = this.#scene;
+    const names = this.#runs.splice(0).map(({ name }) => name);
+    if (fate === "closed") await Promise.all(names.map((name) => scene.clients.get(name)!.close()));
+    for (const folder of this.#folders) folder[fate === "wiped" ? "wipe" : "crash"]();
+    await Promise.all(names.map((name) => scene.kill(name)));
+  }
+
+  async #expectResults(when: string): Promise<void> {
+    const cause = await this.#outcome(when);
+    if (cause !== undefined) throw new Error(`the program has stopped ${when}`, { cause });
+  }
+
+  /** Waits for the results of the model, or returns the error that has stopped an instance. */
+  async #outcome(when: string): Promise<unknown> {
+    const failure = (): unknown => this.#runs.find((run) => run.failure !== undefined)?.failure;
+    const expected = {
+      ids: await this.#values(input),
+      rows: await this.#values(rows),
+      firstId: this.#firstId,
+    };
+    const isDecided = async (): Promise<boolean> => {
+      if (failure() !== undefined) return true;
+      assert.ok(
+        this.#runs.every(({ running }) => running),
+        "an instance has not started",
+      );
+      checkResults((await this.#results()).slice(this.#resultsBeforeReset), expected);
+      for (const { running } of this.#runs) {
+        const found = await valuesOf(running!.all(this.#program.table)).catch((thrown: unknown) =>
+          assert.fail(String(thrown)),
+        );
+        assert.deepEqual(ascending(found), ascending(expected.rows));
+      }
+      return true;
+    };
+    await eventually(this.#scene.kit.clock, `the results are right ${when}`, isDecided, WAIT);
+    return failure();
+  }
+
+  async #values(topic: typeof input): Promise<number[]> {
+    await using consumer = this.#scene.kafka.consume(topic, { until: "end" });
+    return await valuesOf(consumer);
+  }
+
+  async #results(): Promise<Result[]> {
+    await using consumer = this.#scene.kafka.consume(results, { until: "end" });
+    return await valuesOf(consumer);
+  }
+}
