@@ -168,7 +168,10 @@ class Trial {
     await faults.stop({ broker: 3 });
     const open = isUnread ? await kafka.transactionalProducer("other").begin() : undefined;
     await open?.send(topic, { key: "other", value: "0", partition: 0 });
-    await this.#feed(lostRounds);
+    for (let round = 0; round < lostRounds; round++) {
+      await this.#feed();
+      if (!isUnread) await this.#expectResults("in a round that will be lost");
+    }
     const work = (): Promise<void> =>
       isUnread ? kit.pause(3_000) : this.#expectResults("before the election");
     await work();
