@@ -1,5 +1,6 @@
 import type {
   LeaderChange,
+  LeaderKind,
   ReadState,
   ShareCoordinator,
   WrittenState,
@@ -75,6 +76,11 @@ const epochEndCall = apiCall(
 
 /** Timestamp of ListOffsets. */
 const LATEST = -1;
+
+/** Tells the requests of this client from those of Apache Kafka. */
+export function leaderKindOf(clientId: string | null): LeaderKind {
+  return /^broker-\d+-coordinators$/.test(clientId ?? "") ? "moldau" : "kafka";
+}
 
 export interface ShareStateClientOptions {
   readonly nodeId: number;

@@ -36,15 +36,21 @@ class Scene {
   readonly coordinator: ShareCoordinator;
   /** What a new leader names as the end of the former epoch. */
   epochEnd: number | undefined = Infinity;
+  /** Where its own epoch begins, if other leaders have written in between. */
+  leaderStart: number | undefined;
+  readonly warnings: string[] = [];
   #seen = 0;
 
   constructor(log = new MemoryLog()) {
     this.log = log;
     this.coordinator = new ShareCoordinator({
       clock: this.clock,
-      logger: silentLogger,
+      logger: { ...silentLogger, warn: (message) => void this.warnings.push(message) },
       log,
-      epochEnd: () => Promise.resolve(this.epochEnd),
+      epochEnd: (_, { formerEpoch, leaderEpoch }) =>
+        Promise.resolve(
+          formerEpoch === leaderEpoch - 1 ? (this.leaderStart ?? this.epochEnd) : this.epochEnd,
+        ),
       settings: {
         compression: "none",
         appendLingerMs: -1,
@@ -221,6 +227,20 @@ for (const [epochEnd, start, batches] of [
       for (const state of [read, await scene.state()])
         assert.deepEqual([state.startOffset, state.batches], [start, batchesOf(batches)]);
     }
+  });
+}
+
+for (const [kind, leaderStart, start, warning] of [
+  ["moldau", 7, 4, /may skip the offsets 2 to 6/],
+  ["moldau", 6, 2, /goes back from offset 7 to 2/],
+  ["kafka", 2, 4, /^$/],
+] as const) {
+  test(`a state with an outdated epoch starts at ${start} under a ${kind} leader that began at ${leaderStart}`, async () => {
+    const scene = await Scene.begun();
+    await scene.write();
+    Object.assign(scene, { epochEnd: 2, leaderStart });
+    assert.equal((await scene.done(scene.coordinator.read(key, 9, kind))).startOffset, start);
+    assert.match(scene.warnings.join(), warning);
   });
 }
 

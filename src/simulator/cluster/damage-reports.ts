@@ -5,13 +5,20 @@ const DAMAGE = /damage|corrupt/i;
 
 /** A logger that also passes each warning and error about damage on the disk to `onReport`. */
 export function watchDamageReports(logger: Logger, onReport: (text: string) => void): Logger {
-  const watched = (level: "warn" | "error") => (message: string, fields?: LogFields) => {
-    logger[level](message, fields);
+  return watchWarnings(logger, (message, fields) => {
     // The checker `reported-damage` judges the reports about a bucket.
     if (fields?.["code"] === "BACKUP_DAMAGED") return;
     const error = fields?.["error"];
     const text = error === undefined ? message : `${message}: ${messageOf(error)}`;
     if (DAMAGE.test(text)) onReport(text);
+  });
+}
+
+/** A logger that also passes each warning and error to `onWarning`. */
+export function watchWarnings(logger: Logger, onWarning: Logger["warn"]): Logger {
+  const watched = (level: "warn" | "error") => (message: string, fields?: LogFields) => {
+    logger[level](message, fields);
+    onWarning(message, fields);
   };
   return {
     isEnabled: (level) => level === "error" || level === "warn" || logger.isEnabled(level),
@@ -21,6 +28,6 @@ export function watchDamageReports(logger: Logger, onReport: (text: string) => v
     debug: (message, fields) => logger.debug(message, fields),
     trace: (message, fields) => logger.trace(message, fields),
     verbatim: (line) => logger.verbatim(line),
-    child: (fields) => watchDamageReports(logger.child(fields), onReport),
+    child: (fields) => watchWarnings(logger.child(fields), onWarning),
   };
 }

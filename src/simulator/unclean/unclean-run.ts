@@ -10,6 +10,7 @@ import { Chronicle } from "../cluster/chronicle.ts";
 import type { SeedPlan, UncleanPart } from "../knobs/seed-plan.ts";
 import { REPLICA_IDS } from "../knobs/unclean-plan.ts";
 import { playStory } from "../play-story.ts";
+import { watchWarnings } from "../cluster/damage-reports.ts";
 import { runLogger } from "../run-logger.ts";
 import { STEPS, type RunOptions } from "../run-options.ts";
 import { SHARE_GROUP } from "../workloads/client-sharer.ts";
@@ -45,6 +46,7 @@ const COMPACTION = {
 export class UncleanRun {
   readonly scene: Scene;
   readonly #logger: Logger;
+  readonly #warnings = new Set<string>();
   readonly #events = new WriteLedger("events");
   readonly #trimmed: WriteLedger | undefined;
   readonly #table: WriteLedger | undefined;
@@ -56,7 +58,7 @@ export class UncleanRun {
     this.#logger = runLogger(options, world.clock);
     this.scene = makeScene(world, plan, {
       stepsMax: options.steps ?? STEPS,
-      logger: this.#logger,
+      logger: watchWarnings(this.#logger, (message) => this.#warnings.add(message)),
       wallClockMaxMs: () => Infinity,
     });
     if (this.#has("deleted records")) this.#trimmed = new WriteLedger("trimmed");
@@ -209,7 +211,7 @@ export class UncleanRun {
 
   async #checkSharer({ admin }: Kafka, sharer: Sharer): Promise<void> {
     const log = this.#logOf(this.#events.topic);
-    await this.#until("shared-records", () => sharer.findSkipped(log));
+    await this.#until("shared-records", () => sharer.findSkipped(log, this.#warnings));
     await this.#untilAtEnd(
       SHARE_GROUP,
       async () => (await admin.shareGroupOffsetsOf([SHARE_GROUP]))[0]?.value?.[0]?.startOffset,
