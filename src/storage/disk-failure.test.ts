@@ -588,3 +588,18 @@ test("a start after a kill does not read all the zeros of a preallocated segment
   assert.equal(faults.take("read", path), undefined, "the start must need fewer than 20 reads");
   assert.equal(node.log.logEndOffset, 1);
 });
+
+test("a clean stop trims the preallocated segment that retention has begun in an idle log", async () => {
+  const node = new Node();
+  const config = { preallocate: true, segmentBytes: 8192 };
+  await node.open(config);
+  node.append();
+  node.log.advanceHighWatermark(1);
+  await node.world.clock.wait(node.manager.close({ clean: true }));
+  node.host.kill();
+  await node.open(config);
+  assert.equal(node.log.deleteOldSegments(Number.MAX_SAFE_INTEGER), 1);
+  const { path } = node.log.segments[0]!.file;
+  await node.world.clock.wait(node.manager.close({ clean: true }));
+  assert.equal(node.host.disk.status(path)?.sizeBytes, 0);
+});

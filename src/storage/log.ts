@@ -599,6 +599,7 @@ export class Log implements TopicPartition {
 
   /** Rolls the active segment because its records will be deleted. */
   #replaceActive(): void {
+    this.#isTouched = true;
     try {
       this.#producers.takeSnapshotAt(this.#logEndOffset);
     } catch (error) {
