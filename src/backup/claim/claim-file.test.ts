@@ -64,3 +64,15 @@ test("the sample with a checksum is read, and has no note after a flip of any bi
     assert.equal(open().note, undefined);
   }
 });
+
+test("a file with a bad sector is treated as missing, and the next note replaces it", async () => {
+  const world = new SimWorld({ seed: 1 });
+  const host = world.host("broker");
+  const { disk } = host.start().platform;
+  writeFileAtomically(disk, "/bucket-claim", Buffer.from(TEXT));
+  host.disk.damage("/bucket-claim").failReads(0, Infinity);
+  const file = new ClaimFile(disk, "");
+  assert.equal(file.note, undefined);
+  await world.clock.wait(file.save(NOTE));
+  assert.deepEqual(new ClaimFile(disk, "").note, NOTE);
+});

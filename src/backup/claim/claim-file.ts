@@ -1,5 +1,6 @@
 import { crc32c } from "../../core/crc32c.ts";
 import { DiskError, writeFileAtomicallyAsync, type Disk } from "../../platform/disk.ts";
+import { readUnlessLost } from "../../storage/directories/sealed-json.ts";
 import { formatBinding, parseBinding, type Binding } from "./binding.ts";
 
 const STATES = ["owner", "copy", "replaced"] as const;
@@ -23,8 +24,8 @@ export class ClaimFile {
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#path = `${directory}/bucket-claim`;
-    if (disk.status(this.#path) !== undefined)
-      this.#note = parseNote(disk.readFile(this.#path).toString());
+    const bytes = readUnlessLost(disk, this.#path);
+    this.#note = bytes && parseNote(bytes.toString());
   }
 
   /** The last note that is known to be on the disk. */

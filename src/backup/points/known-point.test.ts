@@ -42,3 +42,11 @@ test("the stored damage of a restore is read without a point", () => {
   const known = new KnownPoint(disk, "");
   assert.deepEqual([known.damage, known.under(CLAIM)], ["a segment is missing", undefined]);
 });
+
+test("a file with a bad sector is treated as missing", () => {
+  const host = new SimWorld({ seed: 1 }).host("node");
+  const { disk } = host.start().platform;
+  writeFileAtomically(disk, "/backup-history", Buffer.from(readFileSync(SAMPLE, "utf8"), "base64"));
+  host.disk.damage("/backup-history").failReads(0, Infinity);
+  assert.equal(new KnownPoint(disk, "").under(CLAIM), undefined);
+});

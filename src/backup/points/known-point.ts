@@ -4,6 +4,7 @@ import {
   writeFileAtomicallyAsync,
   type Disk,
 } from "../../platform/disk.ts";
+import { readUnlessLost } from "../../storage/directories/sealed-json.ts";
 import { decodeIfIntact, encodeObject } from "../format/framing.ts";
 import { claimKey, type ClaimName } from "../format/keys.ts";
 import { knownPointSchema, pointSchema } from "../format/schemas.ts";
@@ -33,8 +34,8 @@ export class KnownPoint {
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#path = `${directory}/${FILE}`;
-    if (disk.status(this.#path) === undefined) return;
-    const saved = decodeIfIntact(knownPointSchema, disk.readFile(this.#path));
+    const bytes = readUnlessLost(disk, this.#path);
+    const saved = bytes && decodeIfIntact(knownPointSchema, bytes);
     const point = saved && decodeIfIntact(pointSchema, saved.point);
     this.#known = saved && point && { ...saved, point };
     this.#damage = saved?.damage ?? "";
