@@ -46,7 +46,7 @@ export function planFor(
 ): SeedPlan | ClusterPlan {
   if (unclean) return reduced(planUncleanOf(seed), without);
   if (tiering) return reduced(withDamage(planTieredClusterOf(seed, nodes)), without);
-  if (streams) return reduced(planStreamsClusterOf(seed, nodes), without);
+  if (streams) return reduced(withDamage(planStreamsClusterOf(seed, nodes)), without);
   return reduced(withDamage(nodes > 1 ? planClusterOf(seed, nodes) : planOf(seed)), without);
 }
 

@@ -6,6 +6,7 @@ import { whyNotWhole } from "../cluster/whole-cluster.ts";
 import type { ClusterNemesis } from "../faults/cluster-nemesis.ts";
 import { REBOOT_MS_MIN, type Outages } from "../faults/outages.ts";
 import type { ClusterPlan } from "../knobs/cluster-plan.ts";
+import { LEDGER_PREFIX } from "../tiered-storage/operator/ledger.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { untilSettled } from "../workloads/transactional-programs.ts";
 import { connectOn } from "../workloads/workload.ts";
@@ -14,6 +15,8 @@ import { partitionOf, type FileDamage } from "./file-damage.ts";
 import { firstError, KNOWN, KnownRecords } from "./known-records.ts";
 
 const ROUNDS = 3;
+/** A stream program makes each second of a run several times as costly. */
+const STREAM_PROGRAM_ROUNDS = 2;
 const REPAIR_MS_MAX = 90_000;
 const PAUSE_MS_MAX = 2000;
 /** How long the nodes with whole logs stay down after the damaged one has started. */
@@ -64,7 +67,8 @@ export class ClusterDamage {
   async run(nemesis: ClusterNemesis): Promise<void> {
     const scene = this.#scene;
     const { outages } = nemesis;
-    for (let round = 0; round < ROUNDS; round++) {
+    const rounds = this.#plan.streamProgram === undefined ? ROUNDS : STREAM_PROGRAM_ROUNDS;
+    for (let round = 0; round < rounds; round++) {
       await scene.sleep(this.#random.fraction() * PAUSE_MS_MAX);
       await nemesis.holdFaults(() =>
         this.#until(() =>
@@ -115,7 +119,10 @@ export class ClusterDamage {
     const replicated = new Set([undefined, METADATA_PARTITION]);
     for (const { topic, partition, state } of this.#victim.node.node!.broker.replicas.partitions())
       if (state.replicas.length > 1) replicated.add(`${topic}-${partition}`);
-    return (path) => replicated.has(partitionOf(path));
+    // The operator's mistakes and restores concern only the ledgers.
+    const ledgers = [...replicated].filter((name) => name?.startsWith(LEDGER_PREFIX) === true);
+    const chosen = ledgers.length > 0 && this.#random.chance(0.5) ? new Set(ledgers) : replicated;
+    return (path) => chosen.has(partitionOf(path));
   }
 
   async #damageWhileDown(

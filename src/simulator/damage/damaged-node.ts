@@ -24,6 +24,8 @@ export class DamagedNode {
   #damagedAtMs = 0;
   /** The high watermarks before the damage. Records above them may be truncated without being read. */
   readonly #committed = new Map<string, number>();
+  /** The topic ids before the damage, by partition. */
+  readonly #topicIds = new Map<string, string | undefined>();
   /** Segments with damage in records that DeleteRecords had removed. The node need not report or repair that. */
   readonly #damagedBelowStart = new Set<string>();
 
@@ -49,8 +51,11 @@ export class DamagedNode {
     const { broker } = this.node.node!;
     this.#crashesBefore = this.node.crashes;
     this.#committed.set(METADATA_PARTITION, broker.image.provenance.offset + 1);
-    for (const replica of broker.replicas.partitions())
-      if (!replica.isOffline) this.#committed.set(replica.log.name, replica.highWatermark);
+    for (const replica of broker.replicas.partitions()) {
+      if (replica.isOffline) continue;
+      this.#committed.set(replica.log.name, replica.highWatermark);
+      this.#topicIds.set(replica.log.name, replica.topicId);
+    }
   }
 
   /** Damages one of the allowed files, if there is any. */
@@ -167,6 +172,9 @@ export class DamagedNode {
   #isReportDue({ path, partition, lost }: FileDamage): boolean {
     if (lost === undefined || lost.offset >= (this.#committed.get(partition!) ?? 0)) return false;
     if (this.node.damagedFrom.has(partition!)) return false;
+    // A topic that was deleted and restored under its name has the same offsets in new files.
+    for (const { log, topicId } of this.node.node!.broker.replicas.partitions())
+      if (log.name === partition && topicId !== this.#topicIds.get(log.name)) return false;
     const hasCrashed = this.node.crashes > this.#crashesBefore;
     if (hasCrashed && this.#damagedAtMs - lost.writtenMs < NOTED_AFTER_MS) return false;
     // Retention, compaction or a move may have removed the batch before anything has read it.

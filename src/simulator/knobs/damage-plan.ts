@@ -28,8 +28,10 @@ export function firstSeedWith(parts: readonly string[]): number {
 /** Adds damage of synced files to the plan, if its seed has that. */
 export function withDamage<Plan extends SeedPlan & Partial<ClusterPlan>>(plan: Plan): Plan {
   const { seed, nodeCount, tiering, brokerSettings } = plan;
-  // The operator copies disks and removes objects, each of which would be a second fault.
-  if (seed < DAMAGE_SEED_MIN || tiering?.parts.includes("operator") === true) return plan;
+  // The run of a single damaged node has no other programs, so it would drop these.
+  const hasProgram =
+    tiering?.parts.includes("operator") === true || plan.streamProgram !== undefined;
+  if (seed < DAMAGE_SEED_MIN || (nodeCount === 1 && hasProgram)) return plan;
   if (!new SimRandom(seed, "has damage").chance(DAMAGE_SHARE)) return plan;
   // These would destroy data on a second node.
   const incidents = plan.incidents?.filter(
