@@ -6,10 +6,16 @@ import { BatchRun, DIRECTORY } from "./checked-run.fixture.ts";
 test("an error needs a reason: the request, the coordinator, or a fault", () => {
   const run = new BatchRun();
   const { errors } = run.checkers;
-  errors.received("Fetch", ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  errors.received("OffsetFetch", ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   errors.received("Produce", ErrorCode.INVALID_RECORD, run.topic, [ErrorCode.INVALID_RECORD]);
   assert.equal(run.broken, undefined);
   errors.received("Produce", ErrorCode.INVALID_RECORD, run.topic);
+  assert.equal(run.broken, "expected-errors");
+});
+
+test("a request that needs no coordinator may not fail for the lack of one", () => {
+  const run = new BatchRun();
+  run.checkers.errors.received("Fetch", ErrorCode.NOT_COORDINATOR, run.topic);
   assert.equal(run.broken, "expected-errors");
 });
 

@@ -8,6 +8,8 @@ export interface ErrorsView {
   directoriesOf(topic: string): readonly string[];
 }
 
+/** Only these requests need a coordinator, which may still load or wait for its topic. */
+const COORDINATED = /^(FindCoordinator|InitProducerId|Offset(Commit|Fetch)|Heartbeat|\w+Group)$/;
 const unavailable: ReadonlySet<number> = new Set<number>([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -40,7 +42,8 @@ export class ExpectedErrors implements Checker {
     topic?: TopicHistory,
     besides: readonly number[] = [],
   ): void {
-    if (code === ErrorCode.NONE || besides.includes(code) || unavailable.has(code)) return;
+    if (code === ErrorCode.NONE || besides.includes(code)) return;
+    if (unavailable.has(code) && COORDINATED.test(what)) return;
     if (noSuchPartition.has(code) && topic?.state !== "live") return;
     const { excuses } = this.#view;
     const directories = topic === undefined ? [] : this.#view.directoriesOf(topic.name);

@@ -80,14 +80,20 @@ export class ClusterUnderTest {
     return count;
   }
 
-  /** Whether a node that was cut off still takes itself for the leader of the partition. */
-  hasFormerLeader(topic: string, partition: number): boolean {
+  /** The lowest ends among the replaced leaders of a partition that still answer; `Infinity` if there is none. */
+  endsOfFormerLeaders(topic: string, partition: number): { logEnd: number; highWatermark: number } {
     const replicas = this.nodes.flatMap(
       ({ node }) => node?.broker.replicas.partitionOf(topic, partition) ?? [],
     );
     // The leader of the newest epoch may be down.
     const newestEpoch = Math.max(...replicas.map(({ leaderEpoch }) => leaderEpoch));
-    return replicas.some(({ isLeader, leaderEpoch }) => isLeader && leaderEpoch < newestEpoch);
+    const former = replicas.filter(
+      (one) => one.isLeader && !one.isOffline && one.leaderEpoch < newestEpoch,
+    );
+    return {
+      logEnd: Math.min(...former.map(({ log }) => log.logEndOffset)),
+      highWatermark: Math.min(...former.map(({ highWatermark }) => highWatermark)),
+    };
   }
 
   /** The replicas that have a transaction without a marker, and its first offset. */

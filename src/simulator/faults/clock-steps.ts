@@ -5,7 +5,7 @@ import type { Scene } from "../workloads/scene.ts";
 
 const STEP_MS_MAX = 20 * 60_000;
 /** The default of `log.message.timestamp.after.max.ms`: a broker refuses records that are further in its future. */
-const FUTURE_MS_MAX = 60 * 60_000;
+export const FUTURE_MS_MAX = 60 * 60_000;
 
 /** Moves the wall clocks of the nodes of a cluster. The steps of a node add up. */
 export class ClockSteps {

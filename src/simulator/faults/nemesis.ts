@@ -1,7 +1,9 @@
+import type { Excuse } from "../history/excuses.ts";
 import type { FaultKind } from "../knobs/fault-plan.ts";
 import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Auditor } from "../workloads/auditor.ts";
 import type { Scene } from "../workloads/scene.ts";
+import { FUTURE_MS_MAX } from "./clock-steps.ts";
 import { StorageFaults } from "./storage-faults.ts";
 import { blockLink, loseAnswers, resetSome, unblockLink } from "./network-faults.ts";
 import { NodeKeeper } from "./node-keeper.ts";
@@ -28,6 +30,7 @@ export class Nemesis {
   readonly #keepers: readonly NodeKeeper[];
   #clockBackMs = 0;
   #wallClockMaxMs: number;
+  #clockBehind: Excuse | undefined;
 
   constructor(parts: NemesisParts) {
     this.#parts = parts;
@@ -163,7 +166,12 @@ export class Nemesis {
     this.wallClockMaxMs();
     const step = this.#random.between(-CLOCK_STEP_MS_MAX, CLOCK_STEP_MS_MAX);
     if (step < 0) this.#clockBackMs -= step;
-    this.#scene.world.clock.shiftWallClock(step);
+    const { world, excuses } = this.#scene;
+    world.clock.shiftWallClock(step);
+    if (this.#clockBehind !== undefined) excuses.end(this.#clockBehind);
+    if (this.#wallClockMaxMs - world.clock.nowMs() <= FUTURE_MS_MAX) return;
+    const name = "clock set back by over an hour";
+    this.#clockBehind = excuses.begin({ name, explains: ["INVALID_TIMESTAMP"] });
   }
 
   async #pauseForLong(): Promise<void> {

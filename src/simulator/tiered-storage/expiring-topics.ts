@@ -19,6 +19,7 @@ const callErrors = [
   "CLOSED",
   "CONNECTION_CLOSED",
   "CONNECTION_FAILED",
+  // A leader whose records have all expired may not know whether a retried batch was written.
   "OUT_OF_ORDER_SEQUENCE_NUMBER",
   // A broker that is cut off does not know a new topic.
   "UNKNOWN_TOPIC_OR_PARTITION",

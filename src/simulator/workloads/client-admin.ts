@@ -95,7 +95,7 @@ export class ClientAdmin extends ClientActor {
     const { cluster } = this.scene;
     // As in Kafka, a former leader may answer until it knows of the new one.
     const known = topic.partitions.map(({ end, index }) =>
-      cluster.hasFormerLeader(topic.name, index) ? 0 : end,
+      Math.min(end, cluster.endsOfFormerLeaders(topic.name, index).highWatermark),
     );
     for (const { partition, latest } of await admin.topicOffsets(topic.name)) {
       const end = known[partition] ?? 0;

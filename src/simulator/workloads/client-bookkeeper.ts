@@ -26,8 +26,6 @@ const OPEN_MS_MAX = 400;
 const PATIENCE_MS = [400, 400, 20_000] as const;
 const LOOK_MS = 100;
 
-const bookingErrors = [...transactionErrors, "INVALID_TIMESTAMP"];
-
 /** Writes transactions to a compacted topic, with and without offsets, and commits or aborts them. */
 export class ClientBookkeeper extends ClientActor {
   readonly #accounts: Accounts;
@@ -131,6 +129,10 @@ export class ClientBookkeeper extends ClientActor {
   }
 
   #failed(thrown: unknown): void {
-    this.scene.checkers.clientErrors.thrown(`a transaction of ${this.name}`, thrown, bookingErrors);
+    this.scene.checkers.clientErrors.thrown(
+      `a transaction of ${this.name}`,
+      thrown,
+      transactionErrors,
+    );
   }
 }

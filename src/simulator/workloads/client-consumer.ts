@@ -307,8 +307,8 @@ export class ClientConsumer extends ClientActor {
     const offset = random.below(partition.end + 1);
     consumer.seek(place, offset);
     this.scene.world.trace.note("client seeks", reader.name, partition.name, offset);
-    const mayReset = this.scene.cluster.hasFormerLeader(place.topic, place.partition);
-    this.scene.checkers.polls.seeked(reader, partition, offset, mayReset);
+    const { logEnd } = this.scene.cluster.endsOfFormerLeaders(place.topic, place.partition);
+    this.scene.checkers.polls.seeked(reader, partition, offset, logEnd < offset);
   }
 
   #partitionOf(topic: string, partition: number): ClientPartition {

@@ -9,13 +9,7 @@ const REPLICAS_MIN = 2;
 const CALL_MS_MAX = 10_000;
 
 /** Errors of calls while nodes restart. */
-const callErrors = [
-  "TIMED_OUT",
-  "CLOSED",
-  "CONNECTION_CLOSED",
-  "CONNECTION_FAILED",
-  "NOT_CONTROLLER",
-] as const;
+const callErrors = ["TIMED_OUT", "CLOSED", "CONNECTION_CLOSED", "CONNECTION_FAILED"] as const;
 
 /** Moves replicas to other brokers and log directories, elects preferred leaders, and changes `min.insync.replicas`. */
 export class ClientMover extends ClientActor {

@@ -12,15 +12,7 @@ const SEND_SLACK_MS = 10_000;
 const BLOCK_TIMEOUT_MS = 30_000;
 
 /** Errors of a record. */
-const sendErrors = [
-  "TIMED_OUT",
-  "CLOSED",
-  "BUFFER_FULL",
-  // The clock of the node was set back, so the record comes from the future.
-  "INVALID_TIMESTAMP",
-  // After a restart the node knows only the newest batch of each producer.
-  "OUT_OF_ORDER_SEQUENCE_NUMBER",
-] as const;
+const sendErrors = ["TIMED_OUT", "CLOSED"] as const;
 /** In a cluster: a broker that is cut off does not know a new partition. The producer asks others for a while. */
 const clusterSendErrors = [...sendErrors, "UNKNOWN_TOPIC_OR_PARTITION"] as const;
 const UNKNOWN_MS_MIN = 1000;

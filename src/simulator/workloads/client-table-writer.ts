@@ -8,7 +8,7 @@ const KEYS = 6;
 const BURST_MAX = 10;
 const DELETE_PROBABILITY = 0.15;
 
-const sendErrors = ["TIMED_OUT", "CLOSED", "OUT_OF_ORDER_SEQUENCE_NUMBER", "INVALID_TIMESTAMP"];
+const sendErrors = ["TIMED_OUT", "CLOSED"];
 
 /** Replaces and deletes values in a compacted topic. */
 export class ClientTableWriter extends ClientActor {

@@ -227,11 +227,9 @@ export class Producer extends Actor {
       stream.resolved(batch, "given up");
       return false;
     }
-    checkers.errors.received("Produce", errorCode, partition.topic, [
-      ErrorCode.INVALID_TIMESTAMP,
-      // The batch reached a new topic of the same name with smaller segments.
-      ...(partition.isLive ? [] : [ErrorCode.RECORD_LIST_TOO_LARGE]),
-    ]);
+    // The batch reached a new topic of the same name with smaller segments.
+    const besides = partition.isLive ? [] : [ErrorCode.RECORD_LIST_TOO_LARGE];
+    checkers.errors.received("Produce", errorCode, partition.topic, besides);
     if (errorCode === ErrorCode.INVALID_TIMESTAMP) {
       this.#beginAnew(stream);
       stream.resolved(batch, "refused");

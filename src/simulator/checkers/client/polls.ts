@@ -58,7 +58,7 @@ export class Polls implements Checker {
     reader.partitions.delete(partition);
   }
 
-  /** The program called `seek`, maybe while a former leader still answered (`mayReset`). */
+  /** The program called `seek`, maybe while a former leader without that offset still answered (`mayReset`). */
   seeked(reader: ClientReader, partition: ClientPartition, offset: number, mayReset = false): void {
     reader.partitions.set(partition, { next: offset, ahead: new Set(), mayReset });
   }
