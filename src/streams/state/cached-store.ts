@@ -107,6 +107,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     },
     range: (range) => this.#committedRange(range),
     offset: (partition) => this.#progress.offsets[partition],
+    leaderEpoch: (partition) => this.#progress.leaderEpochs?.[partition],
     size: () => ({ rows: this.#progress.rows, bytes: this.#progress.bytes }),
   };
 
@@ -261,10 +262,12 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     this.#repack();
   }
 
-  advance(partition: number, offset: number): void {
-    const { offsets } = this.#progress;
-    if (offset > (offsets[partition] ?? -1))
-      this.#progress.offsets = { ...offsets, [partition]: offset };
+  advance(partition: number, offset: number, leaderEpoch?: number): void {
+    const { offsets, leaderEpochs } = this.#progress;
+    if (offset <= (offsets[partition] ?? -1)) return;
+    this.#progress.offsets = { ...offsets, [partition]: offset };
+    if (leaderEpoch !== undefined)
+      this.#progress.leaderEpochs = { ...leaderEpochs, [partition]: leaderEpoch };
   }
 
   markCaughtUp(nowMs: number): void {

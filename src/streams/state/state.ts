@@ -96,6 +96,7 @@ export interface CommittedStore {
   range(range: RowRange): Row[];
   /** The next offset to read in a partition of the changelog; `undefined` means its start. */
   offset(partition: number): number | undefined;
+  leaderEpoch(partition: number): number | undefined;
   /** The number of rows, and the bytes of their keys, slots and values. */
   size(): StoreSize;
 }
@@ -118,6 +119,8 @@ export interface ChangelogOffset {
   readonly partition: number;
   /** The next offset to read. An offset that is too low is safe. */
   readonly offset: number;
+  /** The leader epoch of the record before it, which reveals a later truncation (KIP-320). */
+  readonly leaderEpoch?: number;
 }
 
 /** The part of a task's state that processing uses. */

@@ -109,8 +109,8 @@ export class TaskStores implements TaskState {
     this.store(store).restore(record);
   }
 
-  restoredTo({ store, partition, offset }: ChangelogOffset): void {
-    this.store(store).advance(partition, offset);
+  restoredTo({ store, partition, offset, leaderEpoch }: ChangelogOffset): void {
+    this.store(store).advance(partition, offset, leaderEpoch);
     this.#host.onProgress();
   }
 

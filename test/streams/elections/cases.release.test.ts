@@ -23,6 +23,17 @@ test("a task does not wait for the lost records of a global table", () =>
 test("a start does not wait for the lost records of a global table", () =>
   checkElection({ ...UNREAD, topic: "rows", restart: "plain" }));
 
+for (const fate of ["closed", "cut off"] as const)
+  test(`a global table from a folder notices that its topic has other records, if it was ${fate}`, () =>
+    checkElection({
+      ...UNREAD,
+      topic: "rows",
+      isUnread: false,
+      restart: "plain",
+      fate,
+      laterRounds: 3,
+    }));
+
 test("the lost records of a source do not hold back time downstream of a repartition", () =>
   checkElection({ ...UNREAD, partitions: 2 }));
 

@@ -82,19 +82,9 @@ export function generateElection(seed: number): Election {
     laterRounds: pick(0, 1, 3),
     remedy: pick("reset", "acceptOffsets"),
   };
-  return withoutUnnoticedLosses(election);
-}
-
-/** Replaces the cases that `docs/develop/streams.md` lists as unnoticed. They are faults of the program, not of the protocol. */
-function withoutUnnoticedLosses(election: Election): Election {
-  const { topic, lostRounds, isUnread, fate } = election;
-  if (lostRounds === 0) return election;
-  // A commit does not store where its records end in a repartition topic.
-  if (topic === "app-by-repartition") return { ...election, isUnread: false };
-  // A folder stores offsets without their leader epochs.
-  if (topic === "rows" && !isUnread && fate !== "wiped")
-    return { ...election, restart: "none", fate: fate === "running" ? fate : "cut off" };
-  return election;
+  // The loss of unread records of a repartition topic goes unnoticed; see "What is not simulated" in the simulator's README.
+  const isRepartition = election.topic === "app-by-repartition" && election.lostRounds > 0;
+  return isRepartition ? { ...election, isUnread: false } : election;
 }
 
 export async function checkElection(election: Election, seed = 1): Promise<void> {

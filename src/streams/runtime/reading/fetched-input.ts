@@ -1,5 +1,6 @@
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
+import type { Processor } from "../../task/contract.ts";
 import type { TimeMetadata } from "../offsets/offset-metadata.ts";
 import { PartitionClock } from "../time/partition-clock.ts";
 import type { Reader } from "./reader.ts";
@@ -11,6 +12,7 @@ export class FetchedInput {
   /** The end offset as it was last listed. */
   listedEnd = 0;
   readonly #reader: Reader;
+  #epochBeforeHead = -1;
 
   constructor(reader: Reader, fetched: AssignedPartition, committed?: TimeMetadata) {
     this.#reader = reader;
@@ -23,6 +25,10 @@ export class FetchedInput {
     return this.clock.head?.offset ?? this.fetched.position;
   }
 
+  get positionEpoch(): number {
+    return this.clock.head === undefined ? this.fetched.positionEpoch : this.#epochBeforeHead;
+  }
+
   /** Whether more records are known to exist. */
   get isBehind(): boolean {
     return Math.max(0, this.position) < Math.max(this.listedEnd, this.fetched.lastStableOffset);
@@ -33,7 +39,14 @@ export class FetchedInput {
   }
 
   read(): ConsumerRecord | undefined {
+    if (this.clock.head === undefined) this.#epochBeforeHead = this.fetched.positionEpoch;
     return this.#reader.next(this.fetched);
+  }
+
+  /** Gives the head record to the processor. */
+  feed(processor: Pick<Processor, "process">): void {
+    this.clock.feed(processor);
+    this.#epochBeforeHead = this.clock.head?.leaderEpoch ?? -1;
   }
 
   close(): void {

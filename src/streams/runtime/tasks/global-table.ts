@@ -129,7 +129,7 @@ export class GlobalTable {
       const input =
         this.isLoaded || this.#ends ? earliestInput(this.#inputs, processor) : undefined;
       if (input === undefined) break;
-      input.clock.feed(processor);
+      input.feed(processor);
       if (clock.monotonicMs() >= untilMs) break;
     }
 
@@ -152,7 +152,12 @@ export class GlobalTable {
     const { store } = this.source;
     const committed = this.state.committed(store);
     const moved = this.#inputs
-      .map(({ position: offset }, partition) => ({ store, partition, offset }))
+      .map(({ position: offset, positionEpoch: leaderEpoch }, partition) => ({
+        store,
+        partition,
+        offset,
+        leaderEpoch,
+      }))
       .filter(({ partition, offset }) => offset > (committed.offset(partition) ?? 0));
     if (moved.length === 0 && !this.state.hasChanges) return false;
     // Every instance sees a bad record at every load, so the record is counted and logged, but gets no dead
@@ -166,10 +171,13 @@ export class GlobalTable {
   #read(count: number): void {
     const { topic, store } = this.source;
     for (let partition = this.#partitions.length; partition < count; partition++) {
-      const offset = this.state.committed(store).offset(partition);
-      this.#inputs.push(
-        new FetchedInput(this.#reader, this.#reader.open({ topic, partition }, offset)),
+      const committed = this.state.committed(store);
+      const fetched = this.#reader.open(
+        { topic, partition },
+        committed.offset(partition),
+        committed.leaderEpoch(partition),
       );
+      this.#inputs.push(new FetchedInput(this.#reader, fetched));
     }
   }
 
@@ -183,7 +191,7 @@ export class GlobalTable {
     const { topic, store } = this.source;
     const count = this.#partitions.length;
     this.#context.cluster.logger.warn(
-      "a global table is loaded again, because it may have missed tombstones",
+      "a global table is loaded again, because it may have missed tombstones or kept lost rows",
       { topic },
     );
     this.#stop.abort();

@@ -28,7 +28,6 @@ export class TaskInput extends FetchedInput {
   tombstones: SourceTombstones | undefined;
   readonly #context: RuntimeContext;
   #witnessWait: { readonly offset: number; timer: Timer | undefined } | undefined;
-  #epochBeforeHead = -1;
   #fitsCrc32: boolean;
 
   constructor(context: RuntimeContext, reader: Reader, start: InputStart) {
@@ -47,12 +46,7 @@ export class TaskInput extends FetchedInput {
     return !this.start.isTable;
   }
 
-  get positionEpoch(): number {
-    return this.clock.head === undefined ? this.fetched.positionEpoch : this.#epochBeforeHead;
-  }
-
   override read(): ConsumerRecord | undefined {
-    if (this.clock.head === undefined) this.#epochBeforeHead = this.fetched.positionEpoch;
     return this.time.isInformed ? super.read() : undefined;
   }
 
@@ -72,11 +66,9 @@ export class TaskInput extends FetchedInput {
     return true;
   }
 
-  /** Gives the head record to the processor. */
-  feed(processor: Pick<Processor, "process">): void {
+  override feed(processor: Pick<Processor, "process">): void {
     const head = this.clock.head!;
-    this.clock.feed(processor);
-    this.#epochBeforeHead = this.clock.head?.leaderEpoch ?? -1;
+    super.feed(processor);
     const { checkedPartitions = 1 } = this.start;
     if (checkedPartitions === 1) return;
     const key = this.#fitsCrc32 ? head.keyBytes : null;
