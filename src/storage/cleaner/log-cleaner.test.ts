@@ -5,6 +5,7 @@ import { SimWorld } from "../../platform/simulated/platform.ts";
 import { buildBatch } from "../../records/build.ts";
 import { transactional, ending } from "../producers/producer-batches.fixture.ts";
 import { CompactedLog, compactedLog } from "./compacted-log.fixture.ts";
+import { FlushRefusedError } from "../storage-error.ts";
 import { TOPIC_ID } from "../storage.fixture.ts";
 import { EARLY_ROLL_BYTES_MIN } from "./early-roll.ts";
 import type { CleanerSettings } from "./log-cleaner.ts";
@@ -414,3 +415,31 @@ test("a kill keeps a copied batch after a gap, unless the gap ends beyond the ba
     assert.equal(setting.log.logEndOffset, endOffset);
   }
 });
+
+for (const event of ["truncated", "not synced"]) {
+  test(`no record is replaced while the later marker of its successor is ${event}`, async (t) => {
+    const setting = await compactedLog();
+    const { log } = setting;
+    const commit = (): number => setting.appendBatch(ending("commit"), "coordinator");
+    setting.append([["a", "1"]]);
+    setting.append([["a", "2"]], {
+      producerId: 7,
+      producerEpoch: 0,
+      isTransactional: true,
+      baseSequence: 0,
+    });
+    await setting.seal();
+    commit();
+    const disturb = async (): Promise<void> => {
+      if (event === "not synced") throw new FlushRefusedError(new Error("the disk is full"));
+      await Promise.resolve();
+      log.truncateTo(2);
+      setting.append([["b", "1"]]);
+      await log.flush();
+    };
+    t.mock.method(log, "flush", disturb, { times: 1 });
+    assert.deepEqual(await round(setting), []);
+    if (event === "truncated") commit();
+    assert.deepEqual(await round(setting), [0]);
+  });
+}

@@ -4,6 +4,7 @@ import type { LogDirectory } from "../directories/log-directory.ts";
 import type { LogEnvironment } from "../log-environment.ts";
 import type { Log } from "../log.ts";
 import { PeriodicTask } from "../periodic-task.ts";
+import { FlushRefusedError } from "../storage-error.ts";
 import { cleanableRange, isDue, rangeHold, type CleanableRange } from "./cleanable-range.ts";
 import { CleanerPace, CleaningStoppedError } from "./cleaner-pace.ts";
 import { basisAt } from "./compaction-basis.ts";
@@ -40,6 +41,8 @@ interface DueLog {
   readonly range: CleanableRange;
   /** Records of the range were truncated during the compaction. */
   isTruncated: boolean;
+  /** The markers of the transactions in the range are below this offset. */
+  readonly highWatermark: number;
 }
 
 /**
@@ -100,7 +103,7 @@ export class LogCleaner implements BackgroundWork {
    */
   onTruncated(directory: LogDirectory, logs: Iterable<Log>): void {
     for (const due of this.#underWay.values()) {
-      if (due.log.logEndOffset < due.range.endOffset) due.isTruncated = true;
+      if (due.log.logEndOffset < due.highWatermark) due.isTruncated = true;
     }
     let isChanged = false;
     for (const { name, listing, logEndOffset } of logs) {
@@ -213,7 +216,7 @@ export class LogCleaner implements BackgroundWork {
       search.overdueMs = Math.max(search.overdueMs, range.overdueMs);
       if (!isDue(log, range)) continue;
       if (dirtiest === undefined || range.dirtyRatio > dirtiest.range.dirtyRatio) {
-        dirtiest = { log, range, isTruncated: false };
+        dirtiest = { log, range, isTruncated: false, highWatermark: log.highWatermark };
       }
     }
     return dirtiest;
@@ -255,7 +258,7 @@ export class LogCleaner implements BackgroundWork {
     // The log may have been deleted or truncated during a read.
     if (error instanceof CleaningStoppedError || log.isOffline || isTruncated) return true;
     this.#failures.set(log, { cause: "error", detail: messageOf(error) });
-    if (log.directory.checksFileOf(error)) return true;
+    if (error instanceof FlushRefusedError || log.directory.checksFileOf(error)) return true;
     if (error instanceof DiskError) {
       log.directory.survives(error);
       return false;

@@ -513,3 +513,15 @@ test("the last batch before an open transaction stays, so that consumers reach t
     [0, 1, 2],
   );
 });
+
+for (const outcome of ["commit", "abort"]) {
+  test(`the basis includes a later ${outcome} marker, which is synced before it decides on any record`, async () => {
+    const setting = await compactedLog();
+    play(setting, "a a@7");
+    await setting.seal();
+    play(setting, `${outcome}@7`);
+    await setting.world.clock.wait(setting.manager.compactLogs());
+    const { listing, recoveryPoint } = setting.log;
+    assert.deepEqual([setting.records().length, listing.basis.endOffset, recoveryPoint], [1, 3, 3]);
+  });
+}

@@ -53,6 +53,7 @@ export class LogCompaction {
   /** The last batch of each producer is kept, because it has the last sequence. */
   readonly #producers: ReadonlyMap<number, SnapshotEntry>;
   readonly #lastStableOffset: number;
+  readonly #highWatermark: number;
   /**
    * No tombstone and no marker expires while a replica is out of sync. That replica may have the records that they end, and
    * would keep a deleted key or an open transaction for good.
@@ -70,6 +71,7 @@ export class LogCompaction {
       .map((entry) => [entry.producerId, entry] as const);
     this.#producers = new Map(entries);
     this.#lastStableOffset = log.lastStableOffset;
+    this.#highWatermark = log.highWatermark;
     this.#expiredToMs = log.areReplicasInSync ? options.nowMs : -Infinity;
   }
 
@@ -79,11 +81,17 @@ export class LogCompaction {
    * stops; the log is intact then.
    */
   async run(): Promise<number> {
-    const mappedTo = await this.#collectKeys();
+    const dirty = await this.#transactionsFrom(this.#range.firstDirtyOffset);
+    const mappedTo = await this.#collectKeys(dirty);
+    // A marker after the range also decides which records stay, so it must be synced and belong to the basis.
+    const basisEnd = dirty.needsLaterMarker ? this.#highWatermark : mappedTo;
     this.#options.pace.throwIfStopped();
+    if (basisEnd > this.#log.recoveryPoint) await this.#log.flush();
+    this.#options.pace.throwIfStopped();
+    if (basisEnd > this.#log.recoveryPoint) throw new CleaningStoppedError();
     const { listing } = this.#log;
-    if (mappedTo > listing.basis.endOffset)
-      listing.basis = basisAt(this.#log, mappedTo, listing.basis.incompleteSince);
+    if (basisEnd > listing.basis.endOffset)
+      listing.basis = basisAt(this.#log, basisEnd, listing.basis.incompleteSince);
     const rules: CleaningRules = {
       newest: this.#newest,
       mappedTo,
@@ -103,9 +111,8 @@ export class LogCompaction {
   }
 
   /** Finds the newest offset of each key. Returns the offset from which on keys are missing. */
-  async #collectKeys(): Promise<number> {
+  async #collectKeys(transactions: CleanedTransactions): Promise<number> {
     const { firstDirtyOffset, segments, endOffset } = this.#range;
-    const transactions = await this.#transactionsFrom(firstDirtyOffset);
     for (let i = 0; i < segments.length; i++) {
       const next = segments[i + 1]?.baseOffset ?? endOffset;
       if (next <= firstDirtyOffset) continue;
