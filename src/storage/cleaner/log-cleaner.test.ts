@@ -443,3 +443,24 @@ for (const event of ["truncated", "not synced"]) {
     assert.deepEqual(await round(setting), [0]);
   });
 }
+
+test("a kill at any step of emptying a compacted log is not taken for damage", async () => {
+  for (let calls = 0, isDone = false; !isDone; calls++) {
+    const setting = await compactedLog({ segmentBytes: 100 });
+    const { host, world, log } = setting;
+    await write(setting, "a", "b", "a", "b");
+    await round(setting);
+    await world.clock.wait(log.listing.record());
+    host.disk.interruptAfter(calls, () => host.kill());
+    const options = { keepsCommitted: false, dropsAll: true, isWanted: () => true };
+    void log.truncation.run(6, options).then(
+      () => (isDone = host.process !== undefined),
+      () => undefined,
+    );
+    await world.clock.advance(500);
+    host.disk.clearInterruption();
+    host.kill();
+    await setting.open();
+    assert.deepEqual(setting.log.damage.ranges, [], `a kill after ${calls} calls`);
+  }
+});

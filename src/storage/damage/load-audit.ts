@@ -211,10 +211,11 @@ export class LoadAudit {
     const { sizeBytes, baseOffset } = segment;
     if (this.#log.isSameBoot !== true || this.#extended.includes(segment)) return false;
     const next = this.#parts.segments.all.find((one) => one.baseOffset > baseOffset);
-    if (
-      scan.position === sizeBytes &&
-      (this.#log.entry === undefined || !this.isImpossibleGap(nextOffset, next))
-    )
+    const { entry } = this.#log;
+    // A truncation takes its segments from the inventory first, and compaction may have left gaps between them.
+    const mayBeCompacted =
+      entry === undefined || (next?.baseOffset ?? Infinity) <= entry.basis.endOffset;
+    if (scan.position === sizeBytes && (mayBeCompacted || !this.isImpossibleGap(nextOffset, next)))
       return false;
     this.#extended.push(segment);
     let end = { position: sizeBytes, offset: next?.baseOffset ?? nextOffset };
