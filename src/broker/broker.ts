@@ -210,14 +210,18 @@ export class Broker implements BrokerParts {
     this.settingsWithoutEffect = new SettingsWithoutEffect(logger);
     this.shareCoordinator = shareCoordinatorOf(this);
     const { metadata, replicas, shareCoordinator: coordinator, topicCreator } = this;
-    const [peers, markerPeers, metricsPeers] = peersOf({ ...options, metadata, listenerName });
-    this.#peers = [peers, markerPeers, metricsPeers];
+    const [peers, markerPeers, metricsPeers, leaderPeers] = peersOf({
+      ...options,
+      metadata,
+      listenerName,
+    });
+    this.#peers = [peers, markerPeers, metricsPeers, leaderPeers];
     this.metricsPeers = metricsPeers;
     const ofTransactions = (): TransactionCoordinator => this.transactions;
     const forTransactions = { metadata, peers, markerPeers, ofTransactions };
     this.transactionPeers = new TransactionPeers({ ...options, ...forTransactions });
     const forShares = { metadata, replicas, topicCreator, coordinator, peers };
-    this.shareState = new ShareStateClient({ ...options, ...forShares, leaderPeers: markerPeers });
+    this.shareState = new ShareStateClient({ ...options, ...forShares, leaderPeers });
     this.tiering = options.makeTiering?.(this);
     const sources = { state: this.shareState, tieredReader: this.tiering?.reader };
     this.shareGroups = new ShareGroups({ ...forShares, ...sources, clock, config, logger });
@@ -433,7 +437,12 @@ function shareCoordinatorOf(broker: Broker): ShareCoordinator {
 /** Connections to coordinators on other brokers, and to leaders that write markers or tell their offsets. */
 function peersOf(
   options: Omit<BrokerPeersOptions, "purpose" | "requestTimeoutMs">,
-): readonly [coordinators: BrokerPeers, markers: BrokerPeers, metrics: BrokerPeers] {
+): readonly [
+  coordinators: BrokerPeers,
+  markers: BrokerPeers,
+  metrics: BrokerPeers,
+  epochs: BrokerPeers,
+] {
   return [
     new BrokerPeers({
       ...options,
@@ -442,5 +451,6 @@ function peersOf(
     }),
     new BrokerPeers({ ...options, purpose: "txn-marker-sender", requestTimeoutMs: MARKER_MS_MAX }),
     new BrokerPeers({ ...options, purpose: "metrics", requestTimeoutMs: METRICS_REQUEST_MS_MAX }),
+    new BrokerPeers({ ...options, purpose: "epochs", requestTimeoutMs: COORDINATOR_MS_MAX }),
   ];
 }

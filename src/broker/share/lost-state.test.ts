@@ -4,6 +4,10 @@ import type { SharePartitionKey } from "../../coordinator/share/share-state-reco
 import { MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import {
+  alterShareGroupOffsetsRequest,
+  alterShareGroupOffsetsResponse,
+} from "../../protocol/messages/alter-share-group-offsets.ts";
+import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
 } from "../../protocol/messages/share-group-heartbeat.ts";
@@ -121,6 +125,22 @@ for (const stateEpoch of [1, 9]) {
       assert.deepEqual(await startsOf(cluster, [key]), [START]);
     }));
 }
+
+test("a group that its coordinator has lost can be reset, although its state has a higher epoch", () =>
+  SimulatedCluster.run(options, async (cluster) => {
+    const { shareState, topicCreator } = brokerOf(cluster);
+    for (const topic of ["__share_group_state", "__consumer_offsets", "jobs"])
+      await topicCreator.ensure(topic);
+    const key = { groupId: "g", topicId: brokerOf(cluster).image.topic("jobs")!.id, partition: 0 };
+    await shareState.initialize(key, { stateEpoch: 9, startOffset: START });
+    const client = await cluster.connect(cluster.running[0]!);
+    await client.send(alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse, 0, {
+      groupId: "g",
+      topics: [{ topicName: "jobs", partitions: [{ partitionIndex: 0, startOffset: 0 }] }],
+    });
+    client.close();
+    assert.deepEqual(await startsOf(cluster, [key]), [0]);
+  }));
 
 test("a group looks for lost state again after the election of a share coordinator", (t) =>
   SimulatedCluster.run(options, async (cluster) => {

@@ -51,7 +51,9 @@ export async function alterShareOffsets(
             return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
           }
           const key = { groupId, topicId: topic.id, partition };
-          const state = { stateEpoch: group.epoch, startOffset };
+          // The state has the higher epoch if `__consumer_offsets` has lost the group before.
+          const { stateEpoch } = await shareState.summary(key);
+          const state = { stateEpoch: Math.max(group.epoch, stateEpoch), startOffset };
           const error = await shareState.initialize(key, state);
           if (error === ErrorCode.NONE) {
             done.push({ topicId: topic.id, topicName, partitions: [partition] });
