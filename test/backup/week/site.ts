@@ -27,6 +27,7 @@ const LOGIN_PORT = 9094;
 const PASSWORD = "secret";
 /** The machines run for this long in each period, and are suspended for the rest of it. */
 const AWAKE_MS = 1000;
+const BREAK_PERIODS_MAX = 15;
 /** After a crash a node may watch the bucket for this long before it writes there. Suspended time does not count. */
 const ADMISSION_MS = 35_000;
 const WAIT_MS_MAX = 120_000;
@@ -175,6 +176,22 @@ export class Site {
       await this.sleep(periodMs);
       await this.untilWhole();
     }
+  }
+
+  /**
+   * Suspended nodes of a cluster fence each other, and may spend all of their seconds on elections. So their break lasts until
+   * they have made a complete point, as running nodes do in each period.
+   */
+  async passBreak(periods: number): Promise<void> {
+    const { nowMs } = this;
+    const isSaved = (): boolean =>
+      [...this.#nodes.values()].some(
+        ({ broker }) => (broker.backup?.figures().completePointTimeMs ?? 0) >= nowMs,
+      );
+    await this.passPeriods(periods);
+    if (this.#nodes.size === 1 || this.periodMs <= AWAKE_MS) return;
+    for (let count = periods; count < BREAK_PERIODS_MAX && !isSaved(); count++)
+      await this.passPeriods(1);
   }
 
   /** The sum over all partitions, which rises with each election. */

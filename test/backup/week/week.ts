@@ -125,7 +125,7 @@ async function workAsUsual(scene: Scene): Promise<void> {
   await shell.apply();
   await work(scene);
   await application.stop();
-  await site.passPeriods(3);
+  await site.passBreak(3);
   await registry.register();
   await work(scene);
   if (random.chance(0.4)) await application.stop();
