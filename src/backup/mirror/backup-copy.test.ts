@@ -292,6 +292,38 @@ test("a repair puts back what the copy has, and reports the rest", () =>
     );
   }));
 
+for (const kinds of [[".point"], [".point", ".point", ".part", ".pack", ".log"]]) {
+  test(`a repair brings back the newest ${kinds.join(", ")}, which no remaining point names`, () =>
+    SmallBackup.run(async (to, from) => {
+      await to.addPoint();
+      await copyBackup({ from: to, to: from });
+      for (const kind of kinds) await to.remove(kind, -1);
+      const before = to.keys();
+      assert.equal((await repairFromCopy({ from, to, isDryRun: true })).copiedObjects, 1);
+      assert.deepEqual(to.keys(), before);
+      await repairFromCopy({ from, to });
+      await assertWhole(to, "1.3", "1.2", "1.1");
+    }));
+}
+
+for (const [name, change] of Object.entries<(target: SmallBackup) => Promise<void>>({
+  "is an older copy": ({ store }) => store.put(COPY_KEY, BYTE),
+  "has another claim": ({ store }) =>
+    store.put(claimKey({ generation: 2, ownerId: ORDERS.topicId }), BYTE),
+  "has another cluster id": (target) => target.rewritePoints({ clusterId: "other" }),
+  "has an earlier generation": (target) => target.rewritePoints({ generation: 0 }),
+  "has a longer history": (target) => target.rewritePoints({ historyMs: 99, retentionMs: 99 }),
+})) {
+  test(`a repair adds no later point to a target that ${name}`, () =>
+    SmallBackup.run(async (to, from) => {
+      await copyBackup({ from: to, to: from });
+      await change(to);
+      await to.remove(".point", -1);
+      await repairFromCopy({ from, to });
+      assert.equal(to.keys(".point").length, 1);
+    }));
+}
+
 test("an interrupted repair leaves no old manifest beside new indexes", () =>
   SmallBackup.run(async (to, from) => {
     await copyBackup({ from: to, to: from });

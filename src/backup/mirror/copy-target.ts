@@ -63,6 +63,11 @@ async function continuesCopy(from: ObjectStore, last: HistoryPoint): Promise<boo
   return point === undefined || point.timeMs <= last.timeMs;
 }
 
+/** Whether a place is a copy that no cluster has taken over. */
+export async function isUnusedCopy(store: ObjectStore): Promise<boolean> {
+  return (await hasObjects(store, COPY_KEY)) && !(await hasObjects(store, HEARTBEATS_PREFIX));
+}
+
 export function copyRefused(message: string, remedy: string): MoldauError {
   return new MoldauError(message, { code: "BACKUP_COPY_REFUSED", remedy });
 }

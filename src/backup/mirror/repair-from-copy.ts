@@ -4,16 +4,17 @@ import { listClaims } from "../format/claims.ts";
 import { unlessLost } from "../format/framing.ts";
 import { claimKey, POINTS_PREFIX } from "../format/keys.ts";
 import { listPointKeys, readPoint } from "../format/points.ts";
-import { listHistory } from "../history/history.ts";
+import { listHistory, readHistory } from "../history/history.ts";
 import { copyTimeline } from "../timeline/timeline-objects.ts";
 import { listHolds } from "../history/holds.ts";
+import { continues } from "../points/continuity.ts";
 import { putHoldBack } from "../points/lost-holds.ts";
 import { countErasures } from "../verification/inventory.ts";
 import { ItemListing } from "../verification/item-listing.ts";
 import { itemKeys, transferItems, type BucketAccess, type Item } from "../verification/item.ts";
 import { requirePoints, verifyBackup } from "../verification/verify.ts";
 import { copyData, copyItem, type CopyOptions, type CopyOutcome } from "./backup-copy.ts";
-import { copyRefused } from "./copy-target.ts";
+import { copyRefused, isUnusedCopy } from "./copy-target.ts";
 
 /**
  * Restores the objects that the points of `to` have lost, if `from` has them. A cluster may be using `to`
@@ -131,6 +132,14 @@ async function putBack(options: CopyOptions, written: Map<Item, number>): Promis
     isDryRun ? [] : await listHolds(from.store),
     ({ pointKey }) => pointKey,
   );
+  const newestKey = await findLostNewest(options);
+  if (newestKey !== undefined) {
+    const bytes = await from.store.get(newestKey);
+    for (const hold of holds.get(newestKey) ?? []) await putHoldBack(to.store, hold);
+    if (!isDryRun) await to.store.put(newestKey, bytes);
+    counts.copiedObjects++;
+    counts.copiedBytes += bytes.length;
+  }
   const tried = new Set<string>();
   // Loop, because a restored point or part may refer to further lost objects.
   for (;;) {
@@ -160,6 +169,23 @@ async function putBack(options: CopyOptions, written: Map<Item, number>): Promis
         damaged: pass.damaged.filter(({ problem }) => problem !== undefined),
       };
   }
+}
+
+/** The newest point of the copy, if the bucket of the same cluster ends before it. No remaining point names it. */
+async function findLostNewest({ from, to }: CopyOptions): Promise<string | undefined> {
+  const copied = (await readHistory(from.store).next()).value;
+  const own = (await readHistory(to.store).next()).value;
+  if (copied === undefined || own === undefined) return undefined;
+  const isSuccessor =
+    copied.clusterId === own.clusterId &&
+    copied.generation === own.generation &&
+    copied.sequence > own.sequence &&
+    continues(copied, own);
+  if (!isSuccessor || (await isUnusedCopy(to.store))) return undefined;
+  const claims = new Set((await listClaims(from.store)).map(claimKey));
+  const isSameOwner = (await listClaims(to.store)).every((claim) => claims.has(claimKey(claim)));
+  const [lastKey = ""] = await listPointKeys(to.store);
+  return isSameOwner && lastKey < copied.key ? copied.key : undefined;
 }
 
 async function findWithheld(
