@@ -122,7 +122,7 @@ export class Broker implements BrokerParts {
   readonly transactionPeers: TransactionPeers;
   /** Asks leaders for their offsets, for the lag of groups. */
   readonly metricsPeers: BrokerPeers;
-  readonly #peers: BrokerPeers[];
+  readonly #peers: [...ReturnType<typeof peersOf>, ...BrokerPeers[]];
   readonly shareGroups: ShareGroups;
   readonly responses: TurnQueue;
   readonly logManager: LogManager;
@@ -210,12 +210,8 @@ export class Broker implements BrokerParts {
     this.settingsWithoutEffect = new SettingsWithoutEffect(logger);
     this.shareCoordinator = shareCoordinatorOf(this);
     const { metadata, replicas, shareCoordinator: coordinator, topicCreator } = this;
-    const [peers, markerPeers, metricsPeers, leaderPeers] = peersOf({
-      ...options,
-      metadata,
-      listenerName,
-    });
-    this.#peers = [peers, markerPeers, metricsPeers, leaderPeers];
+    this.#peers = peersOf({ ...options, metadata, listenerName });
+    const [peers, markerPeers, metricsPeers, leaderPeers] = this.#peers;
     this.metricsPeers = metricsPeers;
     const ofTransactions = (): TransactionCoordinator => this.transactions;
     const forTransactions = { metadata, peers, markerPeers, ofTransactions };
@@ -437,12 +433,7 @@ function shareCoordinatorOf(broker: Broker): ShareCoordinator {
 /** Connections to coordinators on other brokers, and to leaders that write markers or tell their offsets. */
 function peersOf(
   options: Omit<BrokerPeersOptions, "purpose" | "requestTimeoutMs">,
-): readonly [
-  coordinators: BrokerPeers,
-  markers: BrokerPeers,
-  metrics: BrokerPeers,
-  epochs: BrokerPeers,
-] {
+): [coordinators: BrokerPeers, markers: BrokerPeers, metrics: BrokerPeers, epochs: BrokerPeers] {
   return [
     new BrokerPeers({
       ...options,
