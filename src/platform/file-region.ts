@@ -27,8 +27,8 @@ export interface FileRegions {
   /** Fewer bytes are cheaper to copy. */
   readonly bytesMin: number;
   at(position: number, length: number): FileRegion;
-  /** Whether these bytes can be read without waiting for the disk. */
-  isCached(position: number, length: number): boolean;
+  /** Whether these bytes can be read without waiting for the disk; `undefined` if the system cannot tell. */
+  isCached(position: number, length: number): boolean | undefined;
   /** Reads into the page cache on another thread. Resolves with the number of bytes read, which is too small after an error. */
   load(position: number, length: number): Promise<number>;
 }

@@ -17,9 +17,9 @@ export class NodeFileRegions implements FileRegions {
     return { descriptor: this.#descriptor, position, length };
   }
 
-  isCached(position: number, length: number): boolean {
+  isCached(position: number, length: number): boolean | undefined {
     const calls = sendfile();
-    return typeof calls !== "string" && calls.isCached(this.at(position, length));
+    return typeof calls === "string" ? undefined : calls.isCached(this.at(position, length));
   }
 
   async load(position: number, length: number): Promise<number> {

@@ -4,8 +4,8 @@ export const RECENT_BYTES = 6 * 1024 * 1024;
 export const RECENT_MS = 15_000;
 
 /**
- * Tells which records of a log were written so lately that they are taken to be in the page cache. Node cannot ask the
- * system. Appends are counted in spans, of which the last two are recent.
+ * Tells which records of a log were written so lately that they are read on the event loop, as if they were in the
+ * page cache. Appends are counted in spans, of which the last two are recent.
  */
 export class RecentRecords {
   #previousOffset = Infinity;

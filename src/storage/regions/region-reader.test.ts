@@ -169,3 +169,24 @@ test("regions keep at most half of the files open, also deleted ones, until thei
   reads[3]!.release?.();
   assert.equal(disk.openFiles, 0);
 });
+
+for (const isOld of [false, true]) {
+  for (const [start, upToOffset] of [
+    ["searched", 6],
+    ["known", 6],
+    ["known", 5],
+  ] as const) {
+    test(`${isOld ? "old" : "recent"} records up to ${upToOffset} with a ${start} start are verified after they have left the page cache`, async () => {
+      const scene = await RegionsScene.open();
+      scene.append(repeated(6, 400));
+      await scene.wait(scene.log.flush());
+      if (isOld) await age(scene);
+      if (start === "known") await scene.fetch(0, { upToOffset: 1 });
+      // No checksum covers the base offset of a batch.
+      const position = 3 * scene.stored[0]!.length + 7;
+      scene.host.disk.damage(scene.log.segments[0]!.file.path).decay(position, Buffer.of(2));
+      const read = await scene.fetch(1, { upToOffset });
+      assert.ok(bytesOf(read).equals(Buffer.concat(scene.stored.slice(1, 3))));
+    });
+  }
+}

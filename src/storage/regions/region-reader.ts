@@ -38,8 +38,8 @@ export class RegionReader {
   }
 
   /**
-   * The end of the whole batches from `start` to `end` that fit into `maxBytes`. With `isRecent` their pages are taken to
-   * be cached.
+   * The end of the whole batches from `start` to `end` that fit into `maxBytes`. With `isRecent` their pages are not
+   * loaded first.
    */
   *endOf(
     start: Boundary,
@@ -48,6 +48,8 @@ export class RegionReader {
   ): FileReads<Boundary | undefined> {
     const { file, offsetIndex, sizeBytes } = this.#segment;
     const limit = start.position + maxBytes;
+    const length = Math.min(end.position, limit + HEADER_WINDOW_BYTES) - start.position;
+    if (isRecent) this.#segment.noticeEviction(start.position, length, true);
     if (end.position <= limit) {
       if (!isRecent && !(yield* this.#load(start.position, end.position))) return undefined;
       return file.read(lastByte, 0, 1, end.position - 1) === 1 ? end : undefined;

@@ -397,14 +397,15 @@ export class LogSegment {
     return readNow(this.searchBatch(offset));
   }
 
-  /** Like {@link findBatch}, but yields its reads. */
-  *searchBatch(offset: number, mayBeEvicted = false): FileReads<FoundBatch | undefined> {
+  /** Like {@link findBatch}, but yields its reads. A fetch gives `isRecent`; see {@link noticeEviction}. */
+  *searchBatch(offset: number, isRecent?: boolean): FileReads<FoundBatch | undefined> {
     const entry = yield* this.offsetIndex.lookup(offset);
     const isWithin =
       entry.position === 0 || (entry.position > 0 && entry.position < this.#sizeBytes);
     try {
       if (!isWithin) throw noValidBatch(this.file.path, entry.position);
-      if (mayBeEvicted) this.noticeEviction(entry.position, HEADER_WINDOW_BYTES);
+      if (isRecent !== undefined)
+        this.noticeEviction(entry.position, HEADER_WINDOW_BYTES, isRecent);
       return yield* this.#findFrom(entry, offset);
     } catch (error) {
       this.hasSearchFailed ||= error instanceof DamagedFileError && entry.position !== 0;
@@ -412,11 +413,16 @@ export class LogSegment {
     }
   }
 
-  /** Forgets which bytes are verified if these have left the page cache, because the device may return other ones. */
-  noticeEviction(position: number, length: number): void {
+  /**
+   * Forgets which bytes are verified if these have left the page cache, because the device may return other ones. If the system
+   * cannot tell, recent bytes count as cached. So do those of a segment that is too small for a region.
+   */
+  noticeEviction(position: number, length: number, isRecent: boolean): void {
     const bytes = Math.min(length, this.#sizeBytes - position);
-    if (bytes > 0 && this.file.regions?.isCached(position, bytes) !== true)
-      this.verified.forgetFrom(position);
+    if (bytes <= 0) return;
+    const { regions } = this.file;
+    if (isRecent && this.#sizeBytes < (regions?.bytesMin ?? Infinity)) return;
+    if (!(regions?.isCached(position, bytes) ?? isRecent)) this.verified.forgetFrom(position);
   }
 
   /** The offset after the last batch that ends below `offset`. A log that ended in a gap would never fetch the records there. */
