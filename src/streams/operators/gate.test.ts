@@ -140,6 +140,29 @@ for (const [name, join] of Object.entries(PARTNERS)) {
   });
 }
 
+for (const lookups of [2, 3]) {
+  test(`each of ${lookups} lookups in a row finds the joined row of its time, although no gate waits for the join`, async () => {
+    const app = streams("app", { onError: "skip" });
+    const joined = app
+      .table(numbers("b"))
+      .leftJoin("joined", app.table(numbers("c")), { by: String });
+    let stream = app.stream(numbers("a"));
+    stream.count("counts");
+    for (let count = 0; count < lookups; count++)
+      stream = stream.lookup(joined).map(([, row]) => row?.[0] ?? 0);
+    stream.to(numbers("found"));
+    const driver = testStreams(app, { partitions: { a: 2, b: 3, c: 3 } });
+    await driver.backlog(async () => {
+      for (let at = 1; at <= 6; at++)
+        for (const name of ["b", "a"])
+          await driver.send(name, { key: "k", value: `${at}`, timestamp: at });
+    });
+    await driver.advanceStreamTime(100);
+    const found = (await driver.read("found")).map(({ value }) => String(value));
+    assert.deepEqual([found.join(""), driver.dropped], ["123456", []]);
+  });
+}
+
 test("instances of a class wait at the gate, whatever their codec", async () => {
   const decode = (bytes: Buffer) => new URL(`n:${String(bytes)}`);
   const { schemaHeader: _, ...plain } = hex;

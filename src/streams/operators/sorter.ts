@@ -35,6 +35,8 @@ export class Sorter extends TimedOperator {
   /** The gates that put its records in order, and the other operators that can deliver an earlier record. */
   gates: readonly Sorter[] = [];
   delays: readonly Operator[] = [];
+  /** The other sorters upstream. Records wait there for the tables that a gate must not wait for. */
+  earlier: readonly Sorter[] = [];
   /** The steps `mapAsync` between those gates and the sorter. */
   calls: readonly Pick<MapAsync, "oldestClock">[] = [];
   readonly #sides: readonly SortedSide[];
@@ -82,6 +84,7 @@ export class Sorter extends TimedOperator {
       for (const gate of this.gates)
         passed = Math.min(passed, gate.completeUpTo, gate.oldestWaiting);
       for (const { bounds } of this.delays) passed = Math.min(passed, arrivedUpTo(bounds));
+      for (const { oldestWaiting } of this.earlier) passed = Math.min(passed, oldestWaiting);
       for (const { oldestClock } of this.calls) passed = Math.min(passed, oldestClock);
       complete = Math.max(complete, passed);
     }

@@ -67,6 +67,9 @@ function connectGates(created: ReadonlyMap<Step, StepOperators>): void {
         ? steps.filter((other) => mayAwait(step, other))
         : upstreamOf([step]).filter(delays),
     );
+    sorter.earlier = [...new Set([...path, ...tables])]
+      .flatMap((other) => (other === step || other.gate ? [] : created.get(other)!.sorting))
+      .filter((other) => other instanceof Sorter);
     sorter.calls = operatorsOf(path).filter((other) => other instanceof MapAsync);
   }
 }
