@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { SimHostPlatform } from "../../src/platform/simulated/host-platform.ts";
 import { SimHttp } from "../../src/platform/simulated/http.ts";
-import { startTarget, uniqueName, type Target } from "../client/target.fixture.ts";
+import { kafkaBootstrap, startTarget, uniqueName, type Target } from "../client/target.fixture.ts";
+import { MetadataBarrier } from "../recordings/metadata-barrier.fixture.ts";
 import {
   commandPlatform,
   jsonLines,
@@ -11,11 +12,14 @@ import {
   type CommandOutcome,
 } from "./moldau.fixture.ts";
 
+const CHANGE = /^(?:--)?(?:create|alter|delete|set|unset)$/;
+
 /** Runs commands in this process against one cluster: by default the test kit on virtual time, or a given Apache Kafka. */
 export class Session implements AsyncDisposable {
   readonly target: Target;
   /** The HTTP servers that commands can reach. */
   readonly http: SimHttp;
+  #barriers = Promise.resolve();
 
   constructor(target: Target) {
     this.target = target;
@@ -50,13 +54,23 @@ export class Session implements AsyncDisposable {
   }
 
   /** Runs `moldau …` to its end. */
-  run(args: readonly string[], options: CommandOptions = {}): Promise<CommandOutcome> {
+  async run(args: readonly string[], options: CommandOptions = {}): Promise<CommandOutcome> {
     const env = {
       MOLDAU_BOOTSTRAP: this.target.bootstrap,
       XDG_CONFIG_HOME: "/nonexistent",
       ...options.env,
     };
-    return moldauHere(args, { platform: this.platform(), ...options, env });
+    const outcome = await moldauHere(args, { platform: this.platform(), ...options, env });
+    if (this.target.bootstrap === kafkaBootstrap && args.some((word) => CHANGE.test(word)))
+      await (this.#barriers = this.#barriers.then(() => this.#untilApplied()));
+    return outcome;
+  }
+
+  /** Apache Kafka answers a change before its broker has applied it, so the next command might not see it. */
+  async #untilApplied(): Promise<void> {
+    const port = Number(kafkaBootstrap.split(":").at(-1));
+    const barrier = new MetadataBarrier(this.target.platform(), port, "");
+    await barrier.pass().finally(() => barrier.close());
   }
 
   /** Runs a command that must succeed; resolves with its output. */
