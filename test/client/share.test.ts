@@ -381,6 +381,11 @@ test("a group with read_committed gets no records of aborted transactions", asyn
   await write("kept-1", true);
   await write("aborted", false);
   await write("kept-2", true);
+  // A commit returns before its marker is written. A marker after the last record would stay unread, and count as lag.
+  await eventually(scene.clock, "all three markers are written", async () => {
+    const [outcome] = await scene.kafka.admin.describeProducers([{ topic, partition: 0 }]);
+    return outcome?.value?.every((one) => one.currentTransactionStartOffset === null);
+  });
   await scene.produce(topic, 1);
   const levels = { read_committed: 3, read_uncommitted: 4, unset: 3 };
   for (const [level, count] of Object.entries(levels)) {
