@@ -393,8 +393,8 @@ test("the log of states is pruned again and again, also behind an idle group, un
       read.release?.();
       assert.deepEqual(codecs, ["lz4"]);
       await own.pause(2 * PRUNE_MS);
-      // The busy group has a snapshot at offset 1, and then one after each 100 updates.
-      assert.equal(log.logStartOffset, 1011);
+      // The busy group has a snapshot at offset 1, and then one after each 100 updates and the mark of its leader.
+      assert.equal(log.logStartOffset, 1021);
       assert.equal((await shareState.summary({ ...key, groupId: "idle" })).startOffset, 2);
       const watched = watchEnd(await sharedOf(own, key));
       await initialize(own, key, { stateEpoch: 2, startOffset: 0 });
@@ -402,7 +402,7 @@ test("the log of states is pruned again and again, also behind an idle group, un
       shareGroups.close();
       await loading;
       await own.pause(2 * PRUNE_MS);
-      assert.deepEqual([log.logStartOffset, watched.isOver], [1011, true]);
+      assert.deepEqual([log.logStartOffset, watched.isOver], [1021, true]);
     },
     { set: stateSettings },
   ));

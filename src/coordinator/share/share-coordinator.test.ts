@@ -120,10 +120,10 @@ type Request = (scene: Scene) => Promise<string>;
 const ofBegun: readonly (readonly [string, Request, error: string, records: string[]])[] = [
   ["a read by the leader before", (s) => s.read(1), "FENCED_LEADER_EPOCH", []],
   ["a read by the same leader", (s) => s.read(2), "NONE", []],
-  ["a read by the next leader", (s) => s.read(3), "NONE", ["update"]],
+  ["a read by the next leader", (s) => s.read(3), "NONE", ["update", "update"]],
   ["a write by the leader before", (s) => s.write({ leaderEpoch: 1 }), "FENCED_LEADER_EPOCH", []],
   ["a write by the same leader", (s) => s.write(), "NONE", ["update"]],
-  ["a write by the next leader", (s) => s.write({ leaderEpoch: 3 }), "NONE", ["update"]],
+  ["a write by the next leader", (s) => s.write({ leaderEpoch: 3 }), "NONE", ["update", "update"]],
   [
     "a write in the state epoch before",
     (s) => s.write({ stateEpoch: 2 }),
@@ -205,9 +205,8 @@ test("a read by a new leader returns the state, keeps it, and fences the leader 
   const read = await scene.done(scene.coordinator.read(key, 5));
   assert.deepEqual({ ...read, leaderEpoch: 2 }, { ...change, errorCode: ErrorCode.NONE });
   const kept = { leaderEpoch: 5, startOffset: 4, deliveryCompleteCount: 2 };
-  assert.deepEqual(scene.written(), [
-    { kind: "update", key, value: { ...kept, snapshotEpoch: 0, stateBatches: [] } },
-  ]);
+  const update = { kind: "update", key, value: { ...kept, snapshotEpoch: 0, stateBatches: [] } };
+  assert.deepEqual(scene.written(), [update, update]);
   assert.deepEqual(await scene.state(), { ...read, leaderEpoch: 5 });
   assert.equal(await scene.write(), "FENCED_LEADER_EPOCH");
 });
@@ -230,17 +229,22 @@ for (const [epochEnd, start, batches] of [
   });
 }
 
-for (const [kind, leaderStart, start, warning] of [
-  ["moldau", 7, 4, /may skip the offsets 2 to 6/],
-  ["moldau", 6, 2, /goes back from offset 7 to 2/],
-  ["kafka", 2, 4, /^$/],
+for (const [former, kind, leaderStart, start, warning] of [
+  ["moldau", "moldau", 7, 2, /goes back from offset 7 to 2/],
+  ["kafka", "moldau", 7, 4, /may skip the offsets 2 to 6/],
+  ["kafka", "moldau", 6, 2, /goes back from offset 7 to 2/],
+  ["kafka", "kafka", 2, 4, /^$/],
 ] as const) {
-  test(`a state with an outdated epoch starts at ${start} under a ${kind} leader that began at ${leaderStart}`, async () => {
-    const scene = await Scene.begun();
-    await scene.write();
-    Object.assign(scene, { epochEnd: 2, leaderStart });
-    assert.equal((await scene.done(scene.coordinator.read(key, 9, kind))).startOffset, start);
-    assert.match(scene.warnings.join(), warning);
+  test(`the state of a ${former} leader starts at ${start} under a later ${kind} leader that began at ${leaderStart}`, async () => {
+    // The third write is a snapshot.
+    for (const writes of [1, 4]) {
+      const before = await Scene.begun();
+      for (let count = 0; count < writes; count++)
+        await before.done(before.coordinator.write(key, { ...change, leaderEpoch: 3 }, former));
+      const scene = Object.assign(new Scene(before.log.copy()), { epochEnd: 2, leaderStart });
+      assert.equal((await scene.done(scene.coordinator.read(key, 9, kind))).startOffset, start);
+      assert.match(scene.warnings.join(), warning);
+    }
   });
 }
 

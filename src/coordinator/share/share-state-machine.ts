@@ -26,6 +26,11 @@ export interface ShareState {
   readonly stateEpoch: number;
   /** The epoch of the partition's leader that read the state last. */
   readonly leaderEpoch: number;
+  /**
+   * Whether that leader runs Moldau, so that the state describes no record of a later epoch. An update that changes nothing
+   * stores this fact. The updates of Apache Kafka have a new epoch, a new start or acknowledgements.
+   */
+  readonly hasExactEpoch: boolean;
   /** The first record that is not done; -1 before the group has begun. */
   readonly startOffset: number;
   /** Records after it that are done; -1 when unknown. */
@@ -102,6 +107,7 @@ export class ShareStateMachine implements CoordinatorMachine<ShareStateRecord> {
         createTimestampMs: createTimestamp,
         batches: stateBatches,
         updates: 0,
+        hasExactEpoch: false,
         snapshotOffset: offset,
       });
       return;
@@ -111,13 +117,16 @@ export class ShareStateMachine implements CoordinatorMachine<ShareStateRecord> {
     if (state === undefined || record.value.snapshotEpoch !== state.snapshotEpoch) return;
     const { leaderEpoch, deliveryCompleteCount, stateBatches } = record.value;
     const startOffset = Math.max(record.value.startOffset, state.startOffset);
+    const isSameLeader = leaderEpoch === state.leaderEpoch;
+    const isEmpty = isSameLeader && startOffset === state.startOffset && stateBatches.length === 0;
     this.#states.set(key, {
       ...state,
       leaderEpoch: leaderEpoch === -1 ? state.leaderEpoch : leaderEpoch,
       startOffset,
       deliveryCompleteCount,
       batches: mergeBatches(state.batches, stateBatches, startOffset),
-      updates: state.updates + 1,
+      updates: state.updates + (isEmpty && !state.hasExactEpoch ? 0 : 1),
+      hasExactEpoch: isEmpty || (isSameLeader && state.hasExactEpoch),
     });
   }
 

@@ -5,20 +5,13 @@ const DAMAGE = /damage|corrupt/i;
 
 /** A logger that also passes each warning and error about damage on the disk to `onReport`. */
 export function watchDamageReports(logger: Logger, onReport: (text: string) => void): Logger {
-  return watchWarnings(logger, (message, fields) => {
+  const watched = (level: "warn" | "error") => (message: string, fields?: LogFields) => {
+    logger[level](message, fields);
     // The checker `reported-damage` judges the reports about a bucket.
     if (fields?.["code"] === "BACKUP_DAMAGED") return;
     const error = fields?.["error"];
     const text = error === undefined ? message : `${message}: ${messageOf(error)}`;
     if (DAMAGE.test(text)) onReport(text);
-  });
-}
-
-/** A logger that also passes each warning and error to `onWarning`. */
-export function watchWarnings(logger: Logger, onWarning: Logger["warn"]): Logger {
-  const watched = (level: "warn" | "error") => (message: string, fields?: LogFields) => {
-    logger[level](message, fields);
-    onWarning(message, fields);
   };
   return {
     isEnabled: (level) => level === "error" || level === "warn" || logger.isEnabled(level),
@@ -28,6 +21,6 @@ export function watchWarnings(logger: Logger, onWarning: Logger["warn"]): Logger
     debug: (message, fields) => logger.debug(message, fields),
     trace: (message, fields) => logger.trace(message, fields),
     verbatim: (line) => logger.verbatim(line),
-    child: (fields) => watchWarnings(logger.child(fields), onWarning),
+    child: (fields) => watchDamageReports(logger.child(fields), onReport),
   };
 }

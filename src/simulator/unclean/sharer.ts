@@ -33,16 +33,10 @@ export class Sharer {
    * One election may give a record up, and another bring it back to an offset that the group has finished meanwhile. The stored
    * state has only the epoch of the last leader, so this looks like a leader that has written nothing.
    */
-  findSkipped(log: readonly StoredRecord[], warnings: Iterable<string>): string | undefined {
-    const isNamed = ({ offset }: StoredRecord): boolean =>
-      [...warnings].some((warning) => {
-        const [, first, last] = /may skip the offsets (\d+) to (\d+)/.exec(warning) ?? [];
-        return Number(first) <= offset && offset <= Number(last);
-      });
+  findSkipped(log: readonly StoredRecord[]): string | undefined {
     const skipped = log.find(
       (record) =>
         !this.#accepted.has(describeRecord(record)) &&
-        !isNamed(record) &&
         !(this.#ledger.wasForfeited(record.id) && this.#acceptedOffsets.has(record.offset)),
     );
     return skipped && `${NAME} does not get ${describeRecord(skipped)}`;

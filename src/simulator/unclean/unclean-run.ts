@@ -10,7 +10,6 @@ import { Chronicle } from "../cluster/chronicle.ts";
 import type { SeedPlan, UncleanPart } from "../knobs/seed-plan.ts";
 import { REPLICA_IDS } from "../knobs/unclean-plan.ts";
 import { playStory } from "../play-story.ts";
-import { watchWarnings } from "../cluster/damage-reports.ts";
 import { runLogger } from "../run-logger.ts";
 import { STEPS, type RunOptions } from "../run-options.ts";
 import { SHARE_GROUP } from "../workloads/client-sharer.ts";
@@ -46,7 +45,6 @@ const COMPACTION = {
 export class UncleanRun {
   readonly scene: Scene;
   readonly #logger: Logger;
-  readonly #warnings = new Set<string>();
   readonly #events = new WriteLedger("events");
   readonly #trimmed: WriteLedger | undefined;
   readonly #table: WriteLedger | undefined;
@@ -58,7 +56,7 @@ export class UncleanRun {
     this.#logger = runLogger(options, world.clock);
     this.scene = makeScene(world, plan, {
       stepsMax: options.steps ?? STEPS,
-      logger: watchWarnings(this.#logger, (message) => this.#warnings.add(message)),
+      logger: this.#logger,
       wallClockMaxMs: () => Infinity,
     });
     if (this.#has("deleted records")) this.#trimmed = new WriteLedger("trimmed");
@@ -211,7 +209,7 @@ export class UncleanRun {
 
   async #checkSharer({ admin }: Kafka, sharer: Sharer): Promise<void> {
     const log = this.#logOf(this.#events.topic);
-    await this.#until("shared-records", () => sharer.findSkipped(log, this.#warnings));
+    await this.#until("shared-records", () => sharer.findSkipped(log));
     await this.#untilAtEnd(
       SHARE_GROUP,
       async () => (await admin.shareGroupOffsetsOf([SHARE_GROUP]))[0]?.value?.[0]?.startOffset,
