@@ -70,6 +70,8 @@ export interface SiteOptions {
 
 /** The machines of a week, and their time. */
 export class Site {
+  /** The start of the last break. It lies between the current incident and the earlier ones. */
+  lastBreakMs = 0;
   readonly world: SimWorld;
   readonly addresses: readonly NodeAddress[];
   readonly periodMs: number;
@@ -184,6 +186,7 @@ export class Site {
    */
   async passBreak(periods: number): Promise<void> {
     const { nowMs } = this;
+    this.lastBreakMs = nowMs;
     const isSaved = (): boolean =>
       [...this.#nodes.values()].some(
         ({ broker }) => (broker.backup?.figures().completePointTimeMs ?? 0) >= nowMs,

@@ -75,7 +75,14 @@ async function restore(scene: Scene, command: string, wish: Wish): Promise<Resul
 /** Adds the options that a refusal or a warning advises. */
 async function readPlan(scene: Scene, line: string): Promise<{ line: string; plan: Outcome }> {
   const plan = await scene.shell.run(`${line} --dry-run`);
-  const point = /--(?:at|point)/.test(line) ? [] : (/--point \d+\.\d+/.exec(plan.stderr) ?? []);
+  // The plan also offers the points before earlier incidents, which the operator has already undone.
+  const offers = plan.stderr.split("\n").filter((offer) => {
+    const time = / at (\S+Z)\. To restore that point/.exec(offer)?.[1];
+    return time === undefined || Date.parse(time) >= scene.site.lastBreakMs;
+  });
+  const point = /--(?:at|point)/.test(line)
+    ? []
+    : (/--point \d+\.\d+/.exec(offers.join("\n")) ?? []);
   const option = ["--replace", "--groups", ...point].find(
     (advised) => plan.stderr.includes(advised) && !line.includes(advised),
   );
