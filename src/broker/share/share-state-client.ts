@@ -85,7 +85,7 @@ export function leaderKindOf(clientId: string | null): LeaderKind {
 export interface ShareStateClientOptions {
   readonly nodeId: number;
   readonly peers: BrokerPeers;
-  /** For questions to a leader that waits for this coordinator. Over `peers`, two brokers could wait for each other. */
+  /** The connections to a leader that waits for this coordinator. Over `peers`, two brokers could wait for each other. */
   readonly leaderPeers: BrokerPeers;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;

@@ -37,7 +37,7 @@ export interface Checkpoint extends StoreSize {
   readonly clusterId?: string | undefined;
   /** The next offset to read, by partition. */
   readonly offsets: Readonly<Record<number, number>>;
-  /** Of a global table, the leader epoch of the record before each offset. Older files lack them until they get a record. */
+  /** The leader epoch of the record before each offset. Only global tables store it, and older files get it with their next record. */
   readonly leaderEpochs?: Readonly<Record<number, number>>;
   /** The wall-clock time at which the offsets were last known to be the end of the changelog. */
   readonly caughtUpMs: number;
