@@ -67,7 +67,7 @@ const begunIds = new WeakMap<Cluster, Set<string>>();
 /** For stream programs, which wait for acknowledgements within a transaction, and give a producer up without an abort. */
 export let engineOf: (
   producer: TransactionalProducer,
-) => Pick<ProducerEngine, "drain" | "sendTimes" | "close">;
+) => Pick<ProducerEngine, "drain" | "sendTimes" | "onWritten" | "close">;
 
 /** For `src/kafkajs`, which writes sets of records, and continues with the same identity after a reconnect. */
 export let partsOf: (producer: TransactionalProducer) => {

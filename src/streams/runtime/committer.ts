@@ -1,11 +1,14 @@
+import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
 import { KafkaError, kafkaError } from "../../client/errors.ts";
 import { fetchOffsets } from "../../client/group/group-offsets.ts";
 import type { GroupMetadata } from "../../client/group/membership.ts";
 import { KIB } from "../../client/options/kinds.ts";
 import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";
+import type { QueuedBatch } from "../../client/producer/batches/producer-topic.ts";
 import type { RawRecord } from "../../client/producer/records/producer-record.ts";
 import { engineOf, TransactionalProducer } from "../../client/producer/transactional-producer.ts";
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
+import { leaderEpochOf, topicIdOf } from "../../client/reading/leaders.ts";
 import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import { yieldToEventLoop } from "../../platform/waiting.ts";
@@ -16,8 +19,9 @@ import { PARTITIONERS } from "../placement/partitioners.ts";
 import type { Output } from "../task/contract.ts";
 import { waitBestEffort } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
+import { fingerprintOf, type LastBatch } from "./offsets/last-batches.ts";
 import { hasTimedOut, type CommitReport } from "./pace/commit-limit.ts";
-import { byPartition } from "./reading/partition-map.ts";
+import { byPartition, formatPartitionName } from "./reading/partition-map.ts";
 import { findRefusal } from "./refused-results.ts";
 import { inBackground, isTransient, pause, retry } from "./retries.ts";
 import type { TaskCommit } from "./tasks/active-task.ts";
@@ -26,6 +30,8 @@ import type { TaskCommit } from "./tasks/active-task.ts";
 const BATCH_BYTES = 256 * KIB;
 /** The commit yields to the event loop after this many records. */
 const SLICE_RECORDS = 4_096;
+/** The room for last batches in the offsets of one commit, which the coordinator must store as one message. */
+const LAST_BATCHES_BYTES_MAX = 64 * KIB;
 
 export interface CommitterOwner {
   /** The partition counts of the repartition topics whose keys CRC-32 places. */
@@ -34,7 +40,7 @@ export interface CommitterOwner {
   member(): Promise<GroupMetadata | undefined>;
   /** Rejects if the instance must stop without this commit. */
   beforeCommit(commits: readonly TaskCommit[]): Promise<void>;
-  onCommitted(commits: readonly TaskCommit[]): void;
+  onCommitted(commits: readonly TaskCommit[], written: ReadonlyMap<string, LastBatch>): void;
   /** Called if the transaction was aborted, or its outcome is unknown. */
   onFailed(commits: readonly TaskCommit[]): void;
   /** Called after `onFailed` if a broker has refused a record. Rejects if a retry would not help. */
@@ -46,6 +52,8 @@ export class Committer {
   readonly #context: RuntimeContext;
   readonly #transactionalId: string;
   readonly #owner: CommitterOwner;
+  /** The last batches of the running transaction, by the names of their partitions. */
+  readonly #written = new Map<string, LastBatch>();
   #producer: TransactionalProducer | undefined;
   /**
    * The next transaction, or `undefined` while one is running. The coordinator learns of it with its first
@@ -98,8 +106,10 @@ export class Committer {
     });
     pace.beginCommit();
     try {
+      this.#written.clear();
       await this.#write(transaction, commits);
       writtenMs = clock.monotonicMs();
+      await this.#checkWritten(commits);
       await this.#commitOffsets(transaction, commits);
       await this.#checkStarts(commits);
       await transaction.commit({ signal: stopped });
@@ -109,7 +119,7 @@ export class Committer {
     }
     this.#failures = 0;
     pace.endCommit(report(false));
-    this.#owner.onCommitted(commits);
+    this.#owner.onCommitted(commits, this.#written);
     await this.#beginAfter(times.throttledUntilMs, await this.#producer?.begin());
   }
 
@@ -202,6 +212,28 @@ export class Committer {
     }
   }
 
+  #noteWritten({ queue, identity, baseSequence, count }: QueuedBatch, baseOffset: number): void {
+    if (baseOffset < 0 || identity === undefined) return;
+    const { cluster } = this.#context;
+    const place = { topic: queue.topic.name, partition: queue.partition };
+    this.#written.set(formatPartitionName(place), {
+      ...place,
+      topicKey: shortKey(topicIdOf(cluster, place.topic)),
+      end: baseOffset + count,
+      leaderEpoch: leaderEpochOf(cluster, place),
+      fingerprint: fingerprintOf({ ...identity, baseSequence }),
+    });
+  }
+
+  /** If several tasks write to a partition, one of them remembers its last batch for all. */
+  async #checkWritten(commits: readonly TaskCommit[]): Promise<void> {
+    const byTask = Map.groupBy(this.#written.values(), (batch) => {
+      const writers = commits.filter(({ task }) => task.batches.writesTo(batch));
+      return writers[batch.partition % writers.length]?.task;
+    });
+    await Promise.all([...byTask].map(async ([task, batches]) => task?.checkWritten(batches)));
+  }
+
   async #commitOffsets(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
     const metadata = await this.#owner.member();
     // The coordinator checks the generation, but not whether the member has owned the task without
@@ -211,7 +243,8 @@ export class Committer {
         code: "ILLEGAL_GENERATION",
       });
     }
-    const offsets = commits.flatMap((commit) => commit.task.offsetsOf(commit));
+    const batchesBytesMax = LAST_BATCHES_BYTES_MAX / commits.length;
+    const offsets = commits.flatMap((commit) => commit.task.offsetsOf(commit, batchesBytesMax));
     await transaction.commitOffsets({ metadata, offsets }, { signal: this.#context.stopped });
   }
 
@@ -250,6 +283,7 @@ export class Committer {
         requestBytesMax: RECORD_BYTES_MAX,
         batchBytes: BATCH_BYTES,
       });
+      engineOf(this.#producer).onWritten((batch, offset) => this.#noteWritten(batch, offset));
       return this.#producer.begin({ signal });
     });
   }

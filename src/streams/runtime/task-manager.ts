@@ -12,6 +12,7 @@ import type { RuntimeContext } from "./context.ts";
 import { taskSignature } from "./group/assign-tasks.ts";
 import { TaskGroup } from "./group/task-group.ts";
 import { Layout, type TaskSpec } from "./layout.ts";
+import { verifyRepartitions } from "./offsets/lost-batches.ts";
 import { MisplacedKeys } from "./offsets/misplaced-keys.ts";
 import { OffsetCopies } from "./offsets/offset-copies.ts";
 import { Purger } from "./offsets/purger.ts";
@@ -102,7 +103,10 @@ export class TaskManager {
       ),
       member: () => this.group.committingMember(),
       beforeCommit: (commits) => sources.beforeCommit(commits.flatMap(({ task }) => task.inputs)),
-      onCommitted: (commits) => this.#onCommitted(commits),
+      onCommitted: (commits, written) => {
+        for (const task of this.tasks.active) task.batches.dropBefore(written);
+        this.#onCommitted(commits);
+      },
       onRefused: (refusal) => this.#onRefused(refusal),
       onFailed: (commits) =>
         this.tasks.restart(
@@ -128,6 +132,11 @@ export class TaskManager {
     const tickMs = (wantedMs: number): number =>
       Math.min(TICK_MS_MAX, Math.max(TICK_MS_MIN, context.settings.commitMs, wantedMs));
     if (this.#layout.repartitions.length > 0) {
+      const { partitions } = this.#layout;
+      const own = partitions.filter(({ kind }) => kind === "repartition");
+      await retry(context, "checking for lost records", context.stopped, () =>
+        verifyRepartitions(context, partitions, own, context.stopped),
+      );
       // Each round fetches all offsets, so a program with many partitions polls less often.
       every(
         context,
@@ -136,7 +145,7 @@ export class TaskManager {
         () => this.#times.round(this.tasks.active),
       );
       every(context, PURGE_EVERY_MS, "deleting processed records", () =>
-        this.#purger.purge(repartitionInputs(this.tasks.active), context.stopped),
+        this.#purge(this.tasks.active, context.stopped),
       );
     }
     if (idleMs !== undefined)
@@ -174,6 +183,13 @@ export class TaskManager {
     const { hasMore, hasRestored } = this.tasks.step(() => mayGrow && gate.hasRoom);
     if (hasRestored) gate.rowsCommitted();
     return hasMore || pace.isTimeUp;
+  }
+
+  async #purge(tasks: readonly ActiveTask[], signal: AbortSignal): Promise<void> {
+    const { partitions } = this.#layout;
+    const inputs = repartitionInputs(tasks);
+    const verified = await verifyRepartitions(this.#context, partitions, inputs, signal);
+    await this.#purger.purge(verified, signal);
   }
 
   #restartActiveTasks(): void {
@@ -341,11 +357,7 @@ export class TaskManager {
           "final",
         ),
       ),
-      waitBestEffort(
-        cluster,
-        CLOSE_STEP_MS,
-        this.#purger.purge(repartitionInputs(settled), gaveUp.signal),
-      ),
+      waitBestEffort(cluster, CLOSE_STEP_MS, this.#purge(settled, gaveUp.signal)),
       this.#committer.close(CLOSE_STEP_MS),
     ]);
     gaveUp.abort();

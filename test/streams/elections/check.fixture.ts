@@ -3,6 +3,7 @@
  * of the records that remain, or the program stops and names the loss, and the remedy of its error works.
  */
 import assert from "node:assert/strict";
+import { valueOf } from "../../../src/client/admin/outcome.ts";
 import { MoldauError } from "../../../src/core/errors.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { SimRandom } from "../../../src/platform/simulated/random.ts";
@@ -23,7 +24,7 @@ import {
   type Result,
 } from "./model.fixture.ts";
 
-/** The error that may name a loss in each topic. A global table follows its topic instead. */
+/** The error that may name a loss in each topic. A loss in the other topics must not stop the program. */
 const ERRORS = {
   in: /^INPUT_LOST.* in-0/,
   "app-by-repartition": /^INPUT_LOST.* app-by-repartition-0/,
@@ -31,6 +32,8 @@ const ERRORS = {
   "app-second-changelog": /^STATE_LOST.* a changelog of task/,
   merged: /^INPUT_LOST.* merged-0/,
   rows: undefined,
+  out: undefined,
+  "app-manifest": undefined,
 };
 const SETTINGS = {
   "min.insync.replicas": 1,
@@ -48,6 +51,8 @@ export interface Election {
   readonly standbys: number;
   /** The rounds of records that the elected replica lacks. */
   readonly lostRounds: number;
+  /** Whether the elected replica has the records of one more transaction, but not its commit marker. */
+  readonly losesMarker?: boolean;
   /** Whether an open transaction hides the lost records from their readers. */
   readonly isUnread: boolean;
   /** A restart just before the election, after which the instances have offsets but have read no record. */
@@ -62,14 +67,7 @@ export interface Election {
 export function generateElection(seed: number): Election {
   const random = new SimRandom(seed, "election");
   const pick = <const V>(...values: V[]): V => values[random.below(values.length)]!;
-  const topics = [
-    "in",
-    "app-by-repartition",
-    "app-first-changelog",
-    "app-second-changelog",
-    "rows",
-    "merged",
-  ] as const;
+  const topics = Object.keys(ERRORS) as Election["topic"][];
   const election: Election = {
     topic: topics[seed % topics.length]!,
     partitions: pick(1, 2),
@@ -82,9 +80,10 @@ export function generateElection(seed: number): Election {
     laterRounds: pick(0, 1, 3),
     remedy: pick("reset", "acceptOffsets"),
   };
-  // The loss of unread records of a repartition topic goes unnoticed; see "What is not simulated" in the simulator's README.
-  const isRepartition = election.topic === "app-by-repartition" && election.lostRounds > 0;
-  return isRepartition ? { ...election, isUnread: false } : election;
+  // No task reads these topics.
+  if (["out", "app-manifest"].includes(election.topic)) return { ...election, isUnread: false };
+  const losesMarker = election.topic.startsWith("app-");
+  return losesMarker && pick(false, true) ? { ...election, losesMarker, lostRounds: 0 } : election;
 }
 
 export async function checkElection(election: Election, seed = 1): Promise<void> {
@@ -122,6 +121,8 @@ class Trial {
   #nextId = 0;
   #firstId = 0;
   #resultsBeforeReset = 0;
+  /** The results that the sink has lost. Consumers may have read them, so the program must not write them again. */
+  #lostResults: { readonly at: number; readonly values: readonly Result[] } = { at: 0, values: [] };
 
   constructor(scene: Scene, election: Election) {
     this.#scene = scene;
@@ -154,10 +155,12 @@ class Trial {
 
   async #loseRecords(): Promise<void> {
     const { faults, kafka, kit } = this.#scene;
-    const { topic, lostRounds, isUnread, restart, fate, laterRounds } = this.#election;
-    await faults.stop({ broker: 3 });
+    const { topic, lostRounds, losesMarker, isUnread, restart, fate, laterRounds } = this.#election;
+    if (!losesMarker) await faults.stop({ broker: 3 });
     const open = isUnread ? await kafka.transactionalProducer("other").begin() : undefined;
     await open?.send(topic, { key: "other", value: "0", partition: 0 });
+    if (losesMarker) await this.#stopFollowerBeforeMarker();
+    const replicatedResults = (await this.#results()).length;
     for (let round = 0; round < lostRounds; round++) {
       await this.#feed();
       if (!isUnread) await this.#expectResults("in a round that will be lost");
@@ -178,6 +181,11 @@ class Trial {
     }
     if (fate === "cut off") for (const { name } of this.#runs) faults.cut({ client: name });
     else if (fate !== "running") await this.#stop(fate);
+    if (topic === "out")
+      this.#lostResults = {
+        at: replicatedResults,
+        values: (await this.#results()).slice(replicatedResults),
+      };
     await faults.stop({ broker: 2 });
     await faults.start({ broker: 3 });
     await this.#elect(3, 1);
@@ -186,12 +194,54 @@ class Trial {
     await this.#feed(laterRounds);
     faults.heal();
     if (this.#runs.length === 0) this.#start();
+    if (losesMarker) await this.#abortHanging();
+  }
+
+  /** Slows the instances down, to catch a transaction between its records and its commit. */
+  async #stopFollowerBeforeMarker(): Promise<void> {
+    const { faults, kit } = this.#scene;
+    const others = (await this.#openTransactions()).length;
+    for (const { name } of this.#runs) faults.delay({ client: name, ms: 100 });
+    await this.#feed();
+    const isWritten = async (): Promise<boolean> =>
+      (await this.#openTransactions()).length > others;
+    await eventually(kit.clock, "a transaction has written", isWritten, {
+      withinMs: 20_000,
+      everyMs: 100,
+    });
+    faults.answer("EndTxn", "CONCURRENT_TRANSACTIONS", { times: Infinity });
+    await kit.pause(100);
+    await faults.stop({ broker: 3 });
+    faults.heal();
+  }
+
+  /** Does what the manual tells an operator about a transaction without a marker. */
+  async #abortHanging(): Promise<void> {
+    const { kafka, kit } = this.#scene;
+    const { topic } = this.#election;
+    const before = await this.#openTransactions();
+    await kit.pause(20_000);
+    for (const startOffset of await this.#openTransactions())
+      if (before.includes(startOffset))
+        await kafka.admin.abortTransaction({ topic, partition: 0, startOffset });
+  }
+
+  /** Returns their first offsets. */
+  async #openTransactions(): Promise<number[]> {
+    const { topic } = this.#election;
+    const [found] = await this.#scene.kafka.admin.describeProducers([{ topic, partition: 0 }]);
+    return valueOf(found!).flatMap((producer) => producer.currentTransactionStartOffset ?? []);
   }
 
   async #repair(failure: unknown): Promise<void> {
-    const { topic, lostRounds, remedy } = this.#election;
+    const { topic, lostRounds, losesMarker = false, remedy } = this.#election;
     const error = ERRORS[topic];
-    if (!(failure instanceof MoldauError) || error === undefined || lostRounds === 0) throw failure;
+    if (
+      !(failure instanceof MoldauError) ||
+      error === undefined ||
+      (lostRounds === 0 && !losesMarker)
+    )
+      throw failure;
     assert.match(`${failure.code} ${failure.message}`, error);
     await this.#stop("closed");
     if (remedy === "reset") await this.#reset(failure.remedy ?? "");
@@ -316,6 +366,7 @@ class Trial {
 
   async #results(): Promise<Result[]> {
     await using consumer = this.#scene.kafka.consume(results, { until: "end" });
-    return await valuesOf(consumer);
+    const { at, values } = this.#lostResults;
+    return (await valuesOf(consumer)).toSpliced(at, 0, ...values);
   }
 }

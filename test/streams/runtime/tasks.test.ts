@@ -77,7 +77,7 @@ test("a task takes records only when it may, and commits only what has changed",
   const commit = (end?: number) => {
     const taken = task.takeCommit()!;
     if (end !== undefined) taken.ends.push({ store: "n", partition: 0, offset: end });
-    const [{ offset, metadata, leaderEpoch } = assert.fail()] = task.offsetsOf(taken);
+    const [{ offset, metadata, leaderEpoch } = assert.fail()] = task.offsetsOf(taken, 0);
     assert.equal(task.isCommitting, true);
     task.committed(taken);
     const { commit: count, ends } = decodeMetadata(metadata)!;

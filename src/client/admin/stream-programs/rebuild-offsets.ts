@@ -23,6 +23,7 @@ const TIMELESS = [
   "gap",
   "doubt",
   "ends",
+  "batches",
   "inexact",
   "awaited",
   "sent",
@@ -98,8 +99,15 @@ export function rewindOffsets(
     Object.fromEntries(Object.entries(fields).filter(([key]) => keys.includes(key)));
   const cleaned = group.flatMap((old) => {
     if (!old.metadata.startsWith(METADATA_PREFIX)) return [];
-    const fields = JSON.parse(old.metadata.slice(METADATA_PREFIX.length)) as { sent: object };
-    return { ...old, fields: { ...fields, sent: pick(fields.sent, keptKeys), changed: undefined } };
+    const fields = JSON.parse(old.metadata.slice(METADATA_PREFIX.length)) as {
+      sent: object;
+      batches?: object;
+    };
+    const batches = fields.batches && pick(fields.batches, keptKeys);
+    return {
+      ...old,
+      fields: { ...fields, sent: pick(fields.sent, keptKeys), batches, changed: undefined },
+    };
   });
   const moved = rewound.map((place) => {
     // A partition that was never read contradicts no partitioner.

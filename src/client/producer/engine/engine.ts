@@ -467,6 +467,10 @@ export class ProducerEngine {
     return this.#sender.times;
   }
 
+  onWritten(listener: Sender["onWritten"]): void {
+    this.#sender.onWritten = listener;
+  }
+
   get isClosed(): boolean {
     return this.#closing !== undefined;
   }

@@ -74,6 +74,8 @@ export interface SenderParts {
 export class Sender {
   /** Times of the monotonic clock: the last acknowledgement, and the end of all throttling. */
   readonly times = { acknowledgedAtMs: -Infinity, throttledUntilMs: -Infinity };
+  /** Called for each acknowledged batch. The offset is -1 if the broker has not named it. */
+  onWritten: ((batch: QueuedBatch, baseOffset: number) => void) | undefined;
   readonly #parts: SenderParts;
   readonly #clock: Clock;
   readonly #channel: string;
@@ -437,6 +439,7 @@ export class Sender {
     const { queue } = batch;
     queue.progressMs = this.#clock.monotonicMs();
     traceWritten(batch, queue.progressMs, baseOffset);
+    this.onWritten?.(batch, baseOffset);
     queue.acknowledged();
     queue.topic.missingSinceMs = undefined;
     if (!batch.isAbandoned) {

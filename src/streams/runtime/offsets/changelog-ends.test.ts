@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { exactEnds, isOverwritten } from "./changelog-ends.ts";
+import { exactEnds } from "./changelog-ends.ts";
+import { isOverwritten } from "./committed-record.ts";
 
 test("only the largest end of a changelog counts, and only if it follows a record", () => {
   const starts = [

@@ -11,13 +11,24 @@ export type SentTime = readonly [
   lagMs?: number,
 ];
 
+/** The stored form of a `LastBatch`. */
+export type StoredBatch = readonly [
+  partition: number,
+  end: number,
+  leaderEpoch: number,
+  fingerprint: number,
+];
+
+/** The default of the broker setting `offset.metadata.max.bytes`. */
+export const METADATA_BYTES_MAX = 4_096;
+
 export type TimeMetadata = Pick<
   OffsetMetadata,
   "time" | "clock" | "idle" | "sent" | "awaited" | "changed"
 >;
 
 /**
- * The metadata that a task commits with the offset of each input. Brokers store at most 4,096 bytes, so names
+ * The metadata that a task commits with the offset of each input. Its size is limited, so names
  * are short keys.
  */
 export interface OffsetMetadata {
@@ -55,6 +66,10 @@ export interface OffsetMetadata {
    * applies to all.
    */
   readonly inexact?: readonly string[] | undefined;
+  /** The task's last batches, by the name of each repartition topic. Only its first input has them. */
+  readonly batches?:
+    | Readonly<Record<string, readonly [topic: string, ...StoredBatch[]]>>
+    | undefined;
 }
 
 export function encodeMetadata(metadata: OffsetMetadata): string {

@@ -7,14 +7,21 @@ import type { ChangelogOffset, ChangelogRecord, TaskState } from "../../state/st
 import type { LargestJob, OutputList, Processor } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
-import type { TaskSpec } from "../layout.ts";
+import type { LoggedStore, TaskSpec } from "../layout.ts";
 import { exactEnds } from "../offsets/changelog-ends.ts";
+import { encodeBatches, type LastBatch } from "../offsets/last-batches.ts";
+import { reportRepartitionLoss } from "../offsets/lost-batches.ts";
 import { type InputOffset, type OffsetCopies } from "../offsets/offset-copies.ts";
-import { encodeMetadata } from "../offsets/offset-metadata.ts";
+import {
+  encodeMetadata,
+  METADATA_BYTES_MAX,
+  type OffsetMetadata,
+} from "../offsets/offset-metadata.ts";
 import { leaderEpochSum, type OffsetOf } from "../reading/log-bounds.ts";
 import { TaskTime, timeMetadataOf, type TimeReport } from "../time/task-time.ts";
 import type { GlobalTable } from "./global-table.ts";
 import { RecordOrder } from "./record-order.ts";
+import { TaskBatches } from "./task-batches.ts";
 import type { TaskInput } from "./task-input.ts";
 
 /** The memory is checked after this many records. The pace may end a slice earlier. */
@@ -64,6 +71,7 @@ export class ActiveTask {
   readonly processor: Processor;
   readonly inputs: readonly TaskInput[];
   readonly time: TaskTime;
+  readonly batches: TaskBatches;
   readonly closed: AbortSignal;
   /**
    * Whether the task may have something to commit. The first commit tells receivers the task's time, even
@@ -105,9 +113,10 @@ export class ActiveTask {
     this.#context = context;
     this.#state = state;
     this.#copies = copies;
-    this.#exactEnds = exactEnds(
-      context.settings.acceptOffsets ? [] : inputs.map(({ start }) => start),
-    );
+    const starts = context.settings.acceptOffsets ? [] : inputs.map(({ start }) => start);
+    const repartitions = written.map(({ topic }) => topic);
+    this.#exactEnds = exactEnds(starts);
+    this.batches = new TaskBatches(context, spec, repartitions, starts);
     this.time = new TaskTime(processor, inputs, written);
     this.#order = new RecordOrder(context, inputs, globals, closed);
     this.#commits = largest(
@@ -260,8 +269,21 @@ export class ActiveTask {
     const { partition, stores } = this.spec;
     if (this.closed.aborted || firstOffset >= (this.#state.committed(store).offset(partition) ?? 0))
       return;
-    const { topicId } = stores.find(({ name }) => name === store)!.changelog;
-    this.#copies.noteLoss(topicId, partition);
+    this.#reportLoss(stores.find(({ name }) => name === store)!);
+  }
+
+  /** Takes the last batches of the running transaction. Throws if a partition has lost those of an earlier one. */
+  async checkWritten(written: readonly LastBatch[]): Promise<void> {
+    const lost = await this.batches.replace(written);
+    for (const batch of this.closed.aborted ? [] : lost) {
+      const store = this.spec.stores.find(({ changelog }) => changelog.topic === batch.topic);
+      if (store === undefined) reportRepartitionLoss(this.#context, batch);
+      else this.#reportLoss(store);
+    }
+  }
+
+  #reportLoss({ changelog }: LoggedStore): never {
+    this.#copies.noteLoss(changelog.topicId, this.spec.partition);
     throw changelogLoss(this.#context.plan.name, this.spec);
   }
 
@@ -269,7 +291,7 @@ export class ActiveTask {
    * The offsets to commit. Unchanged offsets are included, because the group uses them to fence a former
    * owner (KIP-447).
    */
-  offsetsOf(commit: TaskCommit): OffsetToCommit[] {
+  offsetsOf(commit: TaskCommit, batchesBytesMax: number): OffsetToCommit[] {
     const { partition, stores } = this.spec;
     const ends: Record<string, number> = {};
     const inexact: string[] = [];
@@ -280,8 +302,8 @@ export class ActiveTask {
       ends[key] = this.#exactEnds.get(key) ?? this.#state.committed(name).offset(partition) ?? 0;
       if (ends[key] > 0 && !this.#exactEnds.has(key)) inexact.push(key);
     }
-    return commit.positions.map(({ input, offset, leaderEpoch, times }) => {
-      const metadata = encodeMetadata({
+    return commit.positions.map(({ input, offset, leaderEpoch, times }, index) => {
+      const fields: OffsetMetadata = {
         commit: this.#commits,
         topic: shortKey(input.start.topicId),
         ...timeMetadataOf(times, (topic) => leaderEpochSum(this.#context.cluster, topic)),
@@ -290,7 +312,10 @@ export class ActiveTask {
         ...input.tombstones?.metadataAt(offset),
         ends,
         inexact,
-      });
+      };
+      const room = Math.min(batchesBytesMax, METADATA_BYTES_MAX - encodeMetadata(fields).length);
+      const batches = index === 0 ? encodeBatches(this.batches.ofRepartitions, room) : undefined;
+      const metadata = encodeMetadata({ ...fields, batches });
       return { topic: input.topic, partition, offset, leaderEpoch, metadata };
     });
   }
