@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { MetadataDelta } from "../../metadata/delta.ts";
 import { MetadataImage } from "../../metadata/image.ts";
@@ -245,6 +246,24 @@ for (const [former, kind, leaderStart, start, warning] of [
       assert.equal((await scene.done(scene.coordinator.read(key, 9, kind))).startOffset, start);
       assert.match(scene.warnings.join(), warning);
     }
+  });
+}
+
+// The sample has the batches of `__share_group_state` in hex. The leaders of three partitions have written `change`.
+for (const [partition, mark, start] of [
+  [0, "an empty update after an update", 2],
+  [1, "an empty update after a snapshot", 2],
+  [2, "no empty update", 4],
+] as const) {
+  test(`the stored sample of a state with ${mark} starts at ${start} after several elections`, async () => {
+    const sample = new URL("../../../test/fixtures/share-state/format-1.json", import.meta.url);
+    const batches: string[] = JSON.parse(readFileSync(sample, "utf8"));
+    const log = new MemoryLog();
+    for (const batch of batches) log.put(0, Buffer.from(batch, "hex"));
+    const scene = Object.assign(new Scene(log), { epochEnd: 2, leaderStart: 7 });
+    const stored = { ...key, partition };
+    assert.deepEqual(await scene.state(stored), { ...change, errorCode: ErrorCode.NONE });
+    assert.equal((await scene.done(scene.coordinator.read(stored, 9))).startOffset, start);
   });
 }
 
