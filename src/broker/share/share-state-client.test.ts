@@ -7,7 +7,7 @@ import { eventually } from "../../platform/simulated/eventually.fixture.ts";
 import { SimulatedCluster } from "../../server/simulated-cluster.fixture.ts";
 import type { Route } from "../handlers/route.ts";
 import { ONE_STATE_PARTITION } from "./share-node.fixture.ts";
-import type { ShareStateClient } from "./share-state-client.ts";
+import { leaderKindOf, type ShareStateClient } from "./share-state-client.ts";
 
 const key = { groupId: "g", topicId: "OOOOOOOOOOOOOOOOOOOOOA", partition: 2 };
 const start = { stateEpoch: 3, startOffset: 1 };
@@ -95,6 +95,22 @@ test("a coordinator on another broker gives the same answers as the broker's own
     for (const api of REQUESTS) answers.set(api, { results: [] });
     await assertWholeLife(near.broker.shareState);
   }));
+
+test("a coordinator recognizes the reads and writes of another broker of Moldau", (t) =>
+  withBrokers(async ({ near, far }) => {
+    const read = t.mock.method(near.broker.shareCoordinator, "read");
+    const write = t.mock.method(near.broker.shareCoordinator, "write");
+    await far.broker.shareState.read(key, 2);
+    await far.broker.shareState.write(key, change);
+    const kinds = [...read.mock.calls, ...write.mock.calls].map((call) => call.arguments[2]);
+    assert.deepEqual(kinds, ["moldau", "moldau"]);
+  }));
+
+test("the client id of earlier versions means Moldau, and other ids mean Apache Kafka", () => {
+  assert.equal(leaderKindOf("broker-12-coordinators"), "moldau");
+  for (const clientId of ["Persister-client-12", "broker-12-fetcher-0", "", null])
+    assert.equal(leaderKindOf(clientId), "kafka");
+});
 
 test("a response without the partition, or a broker that is gone, is never taken for success", () =>
   withBrokers(async ({ cluster, near, far, answers }) => {
