@@ -119,6 +119,20 @@ test("a given directory is kept, and the next broker continues with it", async (
   rmSync(path, { recursive: true });
 });
 
+test("brokers with the same seed on one directory serve it, and repeat no topic id", async (t) => {
+  const path = mkdtempSync(join(tmpdir(), "moldau-kept-"));
+  t.after(() => rmSync(path, { recursive: true }));
+  const ids = new Set<string>();
+  for (let value = 0; value < 3; value++) {
+    await using broker = await testBroker({ clock: "virtual", seed: 1, disk: "directory", path });
+    const kafka = await broker.connect();
+    await (await broker.topic(orders).create()).produce({ value });
+    ids.add((await kafka.cluster.topic(orders.name)).topicId);
+    await kafka.admin.deleteTopic(orders.name);
+  }
+  assert.equal(ids.size, 3);
+});
+
 test("with a virtual clock waiting takes no time", async (t) => {
   const broker = await started(t, { clock: "virtual", startMs: 1_700_000_000_000 });
   const kafka = await broker.connect();

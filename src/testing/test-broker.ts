@@ -20,6 +20,7 @@ import { SimNetwork } from "../platform/simulated/network.ts";
 import { SimObjectStore } from "../platform/simulated/object-store.ts";
 import { SimProcessLife } from "../platform/simulated/process-life.ts";
 import { SimRandom } from "../platform/simulated/random.ts";
+import { METADATA_FOLDER } from "../storage/file-names.ts";
 import { createLogger, LOG_LEVELS, type Logger } from "../logging/logger.ts";
 import { Faults } from "./faults.ts";
 import { OBSERVER_CLIENT_ID, PlannedAnswers } from "./planned-answers.ts";
@@ -223,6 +224,10 @@ class Parts {
     const isInMemory = options.disk === "memory";
     if (!isInMemory && options.path === undefined) this.#newDirectory = newDirectory();
     const directory = isInMemory ? MEMORY_DIRECTORY : (options.path ?? this.#newDirectory ?? "");
+    // On the data of an earlier broker, the same seed must not repeat the ids of its processes and topics.
+    const age = isInMemory
+      ? 0
+      : metadataBytes(count === 1 ? directory : join(directory, CONTROLLER.host));
     const machine = (node: { id: number; host: string }, gateway?: TcpGateway): TestMachine =>
       new TestMachine({
         ...node,
@@ -230,7 +235,7 @@ class Parts {
         time,
         network: this.network,
         objectStore: this.objectStore,
-        random,
+        random: age === 0 ? random : new SimRandom(seed, `${node.host} after ${age}`),
         isInMemory,
         gateway,
       });
@@ -265,6 +270,17 @@ function addressOf({ host, gateway }: TestMachine): {
   return gateway === undefined
     ? { host, port: BROKER_PORT }
     : { host: TCP_HOST, port: gateway.port };
+}
+
+/** The size of a node's metadata log, which grows with each start. */
+function metadataBytes(directory: string): number {
+  const folder = join(directory, METADATA_FOLDER);
+  if (nodeDisk.status(folder) === undefined) return 0;
+  const segments = nodeDisk.list(folder).filter((name) => name.endsWith(".log"));
+  return segments.reduce(
+    (sum, name) => sum + (nodeDisk.status(join(folder, name))?.sizeBytes ?? 0),
+    0,
+  );
 }
 
 function newDirectory(): string {

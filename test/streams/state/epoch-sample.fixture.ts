@@ -7,7 +7,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger, type Logger } from "../../../src/logging/logger.ts";
 import { streams } from "../../../src/streams/index.ts";
-import type { TestBroker } from "../../../src/testing/index.ts";
 import { rowsIn } from "../runtime/scene.fixture.ts";
 import { openBroker, pack, START_MS } from "./sample-files.fixture.ts";
 
@@ -15,17 +14,12 @@ export const SAMPLES = join(import.meta.dirname, "../../fixtures/stream-epochs")
 const intact = rowsIn("intact");
 const truncated = rowsIn("truncated");
 
-/** With the same seed, the broker would repeat its incarnation id, and the controller would not see a restart. */
-function startBroker(folder: string, startMs: number): Promise<TestBroker> {
-  return openBroker(folder, startMs, { seed: 1 + startMs - START_MS });
-}
-
 /** Runs the program on the files in a folder. Returns the one row of each table, and the warnings. */
 export async function readTables(
   folder: string,
   startMs: number,
 ): Promise<{ values: unknown[]; warnings: string[] }> {
-  await using broker = await startBroker(folder, startMs);
+  await using broker = await openBroker(folder, startMs);
   const warnings: string[] = [];
   const warn: Logger["warn"] = (message, fields) =>
     void warnings.push(`${String(fields?.topic)}: ${message}`);
@@ -41,12 +35,12 @@ async function writeSample(folder: string): Promise<void> {
   let nowMs = START_MS;
   // Each start of the broker begins a leader epoch.
   async function startAndSend(value: number, topics: readonly (typeof intact)[]): Promise<void> {
-    await using broker = await startBroker(folder, (nowMs += 5_000));
+    await using broker = await openBroker(folder, (nowMs += 5_000));
     await using kafka = await broker.connect();
     for (const topic of topics) await kafka.producer().send(topic, { key: "k", value });
   }
   {
-    await using broker = await startBroker(folder, nowMs);
+    await using broker = await openBroker(folder, nowMs);
     for (const { name } of [intact, truncated])
       await broker.topic(name).create({ partitions: 1, config: { "cleanup.policy": "compact" } });
   }
