@@ -37,3 +37,31 @@ export async function refuseLostManifest(preparation: Preparation, next: Manifes
     resetRemedy(plan.name),
   );
 }
+
+/**
+ * Refuses to start if an unclean election has removed the revision that added steps. They would look new, although the
+ * offsets show that they have state.
+ *
+ * @param unlisted the internal topics of the plan that the manifest does not know
+ */
+export async function refuseLostRevision(
+  preparation: Preparation,
+  unlisted: readonly string[],
+): Promise<void> {
+  const found = [...(await findTopics(preparation, unlisted)).values()];
+  if (found.length === 0) return;
+  const { offsets } = await readGroup(preparation);
+  const usedIds = new Set(
+    offsets.flatMap(({ metadata }) => [metadata?.topic, ...Object.keys(metadata?.ends ?? {})]),
+  );
+  const orphans = found
+    .filter(({ topicId = "" }) => usedIds.has(shortKey(topicId)))
+    .map(({ topic }) => `"${topic}"`);
+  if (orphans.length === 0) return;
+  const { name } = preparation.plan;
+  throw refusal(
+    "STATE_LOST",
+    `the manifest of "${name}" has lost a version that has already run`,
+    `${resetRemedy(name)} Then delete the topics that the manifest no longer lists: ${orphans.join(", ")}.`,
+  );
+}

@@ -31,7 +31,7 @@ import {
 import { ProgramRefused, refusal } from "./refusal.ts";
 import { checkSettings, type TopicLimits } from "./topic-settings.ts";
 import { deleteRetired, superseded, verifyFirstStart, verifyUpgrade } from "./upgrade.ts";
-import { refuseLostManifest } from "./lost-manifest.ts";
+import { refuseLostManifest, refuseLostRevision } from "./lost-manifest.ts";
 import { decideMessageLimits, raiseMessageLimits } from "./message-limits.ts";
 import { readGroup, sumOffsets } from "./program-group.ts";
 import { outlineOf } from "../rebuild/rebuilt-plan.ts";
@@ -239,8 +239,7 @@ export class PreparedProgram {
         const message = `the cluster was restored or replaced after this instance of "${name}" had started`;
         throw refusal("PROGRAM_RESET", message, "Start the instance again.");
       }
-      if (stored !== undefined && stored.layout !== this.layout)
-        throw isSameProgram(this.#plan, stored) ? new PlanOutdated() : superseded(name);
+      if (stored !== undefined && stored.layout !== this.layout) throw this.#outdatedBy(stored);
       if (stored === undefined || joinTopicIds(stored) !== joinTopicIds(this.#agreement.manifest)) {
         throw refusal(
           "PROGRAM_RESET",
@@ -256,6 +255,16 @@ export class PreparedProgram {
       return { manifest: await agree(preparation, stored, topics), topics };
     });
     this.#topics = allTopics(this.#agreement);
+  }
+
+  #outdatedBy(stored: Manifest): Error {
+    const { name } = this.#plan;
+    const { revision, formerLayouts } = this.#agreement.manifest;
+    if (isSameProgram(this.#plan, stored)) return new PlanOutdated();
+    if (stored.revision >= revision || !formerLayouts.includes(stored.layout))
+      return superseded(name);
+    const message = `the manifest of "${name}" has gone back to an earlier version, as after a reset or an unclean election`;
+    return refusal("PROGRAM_RESET", message, "Start the instance again.");
   }
 }
 
@@ -353,11 +362,11 @@ async function recordPlan(
     ? { ...decided, steps: previous?.steps, rebuilds: previous?.rebuilds }
     : { ...decided, steps: outlineOf(plan), rebuilds: plan.rebuilt?.rebuilds };
   if (previous !== undefined && isSameManifest(previous, next)) return previous;
+  const added = next.topics.filter(({ topic }) => !listed.includes(topic));
+  const unlisted = added.map(({ topic }) => topic).filter((topic) => !retired.has(topic));
   if (previous === undefined) await refuseLostManifest(preparation, next);
-  await refuseTaken(
-    preparation,
-    next.topics.filter(({ topic }) => !listed.includes(topic)),
-  );
+  else await refuseLostRevision(preparation, unlisted);
+  await refuseTaken(preparation, added);
   if (previous === undefined) await verifyFirstStart(preparation, next);
   const verify = previous && (() => verifyUpgrade(preparation, { previous, next }));
   // Verify before the write too, so that a refused instance in a restart loop does not fill the topic with

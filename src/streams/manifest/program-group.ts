@@ -9,9 +9,7 @@ import type { Preparation } from "./preparation.ts";
 export interface ProgramOffset extends TopicPartition {
   readonly offset: number;
   /** The program's metadata. It is missing if a consumer or an operator has committed the offset. */
-  readonly metadata:
-    | Pick<OffsetMetadata, "misplaced" | "crc32" | "ends" | "sent" | "awaited">
-    | undefined;
+  readonly metadata: (Pick<OffsetMetadata, "ends" | "sent"> & Partial<OffsetMetadata>) | undefined;
 }
 
 export interface GroupState {

@@ -35,7 +35,7 @@ const ERRORS = {
   out: undefined,
   "app-manifest": undefined,
 };
-const SETTINGS = {
+export const SETTINGS = {
   "min.insync.replicas": 1,
   "transaction.state.log.min.isr": 1,
   "offsets.topic.num.partitions": 1,
@@ -99,6 +99,21 @@ export async function checkElection(election: Election, seed = 1): Promise<void>
   });
 }
 
+/** Elects a leader of partition 0, which has two replicas. */
+export async function elect(
+  scene: Scene,
+  topic: string,
+  { leader, inSync }: { leader: number; inSync: number },
+): Promise<void> {
+  const { admin } = scene.kafka;
+  await scene.until(`broker ${leader} leads`, async () => {
+    for (const type of ["preferred", "unclean"] as const)
+      await admin.electLeaders(type, [{ topic, partition: 0 }]);
+    const [found] = (await admin.describeTopic(topic)).partitions;
+    return found?.leader === leader && found.replicas.length === 2 && found.isr.length === inSync;
+  });
+}
+
 async function valuesOf<V>(records: AsyncIterable<{ readonly value: V }>): Promise<V[]> {
   const values = [];
   for await (const { value } of records) values.push(value);
@@ -138,7 +153,7 @@ class Trial {
     await this.#feed();
     await this.#expectResults("at first");
     await admin.alterPartitionReassignments([{ topic, partition: 0, replicas: [2, 3] }]);
-    await this.#elect(2, 2);
+    await elect(this.#scene, topic, { leader: 2, inSync: 2 });
     await this.#loseRecords();
     await this.#outcome("after the election");
     await this.#feed();
@@ -188,7 +203,7 @@ class Trial {
       };
     await faults.stop({ broker: 2 });
     await faults.start({ broker: 3 });
-    await this.#elect(3, 1);
+    await elect(this.#scene, topic, { leader: 3, inSync: 1 });
     await faults.start({ broker: 2 });
     await open?.abort();
     await this.#feed(laterRounds);
@@ -279,17 +294,6 @@ class Trial {
     });
     assert.equal(code, 0, stderr);
     this.#resultsBeforeReset = (await this.#results()).length;
-  }
-
-  async #elect(leader: number, inSync: number): Promise<void> {
-    const { admin } = this.#scene.kafka;
-    const { topic } = this.#election;
-    await this.#scene.until(`broker ${leader} leads`, async () => {
-      for (const type of ["preferred", "unclean"] as const)
-        await admin.electLeaders(type, [{ topic, partition: 0 }]);
-      const [found] = (await admin.describeTopic(topic)).partitions;
-      return found?.leader === leader && found.replicas.length === 2 && found.isr.length === inSync;
-    });
   }
 
   /** A round changes each key of both stages. */

@@ -6,7 +6,8 @@ import {
   type LastBatch,
 } from "../../../src/streams/runtime/offsets/last-batches.ts";
 import { findLostBatches } from "../../../src/streams/runtime/offsets/lost-batches.ts";
-import { Parts, sharedKit } from "./parts.fixture.ts";
+import { TaskBatches } from "../../../src/streams/runtime/tasks/task-batches.ts";
+import { Parts, prepareInstance, sharedKit } from "./parts.fixture.ts";
 
 const kit = await sharedKit();
 
@@ -46,4 +47,25 @@ test("a batch is lost if its offset is missing, or has a marker, an aborted batc
     const found = (["lost", "undecided"] as const).filter((kind) => findings[kind].length > 0);
     assert.deepEqual(found, expected, name);
   }
+});
+
+test("a sender does not wait for an open transaction, but keeps the batch until it can be checked", async () => {
+  await using instance = await prepareInstance(kit, "sender");
+  const { parts, context, spec, program } = instance;
+  const topic = parts.source.name;
+  const open = await parts.kafka.transactionalProducer("sender").begin();
+  await open.send(topic, { value: "a" });
+  const topicKey = shortKey(program.topicIdOf(topic)!);
+  const hidden = { topic, partition: 0, topicKey, end: 1, leaderEpoch: 0 };
+  const later = (end: number): LastBatch[] => [{ ...hidden, end, leaderEpoch: 1 }];
+  const ends = (batches: readonly LastBatch[]): number[] => batches.map(({ end }) => end);
+  const batches = new TaskBatches(context, spec, [topic], []);
+  await batches.replace([hidden]);
+  assert.deepEqual(await batches.replace(later(2)), []);
+  assert.deepEqual(ends(batches.ofRepartitions), [1, 2]);
+  batches.dropBefore(new Map([[`${topic}-0`, later(3)[0]!]]));
+  assert.deepEqual(ends(batches.ofRepartitions), [1]);
+  await open.abort();
+  await kit.pause(100);
+  assert.deepEqual(ends(await batches.replace(later(4))), [1]);
 });

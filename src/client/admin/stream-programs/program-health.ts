@@ -133,7 +133,8 @@ function describeStall(
     return {
       state: "stalled",
       reason: `The restore of task ${stage}:${partition} has made no progress for ${duration}.`,
-      remedy: "Check that its changelogs have leaders, and read the log of its instance.",
+      remedy:
+        "Check that its inputs and changelogs have leaders, and read the log of its instance.",
     };
   }
   if (globalTable !== undefined) {

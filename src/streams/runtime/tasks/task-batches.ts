@@ -7,7 +7,7 @@ import { notReadableYet } from "../offsets/committed-record.ts";
 import { decodeBatches, type LastBatch } from "../offsets/last-batches.ts";
 import { findLostBatches } from "../offsets/lost-batches.ts";
 import type { InputStart } from "../offsets/start-offsets.ts";
-import { formatPartitionName } from "../reading/partition-map.ts";
+import { byPartition, formatPartitionName } from "../reading/partition-map.ts";
 import { retry } from "../retries.ts";
 
 /** The last batches of an active task in its changelogs and in the repartition topics that it writes. */
@@ -15,8 +15,8 @@ export class TaskBatches {
   readonly #context: RuntimeContext;
   readonly #spec: TaskSpec;
   readonly #repartitions: readonly string[];
-  /** By the name of the partition, the oldest first. */
-  readonly #batches = new Map<string, LastBatch>();
+  /** The oldest first. A partition has several while an open transaction prevents the check of the earlier ones. */
+  #batches: LastBatch[];
 
   constructor(
     context: RuntimeContext,
@@ -27,8 +27,7 @@ export class TaskBatches {
     this.#context = context;
     this.#spec = spec;
     this.#repartitions = repartitions;
-    for (const { metadata } of starts)
-      for (const batch of decodeBatches(metadata, repartitions)) this.#set(batch);
+    this.#batches = starts.flatMap(({ metadata }) => decodeBatches(metadata, repartitions));
     // The restore has just verified these ends.
     const ends = exactEnds(starts);
     for (const { changelog } of spec.stores) {
@@ -36,12 +35,17 @@ export class TaskBatches {
       const topicKey = shortKey(changelog.topicId);
       const end = ends.get(topicKey);
       if (end !== undefined)
-        this.#set({ ...place, topicKey, end, leaderEpoch: leaderEpochOf(context.cluster, place) });
+        this.#batches.push({
+          ...place,
+          topicKey,
+          end,
+          leaderEpoch: leaderEpochOf(context.cluster, place),
+        });
     }
   }
 
   get ofRepartitions(): LastBatch[] {
-    return [...this.#batches.values()].filter(({ topic }) => this.#repartitions.includes(topic));
+    return this.#batches.filter(({ topic }) => this.#repartitions.includes(topic));
   }
 
   writesTo({ topic, partition }: LastBatch): boolean {
@@ -55,31 +59,28 @@ export class TaskBatches {
   /** Takes the batches of the running transaction, and returns those of their predecessors that are lost. */
   async replace(written: readonly LastBatch[]): Promise<LastBatch[]> {
     const context = this.#context;
-    const doubtful = written.flatMap((batch) => {
-      const last = this.#batches.get(formatPartitionName(batch));
-      this.#set(batch);
-      if (last?.topicKey !== batch.topicKey) return [];
-      return follows(batch, last) ? [] : [last];
+    const successorOf = byPartition(written);
+    const doubtful = this.#batches.filter((batch) => {
+      const successor = successorOf(batch);
+      return successor?.topicKey === batch.topicKey && !follows(successor, batch);
     });
     return await retry(context, "checking for lost records", context.stopped, async () => {
       const { lost, undecided } = await findLostBatches(context, doubtful, context.stopped);
-      if (lost.length === 0 && undecided[0] !== undefined) throw notReadableYet(undecided[0]);
+      // The offsets have only one end of a changelog, so its check cannot be left to a later commit.
+      const awaited = undecided.find(({ topic }) => !this.#repartitions.includes(topic));
+      if (lost.length === 0 && awaited !== undefined) throw notReadableYet(awaited);
+      const others = this.#batches.filter((batch) => successorOf(batch) === undefined);
+      this.#batches = [...others, ...undecided, ...written];
       return lost;
     });
   }
 
   /** Forgets the batches after which another task has committed one under the same leader. */
   dropBefore(committed: ReadonlyMap<string, LastBatch>): void {
-    for (const [name, own] of this.#batches) {
-      const other = committed.get(name);
-      if (other !== undefined && follows(other, own)) this.#batches.delete(name);
-    }
-  }
-
-  #set(batch: LastBatch): void {
-    const name = formatPartitionName(batch);
-    this.#batches.delete(name);
-    this.#batches.set(name, batch);
+    this.#batches = this.#batches.filter((own) => {
+      const other = committed.get(formatPartitionName(own));
+      return other === undefined || !follows(other, own);
+    });
   }
 }
 
