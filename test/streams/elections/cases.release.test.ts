@@ -56,6 +56,7 @@ test("the remedy for a changelog leaves no lost rows in the folders", () =>
 
 for (const [name, change] of Object.entries<Partial<Election>>({
   "while the sender is idle": {},
+  "after an earlier start with acceptOffsets": { restart: "acceptOffsets" },
   "when the sender writes again": { laterRounds: 3, remedy: "acceptOffsets" },
   "at the next start": { fate: "wiped", partitions: 2, laterRounds: 3 },
   "if only their marker is lost": { lostRounds: 0, losesMarker: true, laterRounds: 1 },
@@ -63,14 +64,16 @@ for (const [name, change] of Object.entries<Partial<Election>>({
   test(`the loss of unread records of a repartition topic is noticed ${name}`, () =>
     checkElection({ ...UNREAD, topic: "app-by-repartition", ...change }));
 
-test("a running task notices that its changelog has lost a commit marker", () =>
-  checkElection({
-    ...UNREAD,
-    topic: "app-first-changelog",
-    isUnread: false,
-    lostRounds: 0,
-    losesMarker: true,
-  }));
+for (const restart of ["none", "acceptOffsets"] as const)
+  test(`a running task notices that its changelog has lost a commit marker, restart: ${restart}`, () =>
+    checkElection({
+      ...UNREAD,
+      topic: "app-first-changelog",
+      isUnread: false,
+      lostRounds: 0,
+      losesMarker: true,
+      restart,
+    }));
 
 test("an election that loses nothing does not stop a program with unread repartitioned records", () =>
   checkElection({ ...UNREAD, topic: "app-by-repartition", lostRounds: 0, laterRounds: 1 }));

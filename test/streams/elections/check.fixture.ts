@@ -156,7 +156,8 @@ class Trial {
     await elect(this.#scene, topic, { leader: 2, inSync: 2 });
     await this.#loseRecords();
     await this.#outcome("after the election");
-    await this.#feed();
+    // A whole round would write all rows again that a changelog has lost with its marker.
+    await this.#feed(this.#election.losesMarker ? 0.5 : 1);
     const failure = await this.#outcome("after the election and new records");
     if (failure !== undefined) await this.#repair(failure);
     else

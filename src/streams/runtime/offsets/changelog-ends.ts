@@ -3,11 +3,14 @@
  * The offset of its last committed record then holds an aborted record or a transaction marker.
  */
 import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { leaderEpochOf } from "../../../client/reading/leaders.ts";
 import { changelogLoss } from "../../manifest/refusal.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { retry } from "../retries.ts";
 import { lookUpRecord, notReadableYet } from "./committed-record.ts";
+import type { LastBatch } from "./last-batches.ts";
 import type { OffsetMetadata } from "./offset-metadata.ts";
 
 /** The offset after the last committed record, by the short key of each changelog where it is known. */
@@ -25,6 +28,21 @@ export function exactEnds(
     else exact.delete(key);
   }
   return exact;
+}
+
+/** The exact ends of a task's changelogs, with the current leader epochs. */
+export function changelogBatches(
+  cluster: Cluster,
+  { stores, partition }: TaskSpec,
+  starts: Parameters<typeof exactEnds>[0],
+): LastBatch[] {
+  const ends = exactEnds(starts);
+  return stores.flatMap(({ changelog: { topic, topicId } }) => {
+    const topicKey = shortKey(topicId);
+    const end = ends.get(topicKey);
+    const leaderEpoch = leaderEpochOf(cluster, { topic, partition });
+    return end === undefined ? [] : { topic, partition, topicKey, end, leaderEpoch };
+  });
 }
 
 /** @throws ProgramRefused `STATE_LOST` if the last committed record of a changelog was replaced */

@@ -54,16 +54,19 @@ async function lookUpBatches(
     if (topicId !== ZERO_UUID && shortKey(topicId) !== batch.topicKey) continue;
     if (leaderEpochOf(cluster, batch) < Math.max(0, batch.leaderEpoch))
       findings.undecided.push(batch);
-    else reachable.push({ ...batch, topicId });
+    else reachable.push({ batch, topicId });
   }
   const partitions = [
-    ...new Map(reachable.map((batch) => [formatPartitionName(batch), batch])).values(),
+    ...new Map(reachable.map(({ batch }) => [formatPartitionName(batch), batch])).values(),
   ];
   const startOf = await logStarts(cluster, partitions, signal);
   const endOf = await highWatermarks(cluster, partitions, signal);
-  for (const batch of reachable) {
+  for (const { batch, topicId } of reachable) {
     if (batch.end <= startOf(batch)) continue;
-    const found = batch.end > endOf(batch) ? "lost" : await lookUpRecord(cluster, batch, signal);
+    const found =
+      batch.end > endOf(batch)
+        ? "lost"
+        : await lookUpRecord(cluster, { ...batch, topicId }, signal);
     if (found !== "kept") findings[found].push(batch);
   }
   return findings;

@@ -113,7 +113,7 @@ export class ActiveTask {
     this.#context = context;
     this.#state = state;
     this.#copies = copies;
-    const starts = context.settings.acceptOffsets ? [] : inputs.map(({ start }) => start);
+    const starts = inputs.map(({ start }) => start);
     const repartitions = written.map(({ topic }) => topic);
     this.#exactEnds = exactEnds(starts);
     this.batches = new TaskBatches(context, spec, repartitions, starts);

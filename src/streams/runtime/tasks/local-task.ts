@@ -5,6 +5,7 @@ import { changelogLoss, resetRemedy } from "../../manifest/refusal.ts";
 import type { TaskState } from "../../state/state.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { Layout, TaskSpec } from "../layout.ts";
+import { acceptLosses } from "../offsets/accepted-losses.ts";
 import { exactEnds, verifyEnds } from "../offsets/changelog-ends.ts";
 import type { OffsetCopies } from "../offsets/offset-copies.ts";
 import { startOffsets, type InputStart } from "../offsets/start-offsets.ts";
@@ -184,7 +185,11 @@ export class LocalTask {
     const { context, copies } = this.#services;
     if (delayMs > 0) await pause(context.cluster, delayMs, signal);
     await this.#services.whenStartable();
-    const starts = await startOffsets(context, copies, this.spec, signal);
+    let starts = await startOffsets(context, copies, this.spec, signal);
+    if (context.settings.acceptOffsets) {
+      const repartitions = this.#services.repartitions.map(({ topic }) => topic);
+      starts = await acceptLosses(context, { spec: this.spec, repartitions }, starts, signal);
+    }
     if (this.spec.stores.length > 0 && starts.some(({ isNew }) => !isNew))
       await retry(context, "checking changelogs", signal, () => copies.checkLosses(this.spec));
     // Mark the copies as running, because a final copy would be wrong after the next commit.

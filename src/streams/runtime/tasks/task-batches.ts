@@ -1,8 +1,6 @@
-import { shortKey } from "../../../client/admin/stream-programs/rebuild-offsets.ts";
-import { leaderEpochOf } from "../../../client/reading/leaders.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
-import { exactEnds } from "../offsets/changelog-ends.ts";
+import { changelogBatches } from "../offsets/changelog-ends.ts";
 import { notReadableYet } from "../offsets/committed-record.ts";
 import { decodeBatches, type LastBatch } from "../offsets/last-batches.ts";
 import { findLostBatches } from "../offsets/lost-batches.ts";
@@ -27,21 +25,11 @@ export class TaskBatches {
     this.#context = context;
     this.#spec = spec;
     this.#repartitions = repartitions;
-    this.#batches = starts.flatMap(({ metadata }) => decodeBatches(metadata, repartitions));
-    // The restore has just verified these ends.
-    const ends = exactEnds(starts);
-    for (const { changelog } of spec.stores) {
-      const place = { topic: changelog.topic, partition: spec.partition };
-      const topicKey = shortKey(changelog.topicId);
-      const end = ends.get(topicKey);
-      if (end !== undefined)
-        this.#batches.push({
-          ...place,
-          topicKey,
-          end,
-          leaderEpoch: leaderEpochOf(context.cluster, place),
-        });
-    }
+    this.#batches = [
+      ...starts.flatMap(({ metadata }) => decodeBatches(metadata, repartitions)),
+      // The restore has just verified these.
+      ...changelogBatches(context.cluster, spec, starts),
+    ];
   }
 
   get ofRepartitions(): LastBatch[] {

@@ -1,0 +1,39 @@
+import { leaderEpochOf } from "../../../client/reading/leaders.ts";
+import type { RuntimeContext } from "../context.ts";
+import type { TaskSpec } from "../layout.ts";
+import { retry } from "../retries.ts";
+import { changelogBatches } from "./changelog-ends.ts";
+import { decodeBatches, encodeBatches } from "./last-batches.ts";
+import { findLostBatches } from "./lost-batches.ts";
+import type { InputStart } from "./start-offsets.ts";
+
+/**
+ * For a start with `acceptOffsets`, forgets the last batches and the ends of changelogs that may be lost. The others
+ * stay, or a later loss would go unnoticed.
+ *
+ * @param repartitions the repartition topics that the task may have written
+ */
+export async function acceptLosses(
+  context: RuntimeContext,
+  { spec, repartitions }: { readonly spec: TaskSpec; readonly repartitions: readonly string[] },
+  starts: readonly InputStart[],
+  signal: AbortSignal,
+): Promise<InputStart[]> {
+  const { cluster } = context;
+  const ends = changelogBatches(cluster, spec, starts);
+  const sent = starts.map(({ metadata }) => decodeBatches(metadata, repartitions));
+  const doubtful = sent
+    .flat()
+    .filter((batch) => batch.leaderEpoch !== leaderEpochOf(cluster, batch));
+  const { lost, undecided } = await retry(context, "checking for lost records", signal, () =>
+    findLostBatches(context, [...ends, ...doubtful], signal),
+  );
+  const forgotten = new Set([...lost, ...undecided]);
+  const lostEnds = ends.filter((end) => forgotten.has(end)).map(({ topicKey }) => topicKey);
+  return starts.map(({ metadata, ...start }, index) => {
+    const kept = sent[index]!.filter((batch) => !forgotten.has(batch));
+    const inexact = metadata?.inexact?.concat(lostEnds);
+    const batches = encodeBatches(kept, Infinity);
+    return { ...start, metadata: metadata && { ...metadata, inexact, batches } };
+  });
+}
