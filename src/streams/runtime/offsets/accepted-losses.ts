@@ -1,4 +1,3 @@
-import { leaderEpochOf } from "../../../client/reading/leaders.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { retry } from "../retries.ts";
@@ -8,7 +7,7 @@ import { findLostBatches } from "./lost-batches.ts";
 import type { InputStart } from "./start-offsets.ts";
 
 /**
- * For a start with `acceptOffsets`, forgets the last batches and the ends of changelogs that may be lost. The others
+ * For a start with `acceptOffsets`, forgets the last batches and the ends of changelogs that are lost. The others
  * stay, or a later loss would go unnoticed.
  *
  * @param repartitions the repartition topics that the task may have written
@@ -22,13 +21,10 @@ export async function acceptLosses(
   const { cluster } = context;
   const ends = changelogBatches(cluster, spec, starts);
   const sent = starts.map(({ metadata }) => decodeBatches(metadata, repartitions));
-  const doubtful = sent
-    .flat()
-    .filter((batch) => batch.leaderEpoch !== leaderEpochOf(cluster, batch));
-  const { lost, undecided } = await retry(context, "checking for lost records", signal, () =>
-    findLostBatches(context, [...ends, ...doubtful], signal),
+  const { lost } = await retry(context, "checking for lost records", signal, () =>
+    findLostBatches(context, [...ends, ...sent.flat()], signal),
   );
-  const forgotten = new Set([...lost, ...undecided]);
+  const forgotten = new Set(lost);
   const lostEnds = ends.filter((end) => forgotten.has(end)).map(({ topicKey }) => topicKey);
   return starts.map(({ metadata, ...start }, index) => {
     const kept = sent[index]!.filter((batch) => !forgotten.has(batch));

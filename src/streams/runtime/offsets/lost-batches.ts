@@ -107,7 +107,7 @@ export function reportRepartitionLoss(
   batch: LastBatch,
 ): void {
   const message = `program ${plan.name}, partition ${formatPartitionName(batch)}: records that the program had committed before offset ${batch.end} are lost`;
-  const remedy = `${resetRemedy(plan.name)} To continue without these records, start once with acceptOffsets: true, and abort any transaction that \`moldau txn hanging\` shows there.`;
+  const remedy = `${resetRemedy(plan.name)} To continue without these records, abort any transaction that \`moldau txn hanging\` shows there, and start once with acceptOffsets: true.`;
   if (!settings.acceptOffsets) throw new MoldauError(message, { code: "INPUT_LOST", remedy });
   cluster.logger.warn(message);
 }
