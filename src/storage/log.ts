@@ -653,7 +653,9 @@ export class Log implements TopicPartition {
    */
   async close(options: { readonly keepIndexSize?: boolean } = {}): Promise<void> {
     if (this.#isClosed) return;
-    this.checks.checkAppends();
+    this.damage.saveAgain();
+    // Only now is it certain where a deleted last segment ended. The next start would have to skip offsets.
+    this.checks.checkFiles(this.segments.slice(-1));
     this.#isClosed = true;
     this.onChange?.();
     this.#appender.cancelFlushTimer();

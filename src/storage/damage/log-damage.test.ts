@@ -400,6 +400,17 @@ test("after a crash a deleted segment counts as lost, even if no checkpoint know
   assert.ok(scene.log.damage.isEndLost && scene.log.damage.unusedFrom >= 2);
 });
 
+test("a clean stop records the end of a log whose files were deleted after its last append", async () => {
+  const scene = await filled(1);
+  append(scene);
+  const { logEndOffset } = scene.log;
+  scene.log.checks.checkAppends();
+  scene.host.disk.removeTree(FOLDER);
+  await scene.stop();
+  await scene.start();
+  assert.deepEqual([scene.log.damage.isEndLost, scene.log.damage.unusedFrom], [true, logEndOffset]);
+});
+
 test("the folder of another topic does not pass for the log that it has replaced", async () => {
   const scene = await filled(1);
   const { logEndOffset } = scene.log;
