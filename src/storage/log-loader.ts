@@ -28,6 +28,7 @@ import { KeptCopy } from "./regions/kept-copy.ts";
 import { SentRegions } from "./regions/sent-regions.ts";
 import { indicatesDamage, LogDirectoryError, noValidBatch } from "./storage-error.ts";
 import { settleTemporaryFiles } from "./temporary-files.ts";
+import { replaceLostStartSnapshot } from "./tiered/lost-start-snapshot.ts";
 import { addEarlierEpochs, refuseLostEpochs } from "./tiered/tiered-epochs.ts";
 import { LoadAudit } from "./damage/load-audit.ts";
 import { setOutdatedAside } from "./damage/outdated-segments.ts";
@@ -172,6 +173,12 @@ class Loading {
     const names = setOutdatedAside(this.#environment, this.#log, settled);
     const hasEpochs = this.epochs.load(logger);
     this.#producers.snapshots.load(names);
+    if (this.#log.config.tiered && !this.#log.wasClosed) {
+      const segmentAt = (base: number): LogSegment =>
+        new LogSegment(this.#place, base, { createdMs: 0, rollJitterMs: 0 });
+      const log = { ...this.#log, names, snapshots: this.#producers.snapshots, segmentAt };
+      this.#writeIfPossible(() => replaceLostStartSnapshot(this.#environment, log));
+    }
     this.#audit.openSegments(names, (base, createdMs) => this.segmentAt(base, createdMs));
     if (this.#log.config.tiered && !hasEpochs && this.#log.entry === undefined)
       refuseLostEpochs(this.#log, this.#segments[0]?.baseOffset ?? 0);

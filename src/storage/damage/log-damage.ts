@@ -346,8 +346,10 @@ export class LogDamage {
   /** Writes the producers at the base offset of the first segment, unless the log still knows them. */
   async restoreSnapshot(offset: number, entries: readonly SnapshotEntry[]): Promise<void> {
     const { producers } = this.#parts;
-    // The start of a log without snapshots has written an empty one.
-    const isKnown = (producers.snapshots.readIfSoundNow(offset) ?? []).length > 0;
+    // The start of a log without snapshots has written an empty one, or one without epochs.
+    const isKnown = (producers.snapshots.readIfSoundNow(offset) ?? []).some(
+      ({ epoch }) => epoch >= 0,
+    );
     if (!this.#log.isOffline && !isKnown) await this.#saveSnapshot(offset, entries);
   }
 

@@ -94,6 +94,19 @@ export class ProducerSnapshots {
     if (this.#offsets[index] !== offset) this.#offsets.splice(index, 0, offset);
   }
 
+  /** Writes a new file, because the old one may have a bad sector, and syncs it at once. */
+  replaceDurably(offset: number, entries: readonly SnapshotEntry[]): void {
+    this.remove(offset);
+    this.write(offset, entries);
+    const file = this.#disk.open(this.#path(offset), "write");
+    try {
+      file.datasyncNow();
+    } finally {
+      file.close();
+    }
+    this.#disk.syncDirectory(this.#folder);
+  }
+
   /** Reads a snapshot on another thread. `undefined` if it is missing or damaged. */
   async readIfSound(offset: number): Promise<readonly SnapshotEntry[] | undefined> {
     try {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskError } from "../../platform/disk.ts";
 import { SegmentSuffix, segmentFileName } from "../file-names.ts";
+import { ending } from "../producers/producer-batches.fixture.ts";
 import { batchOf } from "../storage.fixture.ts";
 import { TieredScene } from "./tiered-scene.fixture.ts";
 
@@ -70,3 +71,20 @@ test("a truncation ends the saving of snapshots", async () => {
   assert.equal(await clock.wait(saved), false);
   assert.ok(!log.producerSnapshotOffsets.includes(6));
 });
+
+for (const mishap of ["is missing", "is damaged"]) {
+  test(`tiered records stay aborted after a crash if the snapshot at the local start ${mishap}`, async () => {
+    const scene = await checkpointed(1);
+    scene.append(ending("abort"));
+    await scene.clock.wait(scene.log.flush());
+    await scene.copiedUpTo(5);
+    await mishaps[mishap]!(scene);
+    for (const crash of ["kill", "losePower"] as const) {
+      scene.host[crash]();
+      await scene.start();
+      assert.deepEqual(scene.log.segments[0]!.transactionIndex.entries(), [
+        { producerId: 7, firstOffset: 3, lastOffset: 8, lastStableOffset: 9 },
+      ]);
+    }
+  });
+}
