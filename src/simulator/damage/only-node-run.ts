@@ -3,6 +3,7 @@ import type { SimRandom } from "../../platform/simulated/random.ts";
 import { METADATA_PARTITION } from "../cluster/cluster-observer.ts";
 import { resetAll } from "../faults/network-faults.ts";
 import { REBOOT_MS_MIN } from "../faults/outages.ts";
+import type { ClusterPlan } from "../knobs/cluster-plan.ts";
 import type { SeedPlan } from "../knobs/seed-plan.ts";
 import { playStory } from "../play-story.ts";
 import { runLogger } from "../run-logger.ts";
@@ -14,8 +15,10 @@ import { connectOn } from "../workloads/workload.ts";
 import { DamagedNode, NOTED_AFTER_MS } from "./damaged-node.ts";
 import { kindOf, partitionOf, type FileDamage } from "./file-damage.ts";
 import { KnownRecords } from "./known-records.ts";
+import { MistakeRounds } from "./mistake-rounds.ts";
 
 const ROUNDS = 5;
+const OPERATOR_ROUNDS = 3;
 /** After so many exits in a round the node is taken to refuse its files. */
 const EXITS_MAX = 3;
 /** A recovery point does not have the logs of these topics. */
@@ -30,18 +33,27 @@ export class OnlyNodeRun {
   readonly #random: SimRandom;
   readonly #victim: DamagedNode;
   readonly #hasBucket: boolean;
+  readonly #mistakes: MistakeRounds | undefined;
   #exits = 0;
 
-  constructor(world: SimWorld, plan: SeedPlan, options: RunOptions) {
+  constructor(world: SimWorld, plan: SeedPlan & Partial<ClusterPlan>, options: RunOptions) {
+    const parts = plan.tiering?.parts ?? [];
     const logger = runLogger(options, world.clock);
     this.scene = makeScene(world, plan, {
-      stepsMax: ROUNDS,
+      stepsMax: parts.includes("operator") ? OPERATOR_ROUNDS : ROUNDS,
       logger,
       wallClockMaxMs: () => Infinity,
     });
     this.#random = this.scene.random("damage");
     this.#victim = new DamagedNode(this.scene, this.scene.cluster.nodes[0]!, this.#random);
     this.#hasBucket = options.tiering === true;
+    if (parts.includes("operator"))
+      this.#mistakes = new MistakeRounds({
+        scene: this.scene,
+        parts,
+        logger,
+        outages: { restart: (_, kind) => this.#restart(kind) },
+      });
     this.#victim.node.onDeath = () => {
       if (++this.#exits < EXITS_MAX) void this.#start();
     };
@@ -58,6 +70,7 @@ export class OnlyNodeRun {
     await known.create();
     while (!scene.isOver) {
       scene.step("damage");
+      await this.#mistakes?.prepare();
       await scene.sleep(NOTED_AFTER_MS);
       const damage = await this.#damage();
       await known.check();
@@ -70,8 +83,19 @@ export class OnlyNodeRun {
         "right-answers",
       );
       await untilSettled(scene, () => known.add(), "right-answers");
+      await this.#mistakes?.check();
     }
+    if (scene.history.violation === undefined) await this.#mistakes?.restore();
     scene.end();
+  }
+
+  async #restart(kind: "clean" | "kill"): Promise<boolean> {
+    const { node } = this.#victim;
+    if (!node.isUp) return false;
+    if (kind === "clean") await node.stop();
+    else node.kill();
+    await this.#start();
+    return true;
   }
 
   async #damage(): Promise<FileDamage> {
@@ -79,11 +103,16 @@ export class OnlyNodeRun {
     const { node } = this.#victim;
     this.#exits = 0;
     this.#victim.begin();
+    await this.#mistakes?.begin();
     if (random.chance(0.3))
       this.#victim.crashInRepair(random.pick(["kill", "losePower"]), () => void this.#start());
     if (random.chance(0.6)) await this.#end();
-    // Only the last round may leave a node that cannot start.
-    const damage = this.#victim.damage((path) => this.scene.isOver || !isIrreplaceable(path))!;
+    // Only the last round may leave a node that cannot start, and such a node takes no commands of an operator.
+    const mayRefuse = this.scene.isOver && this.#mistakes === undefined;
+    const isAllowed = (path: string): boolean => mayRefuse || !isIrreplaceable(path);
+    const isChosen = this.#mistakes?.chooseFiles() ?? isAllowed;
+    const damage = this.#victim.damage((path) => isAllowed(path) && isChosen(path))!;
+    this.#mistakes?.noteDamage(damage);
     if (node.isUp && random.chance(0.3)) await this.#end();
     if (!node.isUp) await this.#start();
     return damage;
@@ -100,6 +129,8 @@ export class OnlyNodeRun {
       if (scrubbed !== node.incarnation && (await victim.scrub())) scrubbed = node.incarnation;
       const isInBucket = this.#hasBucket && !WITHOUT_COPY.test(damage.partition ?? "");
       if (!isInBucket) await this.#acceptLoss(damage, known);
+      if (this.#mistakes?.isBusy === true)
+        return victim.whyStillDamaged() ?? "the operator does not finish";
       return (
         victim.whyStillDamaged() ?? (scrubbed === node.incarnation ? undefined : "no scrub ends")
       );
@@ -148,6 +179,7 @@ export class OnlyNodeRun {
   }
 
   async #end(): Promise<void> {
+    if (!this.#victim.node.isUp) return;
     if (this.#random.chance(0.5)) await this.#victim.node.stop();
     else this.#victim.node.kill();
   }

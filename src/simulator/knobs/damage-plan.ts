@@ -27,10 +27,9 @@ export function firstSeedWith(parts: readonly string[]): number {
 
 /** Adds damage of synced files to the plan, if its seed has that. */
 export function withDamage<Plan extends SeedPlan & Partial<ClusterPlan>>(plan: Plan): Plan {
-  const { seed, nodeCount, tiering, brokerSettings } = plan;
-  // The run of a single damaged node has no other programs, so it would drop these.
-  const hasProgram =
-    tiering?.parts.includes("operator") === true || plan.streamProgram !== undefined;
+  const { seed, nodeCount, brokerSettings } = plan;
+  // The run of a single damaged node has no other programs, so it would drop this one.
+  const hasProgram = plan.streamProgram !== undefined;
   if (seed < DAMAGE_SEED_MIN || (nodeCount === 1 && hasProgram)) return plan;
   if (!new SimRandom(seed, "has damage").chance(DAMAGE_SHARE)) return plan;
   // These would destroy data on a second node.

@@ -13,7 +13,7 @@ import {
 import type { Ledger } from "./ledger.ts";
 import { loseObject } from "./lost-object.ts";
 import { jumpClocks, lowerBackupRetention, useWrongBucket } from "./node-mistakes.ts";
-import { report, untilRandomStep, type OperatorContext } from "./operator-context.ts";
+import { report, type OperatorContext } from "./operator-context.ts";
 import { TopicRestore } from "./topic-restore.ts";
 
 const PAUSE_MS_MAX = 2000;
@@ -57,21 +57,21 @@ export class Activities {
   }
 
   async #runPart(part: OperatorPart, act: (random: SimRandom) => Promise<void>): Promise<void> {
-    const { scene, has } = this.#context;
+    const { scene, has, untilStart } = this.#context;
     if (!has(part)) return;
     const random = scene.random(part);
-    await untilRandomStep(scene, random);
+    await untilStart(random);
     await act(random);
   }
 
   /** Writes, makes mistakes, and then either undoes them or has the topic forgotten. */
   async #useLedger(ledger: Ledger): Promise<void> {
     const context = this.#context;
-    const { scene, has } = context;
+    const { scene, has, untilStart } = context;
     const random = scene.random(`use of ${ledger.name}`);
     const chooses = (part: OperatorPart): boolean => random.chance(0.6) && has(part);
     await writeRecords(context, ledger, random);
-    await untilRandomStep(scene, random);
+    await untilStart(random);
     if (chooses("deleted records")) await deleteRecords(context, ledger, random);
     if (chooses("wrong retention")) await setWrongRetention(context, ledger, random);
     do await writeRecords(context, ledger, random);
@@ -79,6 +79,7 @@ export class Activities {
     const isDeleted = chooses("deleted topic");
     if (isDeleted) {
       ledger.deletableTo = Infinity;
+      ledger.isDeleted = true;
       report(scene, "mistaken deletions of topics", ledger.name);
       await deleteTopic(context, ledger.name);
     }
@@ -94,7 +95,7 @@ export class Activities {
       await new TopicRestore(context, ledger, target).run();
       this.commands.neededHolds.delete(holdName);
     }
-    if (ledger.hasTransactions) await abortOpenTransaction(context, ledger);
+    if (ledger.hasTransactions && !ledger.isPaused) await abortOpenTransaction(context, ledger);
   }
 
   async #noteMistake(): Promise<void> {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { findRemains } from "./erased-records.ts";
 import { filledLedger, savedLog } from "./ledger.fixture.ts";
 import { ABORT_MARKER, COMMIT_MARKER } from "./ledger.ts";
-import { compareRestored } from "./restored-ledger.ts";
+import { compareRestored, compareWritten } from "./restored-ledger.ts";
 import { RetainedRecords } from "./retained-records.ts";
 
 const NOTHING = /^$/;
@@ -130,3 +130,36 @@ for (const [what, url, content, finding] of [
     assert.match(findRemains([[url, { bytes: Buffer.from(content) }]], erased) ?? "", finding);
   });
 }
+
+test("offsets may be skipped only at a damaged end, after a crash, and without a record", () => {
+  for (const [offsets, hasCrashed, finding] of [
+    [[0, 1, 2], true, NOTHING],
+    [[0, 1, 2], false, /no record at offset 3/],
+    [[0, 1], true, /no record at offset 2/],
+  ] as const) {
+    const ledger = filledLedger();
+    ledger.topicId = "original";
+    ledger.lostEnds.push({ partition: 0, offset: offsets.length, hasCrashed: () => hasCrashed });
+    assert.match(ledger.findDifference(savedLog(offsets, { endOffset: 1000 })) ?? "", finding);
+  }
+});
+
+test("a repaired ledger may lack only the first records, as far as a mistake has deleted them", () => {
+  for (const [offsets, finding] of [
+    [[2], NOTHING],
+    [[], /lacks .* offset 2/],
+    [[0, 2], /lacks .* offset 1/],
+    [[2, 2], /must not have/],
+    [[2, 3], /must not have/],
+  ] as const) {
+    const ledger = filledLedger();
+    ledger.deletableTo = 2;
+    const read = offsets.map((offset) => ({
+      partition: 0,
+      offset,
+      timestamp: offset,
+      value: `${ledger.marker}${offset}`,
+    }));
+    assert.match(compareWritten(ledger, read) ?? "", finding);
+  }
+});

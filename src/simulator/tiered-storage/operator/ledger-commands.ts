@@ -49,7 +49,7 @@ export async function writeRecords(
   random: SimRandom,
 ): Promise<void> {
   const { clock } = scene.world;
-  for (let left = random.between(2, 4); left > 0; left--) {
+  for (let left = random.between(2, 4); left > 0 && !ledger.isPaused; left--) {
     await repeat(scene, `a write to ${ledger.name}`, async () => {
       if (ledger.hasTransactions && random.chance(0.5))
         return transact({ scene, kafka }, ledger, random);
@@ -71,14 +71,17 @@ async function transact(
   const { clock, trace } = scene.world;
   const end = random.pick(["commit", "commit", "abort", "leave open"] as const);
   const transaction = await new TransactionalProducer(kafka.cluster, ledger.name, {}).begin();
+  const records = [];
   for (let partition = 0; partition < ledger.partitions; partition++) {
     const record = ledger.add({ partition, timestamp: clock.nowMs() });
     record.transaction = end;
+    records.push(record);
     const { value, timestamp } = record;
     const { offset } = await transaction.send(ledger.name, { partition, value, timestamp });
     record.acknowledged = { offset, atMs: clock.monotonicMs() };
   }
   if (end !== "leave open") await transaction[end]();
+  for (const record of records) record.isCommitted = end === "commit";
   trace.reached("transactions of ledgers");
 }
 

@@ -20,6 +20,8 @@ interface WrittenRecord {
   readonly timestamp: number;
   /** How the operator meant to end its transaction, if it has one. */
   transaction?: "commit" | "abort" | "leave open";
+  /** The commit of its transaction was acknowledged. */
+  isCommitted?: boolean;
   acknowledged?: { readonly offset: number; readonly atMs: number };
 }
 
@@ -32,6 +34,19 @@ export class Ledger {
   /** A mistake may have deleted the records below this offset. */
   deletableTo = 0;
   hasTransactions = false;
+  /** The operator has asked for the deletion of the original topic. */
+  isDeleted = false;
+  /** The operator writes nothing for now. */
+  isPaused = false;
+  /**
+   * The ends of the logs whose last segment a fault has damaged. After a crash a single node cannot
+   * know how far such a log went, so it may skip offsets there.
+   */
+  readonly lostEnds: {
+    readonly partition: number;
+    readonly offset: number;
+    hasCrashed(): boolean;
+  }[] = [];
   /** The records by their values. */
   readonly written = new Map<string, WrittenRecord>();
 
@@ -68,11 +83,34 @@ export class Ledger {
     for (let offset = log.logStartOffset; offset < log.endOffset; offset++) {
       const value = log.records.get(offset);
       if (this.hasTransactions && isMarker(value)) continue;
+      if (value === undefined && this.#skippedTo(log, offset) > offset) {
+        offset = this.#skippedTo(log, offset) - 1;
+        continue;
+      }
       const record = this.written.get(value ?? "");
       if (record?.partition !== log.partition || (record.acknowledged?.offset ?? offset) !== offset)
         return `${name} has ${value ?? "no record"} at offset ${offset}`;
     }
     return undefined;
+  }
+
+  /** The end of the gap that may begin at an offset. It never includes an acknowledged record. */
+  #skippedTo(log: SavedLog, offset: number): number {
+    const written = [...this.written.values()].flatMap(({ partition, acknowledged }) =>
+      partition === log.partition ? (acknowledged?.offset ?? []) : [],
+    );
+    // A restored topic lacks the later records of its original.
+    const used = [
+      ...log.records.keys(),
+      ...(log.topicId === this.topicId ? written : []),
+      log.endOffset,
+    ];
+    const gapEnds = this.lostEnds
+      .filter((end) => end.partition === log.partition && end.offset <= offset && end.hasCrashed())
+      // The outcome of an open transaction may be lost too, so the gap may follow its abort.
+      .map((end) => end.offset + (log.records.get(end.offset) === ABORT_MARKER ? 1 : 0))
+      .map((start) => Math.min(...used.filter((one) => one >= start)));
+    return Math.max(offset, ...gapEnds);
   }
 
   /** The offsets and values that consumers must get from a saved log. A ledger has one transaction at a time. */

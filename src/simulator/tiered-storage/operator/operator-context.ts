@@ -23,6 +23,8 @@ export interface OperatorContext {
   readonly watch: BackupWatch;
   readonly ledgers: readonly Ledger[];
   readonly has: (part: OperatorPart) => boolean;
+  /** Waits for the moment at which an activity begins. */
+  readonly untilStart: (random: SimRandom) => Promise<void>;
 }
 
 /** Notes an action for the report of a failure, and counts it for the summary. */

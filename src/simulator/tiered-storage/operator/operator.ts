@@ -14,7 +14,7 @@ import { BackupWatch } from "./backup-watch.ts";
 import { findRemains } from "./erased-records.ts";
 import { createLedger, RIGHT_RETENTION } from "./ledger-commands.ts";
 import { Ledger } from "./ledger.ts";
-import type { OperatorContext } from "./operator-context.ts";
+import { untilRandomStep, type OperatorContext } from "./operator-context.ts";
 import { compareRestored, readTopic } from "./restored-ledger.ts";
 
 export const OPERATOR_HOST = "client-operator";
@@ -78,6 +78,7 @@ export class Operator {
       watch: this.watch,
       ledgers: this.#ledgers,
       has: (part) => this.#parts.includes(part),
+      untilStart: (random) => untilRandomStep(scene, random),
     });
     await activities.run(logger);
     await untilSettled(scene, () => Promise.resolve(whyNotWhole(scene.cluster)), "recovery");
@@ -93,25 +94,11 @@ export class Operator {
     for (const ledger of this.#ledgers) ledger.deletableTo = Infinity;
   }
 
-  /** A restored cluster must have exactly the ledgers and the records of its point. */
-  async checkRestored(kafka: Kafka, { point, image }: RestorePlan): Promise<void> {
-    const { history, world } = this.#scene;
-    const { logs } = this.watch.seen.get(point.key)!;
-    for (const ledger of this.#ledgers) {
-      for (const topic of [ledger.name, ledger.copyName]) {
-        const saved = logs.filter(
-          (log) => log.topic === topic && !point.forgottenTopicIds.includes(log.topicId),
-        );
-        const configs = image.configsOf(ConfigResourceType.TOPIC, topic);
-        // A wrong retention is restored too, and deletes the records again.
-        if (Object.keys(RIGHT_RETENTION).some((name) => configs.get(name) === "1")) continue;
-        const restored = image.topic(topic) === undefined ? [] : await readTopic(kafka, topic);
-        const wrong = compareRestored(ledger, saved, restored);
-        if (wrong !== undefined)
-          history.violate("exact-restores", `${topic} in the cluster from ${point.name} ${wrong}`);
-        world.trace.reached("restored records", restored.length);
-      }
-    }
+  checkRestored(kafka: Kafka, plan: RestorePlan): Promise<void> {
+    return checkRestoredLedgers(
+      { scene: this.#scene, kafka, watch: this.watch, ledgers: this.#ledgers },
+      plan,
+    );
   }
 
   async #findRemains({ commands, lastMistakeKey }: Activities): Promise<string | undefined> {
@@ -135,5 +122,29 @@ export class Operator {
     return [...this.watch.seen.keys()]
       .filter((key) => key <= lastKey && !beforeLosses.includes(key))
       .map((key) => `${BUCKET}/${key}`);
+  }
+}
+
+/** A restored cluster must have exactly the ledgers and the records of its point. */
+export async function checkRestoredLedgers(
+  { scene, kafka, watch, ledgers }: Pick<OperatorContext, "scene" | "kafka" | "watch" | "ledgers">,
+  { point, image }: RestorePlan,
+): Promise<void> {
+  const { history, world } = scene;
+  const { logs } = watch.seen.get(point.key)!;
+  for (const ledger of ledgers) {
+    for (const topic of [ledger.name, ledger.copyName]) {
+      const saved = logs.filter(
+        (log) => log.topic === topic && !point.forgottenTopicIds.includes(log.topicId),
+      );
+      const configs = image.configsOf(ConfigResourceType.TOPIC, topic);
+      // A wrong retention is restored too, and deletes the records again.
+      if (Object.keys(RIGHT_RETENTION).some((name) => configs.get(name) === "1")) continue;
+      const restored = image.topic(topic) === undefined ? [] : await readTopic(kafka, topic);
+      const wrong = compareRestored(ledger, saved, restored);
+      if (wrong !== undefined)
+        history.violate("exact-restores", `${topic} in the cluster from ${point.name} ${wrong}`);
+      world.trace.reached("restored records", restored.length);
+    }
   }
 }

@@ -36,6 +36,30 @@ export function compareRestored(
   return first && `lacks the ${first}`;
 }
 
+/** Describes how the committed records of an original ledger differ from the operator's notes. */
+export function compareWritten(
+  ledger: Ledger,
+  read: readonly RestoredRecord[],
+): string | undefined {
+  const unexplained = new Set(read);
+  for (const { acknowledged, transaction, isCommitted, ...record } of ledger.written.values()) {
+    if (transaction !== undefined && transaction !== "commit") continue;
+    const found = read.find(({ value }) => value === record.value);
+    const offset = acknowledged?.offset ?? found?.offset;
+    if (offset === undefined) continue;
+    const expected = formatRecord({ ...record, offset });
+    // A deletion takes the first records of a partition.
+    const isKept =
+      offset >= ledger.deletableTo ||
+      read.some((one) => one.partition === record.partition && one.offset < offset);
+    if (found !== undefined && formatRecord(found) === expected) unexplained.delete(found);
+    else if (isKept && (transaction === undefined || isCommitted === true))
+      return `lacks the ${expected}`;
+  }
+  const [surplus] = unexplained;
+  return surplus && `must not have the ${formatRecord(surplus)}`;
+}
+
 function formatRecord({ partition, offset, value, timestamp }: RestoredRecord): string {
   return `${value} of time ${timestamp} at offset ${offset} of partition ${partition}`;
 }
