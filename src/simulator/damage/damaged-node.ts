@@ -158,7 +158,7 @@ export class DamagedNode {
       if (
         this.#damagedBelowStart.has(segment) &&
         disk.status(segment) !== undefined &&
-        disk.isDamaged(segment)
+        (disk.isDamaged(segment) || disk.hasBadSector(segment))
       )
         this.node.damagedFrom.set(partitionOf(segment)!, 0);
       else if (flaw !== undefined)
