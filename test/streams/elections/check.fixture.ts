@@ -158,7 +158,14 @@ class Trial {
     await this.#outcome("after the election");
     // A whole round would write all rows again that a changelog has lost with its marker.
     await this.#feed(this.#election.losesMarker ? 0.5 : 1);
-    const failure = await this.#outcome("after the election and new records");
+    let failure = await this.#outcome("after the election and new records");
+    if (failure === undefined && this.#election.losesMarker) {
+      // A task that has not written since then has all its rows, and must notice the loss at its next start.
+      await this.#stop("wiped");
+      this.#start();
+      await this.#feed();
+      failure = await this.#outcome("after the election, with empty folders");
+    }
     if (failure !== undefined) await this.#repair(failure);
     else
       assert.ok(topic !== "merged" || isUnread || lostRounds === 0, "a table has kept lost rows");
@@ -172,10 +179,13 @@ class Trial {
   async #loseRecords(): Promise<void> {
     const { faults, kafka, kit } = this.#scene;
     const { topic, lostRounds, losesMarker, isUnread, restart, fate, laterRounds } = this.#election;
+    // An open transaction in a changelog would keep a restarted task from writing the one that loses its marker.
+    const isChangelog = topic.endsWith("-changelog");
     if (!losesMarker) await faults.stop({ broker: 3 });
+    else if (isChangelog) await this.#stopFollowerBeforeMarker();
     const open = isUnread ? await kafka.transactionalProducer("other").begin() : undefined;
     await open?.send(topic, { key: "other", value: "0", partition: 0 });
-    if (losesMarker) await this.#stopFollowerBeforeMarker();
+    if (losesMarker && !isChangelog) await this.#stopFollowerBeforeMarker();
     const replicatedResults = (await this.#results()).length;
     for (let round = 0; round < lostRounds; round++) {
       await this.#feed();

@@ -49,7 +49,7 @@ test("a batch is lost if its offset is missing, or has a marker, an aborted batc
   }
 });
 
-test("a sender does not wait for an open transaction, but keeps the batch until it can be checked", async () => {
+test("a sender does not wait for an open transaction or a slow broker, but keeps the batch until it can be checked", async () => {
   await using instance = await prepareInstance(kit, "sender");
   const { parts, context, spec, program } = instance;
   const topic = parts.source.name;
@@ -67,5 +67,9 @@ test("a sender does not wait for an open transaction, but keeps the batch until 
   assert.deepEqual(ends(batches.ofRepartitions), [1]);
   await open.abort();
   await kit.pause(100);
-  assert.deepEqual(ends(await batches.replace(later(4))), [1]);
+  kit.broker.faults.delay({ client: "sender", ms: 1_000 });
+  assert.deepEqual(await batches.replace(later(4)), []);
+  kit.broker.faults.heal();
+  await kit.pause(2_000);
+  assert.deepEqual(ends(await batches.replace(later(5))), [1]);
 });

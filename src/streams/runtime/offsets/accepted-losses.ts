@@ -2,6 +2,7 @@ import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import { retry } from "../retries.ts";
 import { changelogBatches } from "./changelog-ends.ts";
+import { notReadableYet } from "./committed-record.ts";
 import { decodeBatches, encodeBatches } from "./last-batches.ts";
 import { findLostBatches } from "./lost-batches.ts";
 import type { InputStart } from "./start-offsets.ts";
@@ -21,9 +22,13 @@ export async function acceptLosses(
   const { cluster } = context;
   const ends = changelogBatches(cluster, spec, starts);
   const sent = starts.map(({ metadata }) => decodeBatches(metadata, repartitions));
-  const { lost } = await retry(context, "checking for lost records", signal, () =>
-    findLostBatches(context, [...ends, ...sent.flat()], signal),
-  );
+  const { lost } = await retry(context, "checking for lost records", signal, async () => {
+    const findings = await findLostBatches(context, [...ends, ...sent.flat()], signal);
+    // The restore has to wait for the transactions of its changelogs anyway.
+    const awaited = findings.undecided.find((batch) => ends.includes(batch));
+    if (awaited !== undefined) throw notReadableYet(awaited);
+    return findings;
+  });
   const forgotten = new Set(lost);
   const lostEnds = ends.filter((end) => forgotten.has(end)).map(({ topicKey }) => topicKey);
   return starts.map(({ metadata, ...start }, index) => {

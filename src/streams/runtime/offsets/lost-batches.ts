@@ -21,7 +21,7 @@ import { decodeMetadata } from "./offset-metadata.ts";
 const DOUBT_ATTEMPTS = 3;
 const DOUBT_PAUSE_MS = 1_000;
 
-interface Findings {
+export interface Findings {
   readonly lost: LastBatch[];
   /** The batches whose leader is not known, or that an open transaction hides. */
   readonly undecided: LastBatch[];
