@@ -260,7 +260,14 @@ async function readThroughTruncation(cluster: Cluster, fault: "hangs" | "killed"
   await nodes.stop(2);
   await cluster.untilState(1, topic, { leader: 1, inSync: 1 });
 
-  for (const reader of readers) reader.resume();
+  // librdkafka discards a response if it learns of the new leader epoch first, so no broker answers until it is read.
+  process.kill(nodes.process(1).pid, "SIGSTOP");
+  try {
+    for (const reader of readers) reader.resume();
+    for (const reader of readers) await reader.reach(topic, lost[0]!);
+  } finally {
+    process.kill(nodes.process(1).pid, "SIGCONT");
+  }
   for (const reader of readers) {
     await reader.reach(topic, later.at(-1)!);
     const read = reader.recordsOf(topic);
