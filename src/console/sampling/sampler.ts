@@ -19,6 +19,8 @@ const WATCHED_EVERY_MS = 500;
 const UNWATCHED_EVERY_MS = 5000;
 /** The minimum pause between two samples, as a multiple of the time that one takes. It limits the load on large clusters. */
 const PAUSE_FACTOR = 2;
+/** A sample also takes long if the process is suspended meanwhile. */
+const PAUSE_MAX_MS = 10_000;
 /** Short enough that a deleted ACL takes effect within a minute. */
 const CONFIGS_EVERY_MS = 40_000;
 /** Topics per request for settings. */
@@ -129,7 +131,8 @@ export class Sampler {
     }
     this.#isRunning = false;
     const tookMs = clock.monotonicMs() - beganMs;
-    this.#schedule(isFailed ? RETRY_MS : Math.max(this.#everyMs - tookMs, tookMs * PAUSE_FACTOR));
+    const pauseMs = Math.min(tookMs * PAUSE_FACTOR, PAUSE_MAX_MS);
+    this.#schedule(isFailed ? RETRY_MS : Math.max(this.#everyMs - tookMs, pauseMs));
   }
 
   async #sample(): Promise<void> {

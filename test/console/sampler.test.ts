@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { RecordCounter } from "../../src/client/admin/counting/record-counter.ts";
+import { recentChanges } from "../../src/console/sampling/recent-changes.ts";
+import { Sampler } from "../../src/console/sampling/sampler.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
+import { KitScene } from "../client/kit-scene.fixture.ts";
+
+for (const [tookMs, pauseMs] of [
+  [2_000, 4_000],
+  [60_000, 10_000],
+] as const)
+  test(`after a sample that took ${tookMs} ms, the next one begins in ${pauseMs} ms`, async () => {
+    await using kit = await KitScene.open();
+    const kafka = await kit.connect();
+    const { clock } = kafka.cluster.platform;
+    const begins: number[] = [];
+    const sampler = new Sampler({
+      kafka,
+      clock,
+      counter: new RecordCounter(kafka.cluster),
+      logger: silentLogger,
+      async recentChanges(sinceMs, periodMs) {
+        if (begins.push(clock.monotonicMs()) === 1) await kit.pause(tookMs);
+        return recentChanges(undefined, undefined, sinceMs, periodMs);
+      },
+      onSample() {},
+      onRetention() {},
+      onOwners() {},
+      onTrouble: assert.fail,
+    });
+    sampler.watch();
+    await kit.pause(tookMs + pauseMs + 1_000);
+    sampler.close();
+    assert.equal(Math.round((begins[1]! - begins[0]! - tookMs) / 1_000), pauseMs / 1_000);
+  });
