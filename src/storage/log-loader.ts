@@ -2,7 +2,7 @@ import { basename, dirname } from "node:path";
 import { UnsafeIntegerError } from "../core/bytes.ts";
 import { pushAll } from "../core/lists.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
-import type { Uuid } from "../core/uuid.ts";
+import { METADATA_TOPIC_ID, type Uuid } from "../core/uuid.ts";
 import type { LogConfig } from "../config/log-config.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { leaderEpochAt, magicAt } from "../records/record-batch.ts";
@@ -183,7 +183,17 @@ class Loading {
     if (this.#log.config.tiered && !hasEpochs && this.#log.entry === undefined)
       refuseLostEpochs(this.#log, this.#segments[0]?.baseOffset ?? 0);
     this.#removeStraySnapshots();
+    this.#rewriteTopicId();
     return this.#complete(this.#recover());
+  }
+
+  /** After a failed sync the topic id is only in the page cache. The inventory lists a log once its id is on the disk. */
+  #rewriteTopicId(): void {
+    const { folder, topicId, wasClosed, entry } = this.#log;
+    if (wasClosed || entry !== undefined || topicId === undefined) return;
+    // No inventory lists the metadata log, and its id is a constant.
+    if (topicId === METADATA_TOPIC_ID) return;
+    this.#writeIfPossible(() => writePartitionMetadata(this.#environment.disk, folder, topicId));
   }
 
   segmentAt(baseOffset: number, createdMs: number): LogSegment {

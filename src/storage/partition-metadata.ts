@@ -25,7 +25,7 @@ export function readPartitionMetadata(disk: Disk, folder: string): Uuid | undefi
   return topicId;
 }
 
-/** Writes the file of a new folder. The log's next flush of names syncs it. */
+/** Writes the file in place. The log's next flush of names syncs it. */
 export function writePartitionMetadata(disk: Disk, folder: string, topicId: Uuid): void {
   const content = formatPartitionMetadata(topicId);
   const file = disk.open(`${folder}/${PARTITION_METADATA_FILE}`, "write");

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { PARTITION_METADATA_FILE, readPartitionMetadata } from "./partition-metadata.ts";
 import { OLD, Scene, testLossesOfPower } from "./power-loss.fixture.ts";
 import { batchOf } from "./storage.fixture.ts";
 
@@ -39,3 +40,17 @@ for (const synced of [0, 100]) {
     assert.equal(scene.timestamps().length, synced + 200);
   });
 }
+
+test("a restart without a reboot makes the topic id of a failed sync durable", async () => {
+  const scene = new Scene(1, { segmentBytes: 100_000 });
+  await scene.start();
+  const { folder, topicId } = scene.log;
+  scene.append(1, OLD);
+  scene.host.disk.faults.plan({ operation: "sync", path: PARTITION_METADATA_FILE });
+  await assert.rejects(scene.flush());
+  scene.host.kill();
+  await scene.start();
+  await scene.flush();
+  scene.host.losePower();
+  assert.equal(readPartitionMetadata(scene.host.disk, folder), topicId);
+});
