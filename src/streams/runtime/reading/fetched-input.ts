@@ -39,8 +39,12 @@ export class FetchedInput {
   }
 
   read(): ConsumerRecord | undefined {
-    if (this.clock.head === undefined) this.#epochBeforeHead = this.fetched.positionEpoch;
-    return this.#reader.next(this.fetched);
+    const { position, positionEpoch } = this.fetched;
+    const record = this.#reader.next(this.fetched);
+    // Skipped markers may be of a later epoch. With the earlier one, the position would look truncated.
+    if (record !== undefined && this.clock.head === undefined)
+      this.#epochBeforeHead = record.offset > position ? record.leaderEpoch : positionEpoch;
+    return record;
   }
 
   /** Gives the head record to the processor. */
