@@ -34,6 +34,13 @@ export class FetchedInput {
     return Math.max(0, this.position) < Math.max(this.listedEnd, this.fetched.lastStableOffset);
   }
 
+  /** Whether a record is known to exist that may move the head record before those of other inputs. */
+  get mayComeEarlier(): boolean {
+    return (
+      this.clock.isMergeTimeOpen && (this.isFetching || this.fetched.position < this.listedEnd)
+    );
+  }
+
   get isFetching(): boolean {
     return this.fetched.position < this.fetched.lastStableOffset;
   }

@@ -10,6 +10,7 @@ import type { TaskInput } from "./task-input.ts";
 const LEADERS_EVERY_MS = 10_000;
 
 const hasHead = ({ clock }: TaskInput): boolean => clock.head !== undefined;
+const hasMergeTime = (input: TaskInput): boolean => hasHead(input) && !input.clock.isMergeTimeOpen;
 
 /**
  * Chooses the next record of a task. An input without a buffered record is skipped only if its end was listed
@@ -55,6 +56,7 @@ export class RecordOrder {
     if (this.#waitsForGlobals()) return undefined;
     const first = earliestInput(this.#inputs, processor);
     this.#isAlone = this.#inputs.findIndex(hasHead) === this.#inputs.findLastIndex(hasHead);
+    if (this.#inputs.some((input) => input !== first && input.mayComeEarlier)) return undefined;
     if (first === undefined || this.#isCleared(first)) return first;
     if (!this.#isListing) inBackground(this.#context, this.#closed, this.#listEnds());
     return undefined;
@@ -82,8 +84,12 @@ export class RecordOrder {
   }
 
   /** Whether no record that is still unknown can come before the head of this input. */
-  #isCleared({ position, clearedOffset }: TaskInput): boolean {
-    return position < clearedOffset || (this.#globals.length === 0 && this.#inputs.every(hasHead));
+  #isCleared(input: TaskInput): boolean {
+    if (input.position < input.clearedOffset) return true;
+    return (
+      this.#globals.length === 0 &&
+      this.#inputs.every((other) => other === input || hasMergeTime(other))
+    );
   }
 
   #waitsForGlobals(): boolean {

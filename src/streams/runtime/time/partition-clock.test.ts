@@ -50,3 +50,21 @@ for (const [name, times, clocks] of rows)
 test("live records that are all ahead of the wall clock move the clock with the ninth", () => {
   assert.deepEqual(clocksOf(nine(2_000), 1), [...nine(100).slice(1), 2_000]);
 });
+
+test("a record with a wrong clock is merged by the time of a record that arrives behind it", () => {
+  const recordAt = (timestamp: number, offset: number): ConsumerRecord =>
+    toConsumerRecord({ topic: "a", key: null, value: null, headers: [], timestamp }, offset);
+  const times = {
+    timeOf: ({ offset }: ConsumerRecord) => [3_000_000, 500][offset],
+    checksJumps: () => true,
+    wallMs: 760,
+  };
+  const unread = [recordAt(750, 0)];
+  const log = { read: () => unread.shift(), isFetching: false };
+  const clock = new PartitionClock(log, { time: 290 });
+  assert.deepEqual([clock.peek(times), clock.mergeTime], [290, 750]);
+  unread.push(recordAt(750, 1));
+  assert.deepEqual([clock.peek(times), clock.mergeTime], [290, 500]);
+  clock.feed({ process() {} });
+  assert.deepEqual([clock.peek(times), clock.head?.offset], [500, 1]);
+});

@@ -31,6 +31,8 @@ export class PartitionClock implements RecordClock {
   headTime: number | undefined;
   /** The time by which the head record is merged with other inputs. */
   mergeTime = 0;
+  /** Whether the next record may lower {@link mergeTime}, because the head is unconfirmed and was the last record. */
+  isMergeTimeOpen = false;
   readonly #log: PartitionLog;
   readonly #later: ConsumerRecord[] = [];
   #isHeadConfirmed = true;
@@ -53,6 +55,7 @@ export class PartitionClock implements RecordClock {
   /** Returns {@link headTime}, or `undefined` if there is no record or its time is not decided yet. */
   peek(times: Times): number | undefined {
     const head = (this.head ??= this.#log.read());
+    if (this.isMergeTimeOpen && !this.#lowerMergeTime(times)) return undefined;
     if (head === undefined || this.headTime !== undefined) return this.headTime;
     const time = times.timeOf(head);
     if (time === undefined) return undefined;
@@ -61,6 +64,7 @@ export class PartitionClock implements RecordClock {
     if (isConfirmed === undefined) return undefined;
     this.#isHeadConfirmed = isConfirmed;
     this.mergeTime = isConfirmed ? time : Math.max(this.time, this.#writtenTime(head, time, times));
+    this.isMergeTimeOpen = !isConfirmed && this.#later.length === 0 && this.mergeTime > this.time;
     return (this.headTime = isConfirmed ? time : Math.max(0, this.time, this.#agreedTime(times)));
   }
 
@@ -75,6 +79,19 @@ export class PartitionClock implements RecordClock {
     processor.process(this.head!, this);
     this.head = this.#later.shift();
     this.headTime = undefined;
+    this.isMergeTimeOpen = false;
+  }
+
+  /** The head must not hold back a record that has arrived behind it. Returns false while the time of that record is not known. */
+  #lowerMergeTime(times: Times): boolean {
+    const next = this.#later[0] ?? this.#log.read();
+    if (next === undefined) return true;
+    this.#later[0] = next;
+    const time = times.timeOf(next);
+    if (time === undefined) return false;
+    if (time >= Math.max(1, this.time)) this.mergeTime = Math.min(this.mergeTime, time);
+    this.isMergeTimeOpen = false;
+    return true;
   }
 
   /** The time that an unconfirmed record and the next records have all reached. */
