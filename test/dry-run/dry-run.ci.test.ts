@@ -177,7 +177,8 @@ async function walk<Cluster>(
 }
 
 test("dry runs change nothing in a broker, its registry and the user's files", async (t) => {
-  const settings = { "delegation.token.secret.key": "secret" };
+  // The periodic scrub begins after ten virtual minutes, and would look like the work of a dry run.
+  const settings = { "delegation.token.secret.key": "secret", "moldau.scrub.interval.ms": "-1" };
   await using features = await Features.start({ logins: true, schemas: true, settings });
   await features.register("first", '"int"');
   const { clock, node } = features.cluster;
