@@ -205,7 +205,7 @@ export type {
 export type { ConsumerCloseOptions } from "./reading/consumer-arguments.ts";
 export { ConsumerRecord } from "./reading/consumer-record.ts";
 export { Consumer, type Lag, type PartitionLag } from "./consumer/consumer.ts";
-export { DEAD_LETTER_PREFIX } from "./reading/dead-letters.ts";
+export { DEAD_LETTER_PREFIX } from "./failures/letter-headers.ts";
 export type { ReadableOptions } from "./consumer/loops/streams.ts";
 export type { ForEachOptions } from "./consumer/loops/for-each.ts";
 export type { PollOptions } from "./consumer/loops/poller.ts";

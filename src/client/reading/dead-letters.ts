@@ -9,6 +9,7 @@ import {
 } from "../../records/dead-letter-forms.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clientError, isKafkaError, type KafkaError } from "../errors.ts";
+import { DEAD_LETTER_PREFIX } from "../failures/letter-headers.ts";
 import { WRITE_LARGE_RECORDS } from "../options/topic-limits.ts";
 import type { CloseOptions } from "../producer/engine/engine.ts";
 import { Producer } from "../producer/producer.ts";
@@ -16,9 +17,6 @@ import type { RawRecord } from "../producer/records/producer-record.ts";
 import type { HeaderValue } from "../topics/headers.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import type { RecordDecodeError } from "./topic-decoder.ts";
-
-/** Prefix of the headers that describe the origin of a dead letter. */
-export const DEAD_LETTER_PREFIX = "moldau.deadletter.";
 
 /** The longest text of an error in a header, so that it does not make the dead letter too large. */
 const FACT_LENGTH_MAX = 2_000;

@@ -18,7 +18,7 @@ import {
 } from "./arguments.ts";
 import type { AdminCall, Call, Run } from "./call.ts";
 import { describeGroups, findCoordinators } from "./groups.ts";
-import { isStartNote } from "../../client/consumer/positions/added-partitions.ts";
+import { isCommitNote } from "../../client/failures/commit-note.ts";
 import { partitionsOf } from "./metadata.ts";
 import { offsetRanges } from "./topic-offsets.ts";
 import type { CommittedOffsets, SeekEntry } from "./types.ts";
@@ -77,7 +77,7 @@ async function committedOffsets(
           partitions: partitions.map(({ partitionIndex, committedOffset, metadata }) => ({
             partition: partitionIndex,
             offset: String(committedOffset),
-            metadata: isStartNote(metadata) ? null : metadata || null,
+            metadata: isCommitNote(metadata) ? null : metadata || null,
           })),
         })),
       );

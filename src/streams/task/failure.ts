@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { DEAD_LETTER_PREFIX } from "../../client/reading/dead-letters.ts";
+import { DEAD_LETTER_PREFIX } from "../../client/failures/letter-headers.ts";
 import { RecordDecodeError } from "../../client/reading/topic-decoder.ts";
 import { AssertionError } from "../../core/assert.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";

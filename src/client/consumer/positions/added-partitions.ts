@@ -5,19 +5,12 @@
  */
 import { largest } from "../../../core/lists.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { encodeCommitNote, parseCommitNote } from "../../failures/commit-note.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { warnOfLoss } from "../../cluster/loss-warnings.ts";
 import { topicIdOf } from "../../reading/leaders.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
-
-/** The metadata is JSON, because programs may parse it. */
-const START_NOTE = /^\{"partitionsAtStart":(\d+)\}$/;
-
-/** Whether Moldau's client has written this metadata, and not a program. */
-export function isStartNote(metadata: string | null): boolean {
-  return START_NOTE.test(metadata ?? "");
-}
 
 /** Whether the consumer begins at the end of this topic's partitions if they have no committed offset. */
 function beginsAtEnd({ rules, options }: ReadingContext, topic: string): boolean {
@@ -27,17 +20,16 @@ function beginsAtEnd({ rules, options }: ReadingContext, topic: string): boolean
 /** The metadata for a commit that has none of the program. */
 export function startNoteOf(context: ReadingContext, topic: string): string | undefined {
   const count = firstPartitionsOf(context, topic);
-  return count === Infinity ? undefined : `{"partitionsAtStart":${count}}`;
+  return count === Infinity ? undefined : encodeCommitNote({ partitionsAtStart: count });
 }
 
 export function readStartNotes(
   { history, cluster }: ReadingContext,
   offsets: readonly OffsetToCommit[],
 ): void {
-  for (const { topic, metadata = "" } of offsets) {
-    const count = START_NOTE.exec(metadata)?.[1];
-    if (count !== undefined)
-      history.notePartitions(topic, topicIdOf(cluster, topic), Number(count));
+  for (const { topic, metadata } of offsets) {
+    const count = partitionsAtStartOf(metadata);
+    if (count !== undefined) history.notePartitions(topic, topicIdOf(cluster, topic), count);
   }
 }
 
@@ -77,7 +69,10 @@ function warnOfUnknownAge(
   const commitsByTopic = Map.groupBy(offsets, ({ topic }) => topic);
   for (const [topic, ofTopic] of Map.groupBy(partitions, (partition) => partition.topic)) {
     const commits = commitsByTopic.get(topic) ?? [];
-    if (commits.length === 0 || commits.some(({ metadata = "" }) => isStartNote(metadata)))
+    if (
+      commits.length === 0 ||
+      commits.some(({ metadata }) => partitionsAtStartOf(metadata) !== undefined)
+    )
       continue;
     const lastCommitted = largest(commits.map(({ partition }) => partition));
     const count = firstPartitionsOf(context, topic);
@@ -96,6 +91,10 @@ function warnOfUnknownAge(
       },
     );
   }
+}
+
+function partitionsAtStartOf(metadata: string | undefined): number | undefined {
+  return parseCommitNote(metadata)?.partitionsAtStart;
 }
 
 function firstPartitionsOf(context: ReadingContext, topic: string): number {

@@ -1,4 +1,4 @@
-import { DEAD_LETTER_PREFIX } from "../../reading/dead-letters.ts";
+import { DEAD_LETTER_PREFIX } from "../../failures/letter-headers.ts";
 import { headersToWrite } from "../../topics/headers.ts";
 import type { RawRecord } from "../records/producer-record.ts";
 

@@ -5,7 +5,7 @@ import type { AssignedPartition } from "../../../client/consumer/state/assigned-
 import { KafkaError } from "../../../client/errors.ts";
 import { OffsetCommitError } from "../../../client/group/group-offsets.ts";
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
-import { isStartNote } from "../../../client/consumer/positions/added-partitions.ts";
+import { isCommitNote } from "../../../client/failures/commit-note.ts";
 import { OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
@@ -368,7 +368,7 @@ function byTopic(
     partitions: of.map(({ partition, offset, metadata }) => ({
       partition: showPartition(partition) as number,
       offset: String(offset),
-      ...(metadata === undefined || isStartNote(metadata) ? {} : { metadata }),
+      ...(metadata === undefined || isCommitNote(metadata) ? {} : { metadata }),
     })),
   }));
 }

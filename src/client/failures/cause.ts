@@ -1,0 +1,71 @@
+import { messageOf } from "../../core/errors.ts";
+
+/** Maximum length of a cause's message. */
+export const CAUSE_MESSAGE_LENGTH_MAX = 200;
+/** Maximum length of a cause's name. Java's class names are long. */
+export const CAUSE_NAME_LENGTH_MAX = 100;
+/** Only this much of a message is read, which bounds the time for a long one. */
+const READ_LENGTH_MAX = 2_000;
+
+/** A quote without an end hides the rest, because the message may have been cut. An apostrophe in a word begins no quote. */
+const QUOTED =
+  /"(?:[^"\\]|\\.?)*(?:"|$)|(?<![\p{L}\p{N}])'(?:[^'\\]|\\.?|'(?=[\p{L}\p{N}]))*(?:'|$)|`[^`]*(?:`|$)|[“„][^“”]*(?:[“”]|$)|‘[^’]*(?:’|$)|«[^»]*(?:»|$)/gsu;
+/** A word, with the punctuation inside of numbers, ids, addresses and URLs. */
+const WORD = /[\p{L}\p{N}_]+(?:[-.:,/@+=?&%#~]+[\p{L}\p{N}_]+)*/gu;
+/** Words with a digit, e-mail addresses, URLs, and hexadecimal ids that happen to have no digit. */
+const VARIABLE_WORD = /\p{N}|@|:\/\/|^[a-f-]{8,}$/iu;
+/** Stands for each part that was left out. */
+const GAP = "…";
+
+/** What errors of one kind have in common. It is the same for all records that fail for one reason. */
+export interface Cause {
+  /** The error's name, such as `TypeError`. */
+  readonly name: string;
+  /** The message without numbers, ids and quoted strings. */
+  readonly message: string;
+}
+
+/** The cause of anything that a handler can throw. */
+export function causeOf(thrown: unknown): Cause {
+  return causeFrom({ name: errorNameOf(thrown), message: errorMessageOf(thrown) });
+}
+
+/** The cause of an error whose name and whole message are known, for example from the headers of a dead letter. */
+export function causeFrom({ name, message }: Cause): Cause {
+  const general = message
+    .slice(0, READ_LENGTH_MAX)
+    .replaceAll(QUOTED, GAP)
+    .replaceAll(WORD, (word) => (VARIABLE_WORD.test(word) ? GAP : word));
+  return {
+    name: asLine(name.slice(0, READ_LENGTH_MAX), CAUSE_NAME_LENGTH_MAX),
+    message: asLine(general, CAUSE_MESSAGE_LENGTH_MAX),
+  };
+}
+
+/** The name of an error. A subclass that sets no name is known by its class. */
+export function errorNameOf(thrown: unknown): string {
+  if (typeof thrown !== "object" || thrown === null) return "Error";
+  const name = "name" in thrown && typeof thrown.name === "string" ? thrown.name : "";
+  if (name !== "" && name !== "Error") return name;
+  return (thrown instanceof Error && thrown.constructor.name) || "Error";
+}
+
+/** The whole message of an error. Never throws, not even for an object that cannot become a string. */
+export function errorMessageOf(thrown: unknown): string {
+  const hasMessage = typeof thrown === "object" && thrown !== null && "message" in thrown;
+  if (hasMessage && typeof thrown.message === "string") return thrown.message;
+  try {
+    return messageOf(thrown);
+  } catch {
+    return "";
+  }
+}
+
+/** Replaces control characters, because terminals show the result. */
+export function asLine(text: string, lengthMax: number): string {
+  return text
+    .replaceAll(/[\s\p{Cc}\p{Cf}]+/gu, " ")
+    .trim()
+    .slice(0, lengthMax)
+    .toWellFormed();
+}
