@@ -69,7 +69,8 @@ test("a level creates a logger, a Moldau logger is used unchanged, and the defau
   assert.equal(loggerOf("info").isEnabled("info"), true);
   assert.equal(loggerOf("info").isEnabled("debug"), false);
   assert.equal(loggerOf("silent"), silentLogger);
-  assert.equal(loggerOf(undefined), silentLogger);
+  assert.equal(loggerOf(undefined).isEnabled("warn"), true);
+  assert.equal(loggerOf(undefined).isEnabled("info"), false);
   const lines: string[] = [];
   const own = createLogger({ level: "warn", format: "json", sink: (line) => lines.push(line) });
   assert.equal(loggerOf(own), own);

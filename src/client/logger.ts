@@ -2,11 +2,11 @@ import {
   createLogger as createLineLogger,
   LOG_LEVELS,
   parseLogLevel,
-  silentLogger,
   type LogFields,
   type Logger,
   type LogLevel,
 } from "../logging/logger.ts";
+import { DefaultLogger } from "./default-logger.ts";
 import { clientError, type KafkaError } from "./errors.ts";
 import type { Named, TypeOf } from "./options/kind.ts";
 import { callback, flag, oneOf, unchecked } from "./options/kinds.ts";
@@ -52,12 +52,18 @@ export function createLogger(options: CreateLoggerOptions): Logger {
 
 /** The logger for the client's `logger` option. Throws `INVALID_ARGUMENT` for other values. */
 export function loggerOf(given: LoggerLike | undefined, nowMs: () => number = now): Logger {
-  if (given === undefined) return silentLogger;
+  if (given === undefined) return defaultLogger(nowMs);
   if (typeof given === "string") return createLogger({ level: given, nowMs });
   if (isLogger(given)) return given;
   const missing = ["error", "warn", "info", "debug"].find((name) => !hasMethod(given, name));
   if (missing !== undefined) throw noLogger(`the logger has no function ${missing}`);
   return new MethodLogger(isPino(given) ? pinoWriter(given) : plainWriter(given), {});
+}
+
+function defaultLogger(nowMs: () => number): Logger {
+  const { write } = plainWriter(new DefaultLogger(toStandardError, nowMs));
+  const isEnabled = (level: LogLevel): boolean => level === "warn" || level === "error";
+  return new MethodLogger({ isEnabled, write }, {});
 }
 
 type Writer = {

@@ -443,6 +443,7 @@ export class TestBroker implements AsyncDisposable {
     const life = new SimProcessLife();
     const kafka = await Kafka.connect({
       ...given,
+      logger: isOwn ? "silent" : given.logger,
       clientId,
       platform: this.#platformOf(clientId, life),
       bootstrap: this.bootstrap.split(","),
@@ -561,6 +562,7 @@ export class TestBroker implements AsyncDisposable {
     }
     this.#observer ??= this.connect({
       clientId: OBSERVER_CLIENT_ID,
+      logger: "silent",
       sasl: this.#parts.users?.ownLogin,
     });
     return this.#observer;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Consumer } from "../../src/client/consumer/consumer.ts";
-import { Kafka } from "../../src/client/kafka.ts";
+import type { Kafka } from "../../src/client/kafka.ts";
 import type { Transaction } from "../../src/client/producer/transactions/transaction.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
 import { testBroker, type TestBroker } from "../../src/testing/index.ts";
@@ -234,28 +234,6 @@ test("a commit outside of transactions warns if it passes the records of a faile
   await consumer.poll(1_000, { max: 1 });
   await consumer.commit();
   assert.equal(countSkips(warnings), 1);
-});
-
-test("only a client without a logger gives a warning of the process, and only once", async (t) => {
-  const { broker } = await start(t);
-  const emitted = t.mock.method(process, "emitWarning", () => undefined);
-  for (const [logger, count] of [
-    ["silent", 0],
-    [undefined, 1],
-  ] as const) {
-    const group = `logger-${logger}`;
-    await using kafka = await Kafka.connect({
-      platform: broker.platform(group),
-      bootstrap: broker.bootstrap.split(","),
-      logger,
-    });
-    const consumer = kafka.consume("in", { group, commit: "manual", until: "end" });
-    for await (const { offset } of consumer) {
-      if (offset % 2 === 0) await kafka.transaction("copier", (transaction) => transaction.abort());
-      else await kafka.transaction("copier", (transaction) => transaction.commitOffsets(consumer));
-    }
-    assert.equal(emitted.mock.callCount(), count);
-  }
 });
 
 /** Counts the warnings about skipped records since the last call. */

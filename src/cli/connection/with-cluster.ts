@@ -4,6 +4,7 @@ import {
   type ClusterOptions,
   type ConnectCall,
 } from "../../client/cluster/cluster.ts";
+import { withHooks } from "../../client/cluster/connection-hooks.ts";
 import { createLogger, type Logger } from "../../logging/logger.ts";
 import type { ConnectionOptions } from "../specs/common.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -64,7 +65,7 @@ export async function clusterOptions(
     ? await (await import("./secure.ts")).securityOptions(terminal, options, properties)
     : {};
   return {
-    platform: terminal.platform,
+    platform: withHooks(terminal.platform, { reportsOutages: true }),
     bootstrap,
     clientId: properties.get("client.id") ?? CLIENT_ID,
     rack: properties.get("client.rack"),

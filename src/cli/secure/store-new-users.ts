@@ -70,6 +70,7 @@ async function storeCredentials(
       platform,
       bootstrap: [`127.0.0.1:${port}`],
       clientId: "moldau-secure",
+      logger: "silent",
       tls: { ca: readFileSync(folder.authority, "utf8"), cert: identity, key: identity },
     },
     { timeoutMs: TIMEOUT_MS },

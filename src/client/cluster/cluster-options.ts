@@ -88,7 +88,8 @@ export const clusterOptions = declareOptions({
   requestTimeoutMs: timeout().or(30_000),
   /**
    * Where the client logs: `console`, pino, an object with `error`, `warn`, `info` and `debug`, or a level such as
-   * `"info"`, which logs to standard error. Default: nowhere, except for a few process warnings about lost or wrong results.
+   * `"info"`, which logs to standard error. `"silent"` logs nothing. Default: warnings and errors go to standard error, at
+   * most 10 lines a minute for each message.
    */
   logger: unchecked<LoggerLike>("a logger"),
   /** Encrypts connections: `true`, or certificates. Default: plaintext. */

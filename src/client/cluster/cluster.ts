@@ -19,7 +19,6 @@ import {
   kafkaErrorOf,
   throwOnError,
 } from "../errors.ts";
-import { processWarnings } from "./loss-warnings.ts";
 import { loggerOf } from "../logger.ts";
 import { addressOf, addressText, type BrokerAddress } from "../../wire/address.ts";
 import type { ApiCall } from "../../wire/api-call.ts";
@@ -46,6 +45,7 @@ import {
   type TopicMetadata,
 } from "./metadata-cache.ts";
 import { MetadataRefresher } from "./metadata-refresher.ts";
+import { OutageWarnings } from "./outage-warnings.ts";
 import { loginIn, type OwnLogin } from "./own-login.ts";
 
 export type { CallOptions, ClientPlatform, ClusterOptions, ConnectCall };
@@ -102,6 +102,7 @@ export class Cluster {
   readonly #reporter: TelemetryReporter;
   readonly #hooks: ConnectionHooks;
   readonly #login: OwnLogin | undefined;
+  readonly #outages: OutageWarnings | undefined;
   #channels = 0;
   /** Whether any broker has ever answered. If so, silence means an outage and not a wrong address. */
   #hasAnswered = false;
@@ -122,7 +123,8 @@ export class Cluster {
     this.#login = loginIn(options);
     this.platform = platform;
     this.logger = loggerOf(options.logger, () => platform.clock.nowMs());
-    if (options.logger === undefined) processWarnings.set(this, new Set());
+    this.#outages =
+      hooks.reportsOutages === true ? undefined : new OutageWarnings(platform.clock, this.logger);
     this.requestTimeoutMs = requestTimeoutMs;
     this.rack = options.rack;
     this.#clientId = clientId;
@@ -136,6 +138,8 @@ export class Cluster {
       idleMaxMs: options.connectionIdleMaxMs,
       clusterId: () => this.#cache.clusterId,
       onLost: (nodeId) => this.#onLost(nodeId),
+      onOpened: (address) => this.#outages?.connected(address),
+      onNotOpened: (address, startedMs, error) => this.#onNotOpened(address, startedMs, error),
     });
     const connect = (): Promise<BrokerConnection> => this.#anyNode(this.deadline());
     const timeoutMs = (): number => this.#anyBrokerTimeoutMs();
@@ -593,7 +597,14 @@ export class Cluster {
     this.#hasAnswered = true;
     this.#metadataError = undefined;
     this.#pool.setNodes(this.#cache.brokers.values());
+    this.#outages?.learned(response);
     this.#tell({ kind: "updated", topics: response.topics.length });
+  }
+
+  /** Until the first response, `connect` warns or fails itself. */
+  #onNotOpened(address: BrokerAddress, startedMs: number, error: unknown): void {
+    if (this.#closed || !this.#hasAnswered) return;
+    this.#outages?.notConnected(address, startedMs, failureText(address, error));
   }
 
   /** Other brokers may lead the partitions and coordinate the groups of a lost broker. */

@@ -10,6 +10,8 @@ export interface ConnectionHooks {
   readonly connectsOnce?: boolean;
   /** Whether the bootstrap addresses are tried in their order, so that clients ask the same broker and see the same state. */
   readonly keepsBootstrapOrder?: boolean;
+  /** Whether the caller reports unavailable brokers and leaders itself, so that the client does not warn of them. */
+  readonly reportsOutages?: boolean;
   /** The limits of calls whose timeout is `PATIENT_TIMEOUT_MS`. */
   readonly retryLimits?: RetryLimits;
   /** May replace the records of a response before a consumer reads them. If it rejects, the fetch has failed. */

@@ -30,6 +30,9 @@ export interface ConnectionPoolOptions {
   readonly clusterId: () => string | null;
   /** Called when a connection ends that this client did not close. */
   readonly onLost: (nodeId: number) => void;
+  /** Called after each attempt to connect. */
+  readonly onOpened?: (address: BrokerAddress) => void;
+  readonly onNotOpened?: (address: BrokerAddress, startedMs: number, error: unknown) => void;
 }
 
 /** A connection, or the attempt to open one. */
@@ -257,6 +260,7 @@ export class ConnectionPool {
         onClosed: (ended, end) => this.#onClosed(ended, channel, end),
       });
       this.#diagnostics.opened(connection, startedMs);
+      this.#options.onOpened?.(address);
       endpoint.failures = 0;
       endpoint.retryAtMs = 0;
       endpoint.isSilent = false;
@@ -264,6 +268,7 @@ export class ConnectionPool {
       return connection;
     } catch (thrown) {
       this.#diagnostics.notOpened(address, { nodeId, startedMs, error: thrown });
+      this.#options.onNotOpened?.(address, startedMs, thrown);
       if (clock.monotonicMs() - startedMs >= timeoutMs) endpoint.isSilent = true;
       this.#failed(endpoint);
       throw thrown;

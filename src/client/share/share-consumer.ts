@@ -9,6 +9,7 @@ import {
 import { ClientRegistration } from "../reading/client-registration.ts";
 import { DeadLetterTopic } from "../reading/dead-letters.ts";
 import { IdleConsumer, type KeptConsumers } from "../reading/idle-consumer.ts";
+import { warnOfMissingTopics } from "../reading/missing-topics.ts";
 import { RecordIterator } from "../reading/record-iterator.ts";
 import { CLOSE_DRAIN_MS } from "../reading/reading-core.ts";
 import type { LoopOwner } from "../reading/record-taker.ts";
@@ -265,6 +266,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     if (core.failedJobs !== undefined) await core.failedJobs.prepare();
     await core.isolation.prepare();
     if (core.isEnding) return;
+    warnOfMissingTopics(core.cluster, core.selection.names ?? [], core.closing);
     core.membership = new EpochMember(core.cluster, this.#membershipOptions(), core, shareGroups);
     await core.membership.join(
       core.cluster.deadline({ timeoutMs: Infinity, signal: core.closing }),

@@ -4,13 +4,14 @@ import { alterConfigs, describeConfigsCall, type ConfigResource } from "../admin
 import { valuesOf } from "../admin/outcome.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clientError, isRetriableError, KafkaError, throwOnError } from "../errors.ts";
-import { warnOfLoss } from "../cluster/loss-warnings.ts";
 
 const SETTING = "share.isolation.level";
 /** How long a change of a setting usually needs at most to reach a broker. */
 const SPREAD_MS = 250;
 /** How long one broker may take to show the setting. */
 const BROKER_MS_MAX = 2_000;
+/** The restart of a broker delays a worker for less than this. */
+const WARN_AFTER_MS = 10_000;
 /** How often a worker checks whether the setting has been deleted, or a missing permission granted. */
 const CHECK_EVERY_MS = 30_000;
 
@@ -46,7 +47,8 @@ export class ShareIsolation {
     const deadline = this.#cluster.deadline({ timeoutMs: Infinity, signal: this.#signal });
     const { logger } = this.#cluster;
     const group = this.#group.name;
-    let failures = 0;
+    const { clock } = this.#cluster.platform;
+    let warnAtMs = clock.monotonicMs() + WARN_AFTER_MS;
     await deadline.retry(
       async () => {
         if (await this.#isChosen()) return;
@@ -58,7 +60,8 @@ export class ShareIsolation {
         logger.info(`the group had no ${SETTING}, and now has read_committed`, { group });
       },
       (thrown) => {
-        if (failures++ > 0) return;
+        if (clock.monotonicMs() < warnAtMs) return;
+        warnAtMs = Infinity;
         const fields = { group, reason: messageOf(thrown) };
         logger.warn(`the worker waits until it can read or set ${SETTING} of its group`, fields);
       },
@@ -140,8 +143,7 @@ export class ShareIsolation {
     this.#isRefused = true;
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    warnOfLoss(
-      this.#cluster,
+    this.#cluster.logger.warn(
       `jobs of aborted transactions may run, because this worker cannot read or set ${SETTING} of its group; set it to read_committed, and give the worker the permission DescribeConfigs on the group`,
       { group: this.#group.name, reason: thrown.message },
     );

@@ -46,6 +46,7 @@ export async function openNodeTarget(options: NodeTargetOptions): Promise<OpenTa
     platform: { ...platform, network },
     bootstrap: [addressText(advertised.host, advertised.port)],
     clientId: CLIENT_ID,
+    logger: "silent",
   });
   if (!options.needsRegistry) return { kafka, close: () => kafka.close() };
   return withRegistry(kafka, options);

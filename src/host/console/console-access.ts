@@ -116,7 +116,8 @@ async function connectTo(
     tls === undefined
       ? source.platform
       : withRenewedTls(source.platform, () => tlsTo(source, listener));
-  return connect(source.addressesOf(listener.name), { platform, clientId: CLIENT_ID, tls, sasl });
+  const addresses = source.addressesOf(listener.name);
+  return connect(addresses, { platform, clientId: CLIENT_ID, tls, sasl, logger: "silent" });
 }
 
 function tokenAccess(

@@ -42,6 +42,7 @@ export async function openClient(options: OpenClientOptions, signal: AbortSignal
   const { sasl, dialogue } = loginOf(config.sasl, logger);
   const hooks: ConnectionHooks = {
     connectsOnce: true,
+    reportsOutages: true,
     keepsBootstrapOrder: true,
     retryLimits: retryLimits(options.retry, mergeRetry(config.retry), timeoutsOf(config)),
     onFetched: (response) => decompressResponse(response, logger),

@@ -121,6 +121,7 @@ export abstract class ClientActor {
         bootstrap: scene.cluster.bootstrap,
         clientId: this.name,
         requestTimeoutMs,
+        logger: "silent",
       });
       return { process, kafka, number, requestTimeoutMs };
     } catch (thrown) {

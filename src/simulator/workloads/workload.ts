@@ -28,7 +28,7 @@ export async function connectOn(
   const { platform } = scene.world.host(host).start();
   for (let tries = 1; ; tries++) {
     try {
-      return await Kafka.connect({ platform, bootstrap, clientId: host });
+      return await Kafka.connect({ platform, bootstrap, clientId: host, logger: "silent" });
     } catch (thrown) {
       if (tries === CONNECT_TRIES_MAX) throw thrown;
       await scene.sleep(RETRY_MS);

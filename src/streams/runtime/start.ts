@@ -1,8 +1,6 @@
 import type { Kafka } from "../../client/kafka.ts";
-import { createLogger } from "../../client/logger.ts";
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidArgument } from "../../client/options/options.ts";
-import { silentLogger } from "../../logging/logger.ts";
 import { prepareProgram, type PrepareOptions } from "../manifest/prepare.ts";
 import { openEndpoint, type Endpoint } from "../queries/endpoint.ts";
 import type { TableQueries } from "../queries/queries.ts";
@@ -68,18 +66,8 @@ export async function startStreams(
 async function run(parts: OpenedParts, supervisor: Supervisor): Promise<Running> {
   const { queries } = supervisor;
   await supervisor.started;
-  let isReported = parts.kafka.cluster.logger !== silentLogger;
-  // Otherwise a program that has no logger and does not await `ended` would stop silently.
-  supervisor.ended.catch((error: unknown) => {
-    if (isReported) return;
-    const fields = { program: parts.plan.name, error };
-    createLogger({ level: "error" }).error("a stream program has stopped", fields);
-  });
   return {
-    get ended() {
-      isReported = true;
-      return supervisor.ended;
-    },
+    ended: supervisor.ended,
     get: queries.get.bind(queries),
     all: queries.all.bind(queries),
     windows: queries.windows.bind(queries),

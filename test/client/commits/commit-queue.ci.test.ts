@@ -154,7 +154,6 @@ for (const metadata of ["mine", ""]) {
     await using scene = await startScene();
     const { cluster, admin } = scene.kafka;
     const warn = t.mock.method(cluster.logger, "warn");
-    const emitted = t.mock.method(process, "emitWarning", () => undefined);
     const own = [{ ...at(0), leaderEpoch: -1, metadata }];
     await commitOffsets(cluster, "g", own, { memberId: "", generationId: -1 }, cluster.deadline());
     // The first member commits its start, which tells the second one.
@@ -163,7 +162,6 @@ for (const metadata of ["mine", ""]) {
       await scene.rest({ from: "latest" });
       const texts = warn.mock.calls.map(({ arguments: [text] }) => text);
       assert.equal(texts.filter((text) => text.includes("skips their first records")).length, 1);
-      assert.equal(emitted.mock.callCount(), 1);
     }
   });
 }

@@ -198,8 +198,8 @@ for (const [read, declare, nextStart] of [
   });
 }
 
-for (const witness of ["nothing", "ended", "a logger"]) {
-  test(`a failure goes to standard error only if nothing else reports it: ${witness}`, async (t) => {
+for (const witness of ["nothing", "a logger"]) {
+  test(`a failure goes to standard error unless the client has a logger: ${witness}`, async (t) => {
     await using scene = await Scene.open(1);
     const app = streams("app");
     app
@@ -210,7 +210,6 @@ for (const witness of ["nothing", "ended", "a logger"]) {
       witness === "a logger"
         ? await scene.start("a", app)
         : await app.start(await scene.kit.connect());
-    if (witness === "ended") running.ended.catch(() => undefined);
     const written: string[] = [];
     t.mock.method(process.stderr, "write", (text: string) => written.push(text) > 0);
     await scene.feed();

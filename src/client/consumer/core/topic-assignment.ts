@@ -1,12 +1,10 @@
-import { messageOf } from "../../../core/errors.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { TopicMetadata } from "../../cluster/cluster.ts";
 import { brokerError, throwOnError } from "../../errors.ts";
+import { TOPIC_APPEARS_MS, warnOfMissingTopics } from "../../reading/missing-topics.ts";
 import type { ConsumerCore } from "./consumer-core.ts";
 
-/** How long a topic that was just created may be unknown to brokers. */
-const TOPIC_APPEARS_MS = 1_000;
 const TOPIC_APPEARS_PAUSE_MS = 100;
 
 /**
@@ -45,17 +43,7 @@ export async function checkGroupTopics(core: ConsumerCore): Promise<void> {
     await readableTopics(core, names);
     return;
   }
-  const { logger } = core.cluster;
-  const warnOf = (topics: readonly TopicMetadata[]): void => {
-    for (const { name: topic, errorCode } of topics) {
-      if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
-      const remedy = `Create it with: moldau topic create ${topic}`;
-      logger.warn("the topic does not exist yet; it is read once it is created", { topic, remedy });
-    }
-  };
-  core.cluster.metadataOf(names, { signal: core.closing }).then(warnOf, (thrown: unknown) => {
-    logger.debug("looking up topics failed and is retried", { reason: messageOf(thrown) });
-  });
+  warnOfMissingTopics(core.cluster, names, core.closing);
 }
 
 /** The metadata of the selected topics. */

@@ -3,7 +3,6 @@
  * elsewhere, or has kept them for this transaction. Delivering them again would duplicate the results of a correct program, and refusing
  * the commit would stop it. So the consumer warns.
  */
-import { warnOfLoss } from "../../cluster/loss-warnings.ts";
 import { failedTransactions } from "../../reading/failed-transactions.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
@@ -17,8 +16,7 @@ export function warnIfSkipping(
   if (pending === undefined || pending.failures === failedTransactions.count) return;
   const { fromOffset } = pending;
   if (fromOffset >= toOffset) return;
-  warnOfLoss(
-    core.cluster,
+  core.cluster.logger.warn(
     "a transaction has failed, and the next commit includes earlier records; if only the failed one had their results, these are lost",
     {
       group: core.options.group,

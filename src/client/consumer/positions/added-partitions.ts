@@ -7,7 +7,6 @@ import { largest } from "../../../core/lists.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { encodeCommitNote, parseCommitNote } from "../../failures/commit-note.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
-import { warnOfLoss } from "../../cluster/loss-warnings.ts";
 import { topicIdOf } from "../../reading/leaders.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
@@ -80,8 +79,7 @@ function warnOfUnknownAge(
       ({ partition }) => partition > lastCommitted && partition < count,
     );
     if (unknown.length === 0) continue;
-    warnOfLoss(
-      context.cluster,
+    context.cluster.logger.warn(
       "partitions without a commit begin at their end; if they were added after the start of the group, it skips their first records",
       {
         group: context.options.group,

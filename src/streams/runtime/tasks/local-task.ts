@@ -212,13 +212,18 @@ export class LocalTask {
 
   async #watch(follower: ChangelogFollower, signal: AbortSignal): Promise<never> {
     const { cluster, plan } = this.#services.context;
+    let lagBefore = Infinity;
     for (let shortRounds = 0; shortRounds < SHORT_ROUNDS_MAX;) {
       await pause(cluster, CAUGHT_UP_EVERY_MS, signal);
       if (this.#follower === undefined) {
         this.#confirmCaughtUp();
         continue;
       }
-      cluster.logger.warn("a task is still being restored", {
+      // A large state takes long, which is no fault while the lag shrinks.
+      const lag = follower.lag ?? Infinity;
+      const level = lag < lagBefore ? "info" : "warn";
+      lagBefore = lag;
+      cluster.logger[level]("a task is still being restored", {
         program: plan.name,
         task: this.spec.id,
         lag: follower.lag,
