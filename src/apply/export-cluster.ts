@@ -73,7 +73,7 @@ export async function exportCluster(target: Target, path: string): Promise<Expor
     }
   }
   pushAll(omissions, inherited.omissions());
-  const acls = rulesOf(await allAcls(cluster), omissions);
+  const acls = rulesOf(await allAcls(cluster, omissions), omissions);
   const text = yamlOf({ topics, acls: acls.size === 0 ? undefined : acls }, omissions);
   const files = new Map([...schemas.files, [basename(path), text]]);
   // A file that cannot be applied, for example because it is too large, is not written.
@@ -97,12 +97,15 @@ function replicasOf(topic: TargetedTopic, omissions: string[]): number | undefin
   return undefined;
 }
 
-async function allAcls(cluster: Cluster): Promise<readonly AclBinding[]> {
+async function allAcls(cluster: Cluster, omissions: string[]): Promise<readonly AclBinding[]> {
   try {
     return await describeAcls(cluster);
   } catch (thrown) {
-    if (thrown instanceof KafkaError && thrown.code === "SECURITY_DISABLED") return [];
-    throw thrown;
+    if (!(thrown instanceof KafkaError)) throw thrown;
+    if (thrown.code === "SECURITY_DISABLED") return [];
+    if (thrown.code !== "UNSUPPORTED_API") throw thrown;
+    omissions.push("The cluster does not list its ACLs.");
+    return [];
   }
 }
 

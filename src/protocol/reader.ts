@@ -41,6 +41,8 @@ export class Reader {
   end: number;
   /** Heap that the decoded value may still take. */
   heapBytesLeft: number;
+  /** Whether null in a required string, bytes or array is read as empty, as clients do for responses. */
+  readsNullAsEmpty = false;
 
   /** Reads `bytes[start, end)`. `heapFactor` limits the memory of the decoded value. */
   constructor(
@@ -166,10 +168,7 @@ export class Reader {
   /** Length of a string, -1 for null. */
   stringLength(compact: boolean, nullable: boolean): number {
     const length = compact ? this.readUnsignedVarint() - 1 : this.readInt16();
-    if (length < 0) {
-      if (!nullable) this.failNull();
-      return -1;
-    }
+    if (length < 0) return nullable ? -1 : this.#lengthOfRequiredNull();
     if (length > STRING_BYTES_MAX) {
       this.fail("STRING_TOO_LONG", `a string of ${length} bytes`);
     }
@@ -179,10 +178,7 @@ export class Reader {
   /** Length of bytes or records, -1 for null. */
   bytesLength(compact: boolean, nullable: boolean): number {
     const length = compact ? this.readUnsignedVarint() - 1 : this.readInt32();
-    if (length < 0) {
-      if (!nullable) this.failNull();
-      return -1;
-    }
+    if (length < 0) return nullable ? -1 : this.#lengthOfRequiredNull();
     return length;
   }
 
@@ -197,10 +193,7 @@ export class Reader {
     heapBytes: number,
   ): number {
     const length = compact ? this.readUnsignedVarint() - 1 : this.readInt32();
-    if (length < 0) {
-      if (!nullable) this.failNull();
-      return -1;
-    }
+    if (length < 0) return nullable ? -1 : this.#lengthOfRequiredNull();
     const left = this.end - this.offset;
     // As in Kafka every element takes at least one byte.
     if (length > left || length * minimalBytes > left) {
@@ -211,6 +204,10 @@ export class Reader {
     }
     this.claimHeap(length * heapBytes);
     return length;
+  }
+
+  #lengthOfRequiredNull(): number {
+    return this.readsNullAsEmpty ? 0 : this.failNull();
   }
 
   /** Decodes UTF-8; as in Kafka, invalid bytes become U+FFFD. */

@@ -218,9 +218,9 @@ test("waiting for a token ends with the time for authentication", async () => {
   assert.ok(world.clock.monotonicMs() < 5_100);
 });
 
-test("a broker with SaslHandshake 0 alone is refused", async () => {
+test("a broker without SaslHandshake is refused", async () => {
   const { broker, open } = await scene(plain);
-  broker.limit(ApiKey.SASL_HANDSHAKE, [0, 0]);
+  broker.limit(ApiKey.SASL_HANDSHAKE, undefined);
   const error = await failureOf(open());
   assert.equal(error.code, "UNSUPPORTED_API");
   assert.match(error.message, /SaslHandshake/);

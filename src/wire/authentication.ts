@@ -1,7 +1,7 @@
 import type { Clock } from "../platform/clock.ts";
 import type { TlsOptions } from "../platform/network.ts";
 import type { Platform } from "../platform/platform.ts";
-import { ApiKey } from "../protocol/apis.ts";
+import { ApiKey, type Api } from "../protocol/apis.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import {
   saslAuthenticateRequest,
@@ -19,13 +19,12 @@ import type { SaslDialogue, SaslLogin } from "../security/sasl/sasl-exchange.ts"
 import { saslLogin } from "../security/sasl/sasl-login.ts";
 import type { SaslOptions } from "../security/sasl/sasl-options.ts";
 import { apiCall, type ApiCall } from "./api-call.ts";
+import type { BrokerVersions } from "./broker-versions.ts";
 import { refused, WireError } from "./wire-error.ts";
 
-const handshakeCall = {
-  ...apiCall(ApiKey.SASL_HANDSHAKE, saslHandshakeRequest, saslHandshakeResponse),
-  // Version 0 is followed by tokens without frames, and its errors have no message.
-  minVersion: 1,
-};
+const handshakeCall = apiCall(ApiKey.SASL_HANDSHAKE, saslHandshakeRequest, saslHandshakeResponse);
+/** Version 0 is followed by tokens without headers, as before Kafka 1.0 (KIP-152). */
+const bareHandshakeCall = { ...handshakeCall, maxVersion: 0 };
 const authenticateCall = apiCall(
   ApiKey.SASL_AUTHENTICATE,
   saslAuthenticateRequest,
@@ -95,12 +94,17 @@ export class ConnectionSecurity {
   }
 }
 
-/** Sends a request of the authentication ahead of the requests that wait for its end. */
-export type SendFirst = <Req extends Fields, Res extends Fields>(
-  call: ApiCall<Req, Res>,
-  body: InputOf<Message<Req>>,
-  timeoutMs: number,
-) => Promise<ValueOf<Message<Res>>>;
+/** The connection as a login uses it. Its requests are sent ahead of those that wait for the login. */
+export interface LoginChannel {
+  readonly versions: BrokerVersions;
+  readonly send: <Req extends Fields, Res extends Fields>(
+    call: ApiCall<Req, Res>,
+    body: InputOf<Message<Req>>,
+    timeoutMs: number,
+  ) => Promise<ValueOf<Message<Res>>>;
+  /** Sends a token without a header, and resolves with the next frame. Errors and metrics name it by `api`. */
+  readonly sendBare: (api: Api, token: Buffer, timeoutMs: number) => Promise<Buffer>;
+}
 
 /** Authenticates one connection: SaslHandshake, then SaslAuthenticate until the mechanism is done. */
 export class Authentication {
@@ -131,17 +135,24 @@ export class Authentication {
    * Authenticates, for the first time or again, within `timeoutMs`. Throws {@link WireError}, which is not retriable
    * if the credentials are wrong.
    */
-  async run(send: SendFirst, timeoutMs: number): Promise<void> {
+  async run({ versions, send, sendBare }: LoginChannel, timeoutMs: number): Promise<void> {
     const { clock } = this.#platform;
     const login = this.#login;
     const { mechanism } = login;
     const endMs = clock.monotonicMs() + (this.#rules.timeoutMs ?? timeoutMs);
     const leftMs = (): number => Math.max(1, endMs - clock.monotonicMs());
+    const isBare = versions.of(handshakeCall) === 0 || versions.of(authenticateCall) === undefined;
     const shakeHands = async (): Promise<void> => {
-      const handshake = await send(handshakeCall, { mechanism }, leftMs());
+      const handshake = await send(
+        isBare ? bareHandshakeCall : handshakeCall,
+        { mechanism },
+        leftMs(),
+      );
       if (handshake.errorCode !== ErrorCode.NONE) throw this.#refusedHandshake(handshake);
     };
     const sendToken = async (authBytes: Buffer): Promise<Buffer> => {
+      if (isBare)
+        return sendBare(authenticateCall.api, authBytes, leftMs()).catch(this.#explainBare);
       const response = await send(authenticateCall, { authBytes }, leftMs());
       if (response.errorCode !== ErrorCode.NONE) throw this.#refusedCredentials(response);
       this.#planRenewal(response.sessionLifetimeMs);
@@ -228,6 +239,13 @@ export class Authentication {
       ...(builtIn && { remedy: credentialRemedies[builtIn.mechanism] }),
     });
   }
+
+  /** Without SaslAuthenticate, a broker refuses credentials by closing the connection. So does one that stops. */
+  readonly #explainBare = (thrown: unknown): never => {
+    if (!(thrown instanceof WireError) || thrown.code !== "CONNECTION_CLOSED") throw thrown;
+    const message = `${this.#where} closed the connection during the login with ${this.#login.mechanism}; the credentials may be wrong`;
+    throw new WireError("CONNECTION_CLOSED", message, { context: thrown.context, cause: thrown });
+  };
 
   #tooManyRounds(): WireError {
     const message = `${this.#where} did not finish the login with ${this.#login.mechanism} after ${ROUNDS_MAX} requests`;

@@ -2,8 +2,7 @@ import { ApiKey } from "../protocol/apis.ts";
 import type { ApiVersionsResponse } from "../protocol/messages/api-versions.ts";
 import type { Fields } from "../protocol/schema.ts";
 import type { ApiCall } from "./api-call.ts";
-
-const TARGET_VERSION = 5;
+import { TARGETED_VERSION } from "./versions-response.ts";
 
 /** The API versions and features that a broker announced. */
 export class BrokerVersions {
@@ -46,7 +45,7 @@ export class BrokerVersions {
   /** Whether ApiVersions can name the expected broker and cluster (version 5). */
   get acceptsTarget(): boolean {
     const range = this.apis.get(ApiKey.API_VERSIONS);
-    return range !== undefined && range[1] >= TARGET_VERSION;
+    return range !== undefined && range[1] >= TARGETED_VERSION;
   }
 
   /** The level of a feature, 0 if the cluster does not have it. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiKey } from "../protocol/apis.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
+import { apiVersionsRequest, apiVersionsResponse } from "../protocol/messages/api-versions.ts";
 import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { heartbeatRequest, heartbeatResponse } from "../protocol/messages/heartbeat.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
@@ -96,6 +97,31 @@ test("an older broker gets ApiVersions again in a version that it serves (KIP-51
   const connection = await open();
   assert.deepEqual(broker.asked, ["ApiVersions", "ApiVersions"]);
   assert.deepEqual(connection.versions.get(ApiKey.API_VERSIONS), [0, 2]);
+});
+
+test("the cluster's features are known after a refusal of ApiVersions 5, and after a closed connection", async () => {
+  const { broker, open } = await scene();
+  let closes = 0;
+  broker.limit(ApiKey.API_VERSIONS, [0, 4]);
+  broker.serve(apiVersionsRequest, apiVersionsResponse, () => {
+    if (closes-- > 0) return "close";
+    return {
+      apiKeys: [{ apiKey: ApiKey.API_VERSIONS, minVersion: 0, maxVersion: 4 }],
+      finalizedFeatures: [{ name: "transaction.version", minVersionLevel: 2, maxVersionLevel: 2 }],
+    };
+  });
+  const targeted = await open({ nodeId: 7, clusterId: "mine" });
+  assert.equal(targeted.brokerVersions.feature("transaction.version"), 2);
+  closes = 1;
+  const error = await failureOf(open());
+  assert.deepEqual([error.code, error.retriable], ["CONNECTION_CLOSED", true]);
+});
+
+test("a node does not connect again when another node closes the connection at ApiVersions", async () => {
+  const { broker, open } = await scene();
+  broker.serve(apiVersionsRequest, apiVersionsResponse, () => "close");
+  assert.equal((await failureOf(open({ isNode: true }))).code, "CONNECTION_CLOSED");
+  assert.deepEqual(broker.asked, ["ApiVersions"]);
 });
 
 test("an API that the broker does not serve is refused without a request", async () => {
@@ -256,8 +282,6 @@ test("received records do not change while later responses come", async () => {
 
 test("a broker that is not the expected one refuses the connection (ApiVersions 5)", async () => {
   const { broker, open } = await scene();
-  const { apiVersionsRequest, apiVersionsResponse } =
-    await import("../protocol/messages/api-versions.ts");
   broker.serve(apiVersionsRequest, apiVersionsResponse, ({ clusterId, nodeId }) => {
     const isRight = clusterId === null || (clusterId === "mine" && nodeId === 7);
     const errorCode = isRight ? ErrorCode.NONE : ErrorCode.REBOOTSTRAP_REQUIRED;

@@ -4,23 +4,25 @@ import { inMicrotask } from "../core/ticks.ts";
 import { moldauVersion } from "../core/version.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import { TlsError, type Connection, type Network } from "../platform/network.ts";
-import { ApiKey, requestHeaderVersion, responseHeaderVersion, type Api } from "../protocol/apis.ts";
+import { ApiKey, requestHeaderVersion, type Api } from "../protocol/apis.ts";
 import { codecOf } from "../protocol/codec.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import {
-  apiVersionsRequest,
-  apiVersionsResponse,
-  type ApiVersionsRequestInput,
-} from "../protocol/messages/api-versions.ts";
-import { requestHeader, responseHeader } from "../protocol/messages/header.ts";
+import { apiVersionsRequest, apiVersionsResponse } from "../protocol/messages/api-versions.ts";
+import { requestHeader } from "../protocol/messages/header.ts";
 import { Reader, TRUSTED_HEAP_FACTOR_MAX } from "../protocol/reader.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../protocol/schema.ts";
 import { Writer } from "../protocol/writer.ts";
 import { addressText, type BrokerAddress } from "./address.ts";
 import { apiCall, type ApiCall } from "./api-call.ts";
-import type { Authentication, ConnectionSecurity } from "./authentication.ts";
+import type { Authentication, ConnectionSecurity, LoginChannel } from "./authentication.ts";
 import { BrokerVersions } from "./broker-versions.ts";
-import { ExchangeQueue, RawExchange, TypedExchange, type Exchange } from "./exchange.ts";
+import {
+  ExchangeQueue,
+  RawExchange,
+  TypedExchange,
+  type Exchange,
+  type ExchangeTimes,
+} from "./exchange.ts";
 import { FrameReceiver, RESPONSE_BYTES_MAX } from "./frame-receiver.ts";
 import {
   explainClosed,
@@ -29,18 +31,24 @@ import {
   tlsFailure,
   tlsRequired,
 } from "./security-protocol-mismatch.ts";
+import {
+  decodeVersions,
+  FEATURES_VERSION,
+  refusesVersion,
+  TARGETED_VERSION,
+  versionBelow,
+} from "./versions-response.ts";
 import { refused, WireError } from "./wire-error.ts";
 
 const apiVersionsCall = apiCall(ApiKey.API_VERSIONS, apiVersionsRequest, apiVersionsResponse);
-/** Since this version the request names the broker and the cluster that it is meant for. */
-const API_VERSIONS_TARGET_VERSION = 5;
 
 /** Requests of one connection that wait for their responses at a time; more are refused. */
 export const IN_FLIGHT_REQUESTS_MAX = 1000;
 /** Until an unused connection is closed, as Kafka's `connections.max.idle.ms`. */
 export const CONNECTION_IDLE_MAX_MS = 9 * 60 * 1000;
 const LENGTH_BYTES = 4;
-const CORRELATION_ID_BYTES = 4;
+/** Marks the exchange of a SASL token that has no header. */
+const NO_CORRELATION_ID = -1;
 /** The largest frame until versions are known and authentication is done. */
 const FIRST_FRAMES_BYTES_MAX = 1024 * 1024;
 /** The id of a broker of which only the address is known. */
@@ -57,7 +65,7 @@ export interface ConnectOptions {
   readonly security?: ConnectionSecurity | undefined;
   /**
    * This client is a node of the same cluster. Then a connection that ends at its first request means that the other node
-   * stops, not that it needs another security protocol.
+   * stops, not that it needs another security protocol or an older version. A node also refuses null for a required field.
    */
   readonly isNode?: boolean;
   /** The expected id of the broker; default {@link UNKNOWN_NODE_ID}. */
@@ -160,6 +168,7 @@ export class BrokerConnection {
   #posted = false;
   #postsUnderWay = 0;
   #postWaiters: (() => void)[] = [];
+  #hasEverPosted = false;
   /** Whether versions are known and authentication is done. */
   #isReady = false;
   /** Whether the broker has answered a request since then. */
@@ -182,6 +191,7 @@ export class BrokerConnection {
     this.#idleMaxMs = options.idleMaxMs ?? CONNECTION_IDLE_MAX_MS;
     this.openedMs = this.#clock.monotonicMs();
     this.#usedMs = this.openedMs;
+    this.#reader.readsNullAsEmpty = options.isNode !== true;
     this.#authentication = options.security?.authentication(this.where);
     const handler = {
       frame: (bytes: Buffer, start: number, end: number) => this.#onFrame(bytes, start, end),
@@ -195,7 +205,7 @@ export class BrokerConnection {
   /** Connects, asks for the broker's API versions, and authenticates. Throws {@link WireError}. */
   static async open(address: BrokerAddress, options: ConnectOptions): Promise<BrokerConnection> {
     try {
-      const connection = new BrokerConnection(address, await connect(address, options), options);
+      const connection = await BrokerConnection.#openWithVersions(address, options);
       await connection.#begin();
       return connection;
     } catch (thrown) {
@@ -263,6 +273,7 @@ export class BrokerConnection {
     const chunks = this.#encode(call, version, body, correlationId);
     this.#usedMs = this.#clock.monotonicMs();
     this.#posted = true;
+    this.#hasEverPosted = true;
     this.#renewSessionIfDue();
     if (this.#held !== undefined) pushAll(this.#heldChunks, chunks);
     else this.#write(chunks);
@@ -295,39 +306,64 @@ export class BrokerConnection {
   readonly #asError = (failure: WireError): Error =>
     this.#options.asError?.(failure, this.#versions) ?? failure;
 
-  /** The exchanges before the first request of a caller. */
-  async #begin(): Promise<void> {
-    const { timeoutMs } = this.#options;
+  /**
+   * Connects and asks for the broker's API versions. Some servers close the connection instead of refusing a version of
+   * that request, so a client then connects once more and asks in a lower one.
+   */
+  static async #openWithVersions(
+    address: BrokerAddress,
+    options: ConnectOptions,
+  ): Promise<BrokerConnection> {
+    const { nodeId = UNKNOWN_NODE_ID, clusterId, isNode = false } = options;
+    const isTargeted = clusterId !== undefined && nodeId !== UNKNOWN_NODE_ID;
+    const version = isTargeted ? TARGETED_VERSION : FEATURES_VERSION;
+    const open = async (asked: number): Promise<BrokerConnection> => {
+      const connection = new BrokerConnection(address, await connect(address, options), options);
+      await connection.#closeIfFails(connection.#askForVersions(asked));
+      return connection;
+    };
     try {
-      await this.#askForVersions(timeoutMs);
-      await this.#authenticate(timeoutMs);
-      this.#receiver.frameBytesMax = RESPONSE_BYTES_MAX;
-      this.#isReady = true;
-      this.#watchUntil(this.#usedMs + this.#idleMaxMs);
+      return await open(version);
+    } catch (thrown) {
+      const isClosed = thrown instanceof WireError && thrown.code === "CONNECTION_CLOSED";
+      if (!isClosed || isNode) throw thrown;
+      const second = await open(versionBelow(version)).catch((again: unknown) => {
+        throw again instanceof WireError ? thrown : again;
+      });
+      // A broker that serves the version has closed for another reason, and version 0 would hide the cluster's features.
+      const servedVersion = second.versions.get(ApiKey.API_VERSIONS)?.[1] ?? 0;
+      if (isTargeted || servedVersion < version) return second;
+      second.close();
+      throw thrown;
+    }
+  }
+
+  async #closeIfFails(step: Promise<void>): Promise<void> {
+    try {
+      await step;
     } catch (thrown) {
       this.close();
       throw thrown;
     }
   }
 
-  async #askForVersions(timeoutMs: number): Promise<void> {
-    const { nodeId = UNKNOWN_NODE_ID, clusterId } = this.#options;
-    const isTargeted = clusterId !== undefined && nodeId !== UNKNOWN_NODE_ID;
-    const body = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVersion };
-    let version = isTargeted ? API_VERSIONS_TARGET_VERSION : API_VERSIONS_TARGET_VERSION - 1;
-    let frame = await this.#sendApiVersions(
-      isTargeted ? { ...body, clusterId, nodeId } : body,
-      version,
-      timeoutMs,
-    );
-    if (frame.readInt16BE(CORRELATION_ID_BYTES) === ErrorCode.UNSUPPORTED_VERSION) {
-      // An older broker answers in version 0 and lists the versions that it serves (KIP-511).
-      const response = this.#decodeApiVersions(frame, 0);
-      const own = response.apiKeys.find((range) => range.apiKey === ApiKey.API_VERSIONS);
-      version = Math.min(own?.maxVersion ?? 0, API_VERSIONS_TARGET_VERSION - 1);
-      frame = await this.#sendApiVersions(body, version, timeoutMs);
+  /** Authenticates; then the connection takes the requests of callers. */
+  async #begin(): Promise<void> {
+    await this.#closeIfFails(this.#authenticate(this.#options.timeoutMs));
+    this.#receiver.frameBytesMax = RESPONSE_BYTES_MAX;
+    this.#isReady = true;
+    this.#watchUntil(this.#usedMs + this.#idleMaxMs);
+  }
+
+  /** Asks in this version, and in lower ones while the broker refuses it. */
+  async #askForVersions(firstVersion: number): Promise<void> {
+    let version = firstVersion;
+    let frame = await this.#sendApiVersions(version);
+    while (version > 0 && this.#decoded(() => refusesVersion(frame))) {
+      version = versionBelow(version);
+      frame = await this.#sendApiVersions(version);
     }
-    const response = this.#decodeApiVersions(frame, version);
+    const response = this.#decoded(() => decodeVersions(frame, version));
     const { errorCode } = response;
     if (errorCode !== ErrorCode.NONE) {
       throw refused(errorCode, { api: "ApiVersions", broker: this.where });
@@ -335,38 +371,50 @@ export class BrokerConnection {
     this.#versions = BrokerVersions.of(response);
   }
 
-  #sendApiVersions(
-    body: ApiVersionsRequestInput,
-    version: number,
-    timeoutMs: number,
-  ): Promise<Buffer> {
-    const startedMs = this.#clock.monotonicMs();
-    const times = { startedMs, deadlineMs: startedMs + timeoutMs };
+  #sendApiVersions(version: number): Promise<Buffer> {
+    const { timeoutMs, clusterId = null, nodeId = UNKNOWN_NODE_ID } = this.#options;
+    const software = { clientSoftwareName: "moldau", clientSoftwareVersion: moldauVersion };
+    const body = version < TARGETED_VERSION ? software : { ...software, clusterId, nodeId };
     const id = this.#nextCorrelationId();
-    const exchange = new RawExchange(apiVersionsCall.api, version, id, times);
+    const exchange = new RawExchange(apiVersionsCall.api, version, id, this.#timesOf(timeoutMs));
     const { promise } = exchange;
     this.#sendNow(exchange, this.#encode(apiVersionsCall, version, body, id));
     return promise;
   }
 
-  #decodeApiVersions(frame: Buffer, version: number): ValueOf<typeof apiVersionsResponse> {
-    const { api } = apiVersionsCall;
+  #timesOf(timeoutMs: number): ExchangeTimes {
+    const startedMs = this.#clock.monotonicMs();
+    return { startedMs, deadlineMs: startedMs + timeoutMs };
+  }
+
+  #decoded<T>(decode: () => T): T {
     try {
-      const reader = new Reader(frame);
-      codecOf(responseHeader, responseHeaderVersion(api, version)).decode(reader);
-      return codecOf(apiVersionsResponse, version).decode(reader);
+      return decode();
     } catch (thrown) {
       throw this.#unreadable(thrown);
     }
   }
 
   async #authenticate(timeoutMs: number): Promise<void> {
-    await this.#authentication?.run((call, body, leftMs) => {
-      const exchange = this.#exchange(call, { timeoutMs: leftMs });
-      const { promise } = exchange;
-      this.#sendNow(exchange, this.#encode(call, exchange.version, body, exchange.correlationId));
-      return promise;
-    }, timeoutMs);
+    const channel: LoginChannel = {
+      versions: this.#versions,
+      send: (call, body, leftMs) => {
+        const exchange = this.#exchange(call, { timeoutMs: leftMs });
+        const { promise } = exchange;
+        this.#sendNow(exchange, this.#encode(call, exchange.version, body, exchange.correlationId));
+        return promise;
+      },
+      sendBare: (api, token, leftMs) => {
+        const exchange = new RawExchange(api, 0, NO_CORRELATION_ID, this.#timesOf(leftMs));
+        const { promise } = exchange;
+        const length = Buffer.alloc(LENGTH_BYTES);
+        length.writeInt32BE(token.length);
+        this.#receiver.acceptShortFrame();
+        this.#sendNow(exchange, [Buffer.concat([length, token])]);
+        return promise;
+      },
+    };
+    await this.#authentication?.run(channel, timeoutMs);
   }
 
   /** Authenticates again on the open connection; requests wait until that is done. */
@@ -509,7 +557,10 @@ export class BrokerConnection {
   }
 
   #onFrame(bytes: Buffer, start: number, end: number): boolean {
-    const correlationId = bytes.readInt32BE(start);
+    const expectedId = this.#waiting.first?.correlationId;
+    const correlationId = expectedId === NO_CORRELATION_ID ? expectedId : bytes.readInt32BE(start);
+    // Some servers answer a Produce with acks 0.
+    if (correlationId !== expectedId && this.#hasEverPosted) return false;
     const exchange = this.#waiting.shift();
     if (exchange === undefined || exchange.correlationId !== correlationId) {
       const failure = notKafka(this.where, `a response without a request (${correlationId})`);

@@ -137,7 +137,10 @@ function throttleTimeMsOf(value: unknown): number {
   return typeof value.throttleTimeMs === "number" ? value.throttleTimeMs : 0;
 }
 
-/** A request whose response is not decoded: the version of an ApiVersions response is known only from its content. */
+/**
+ * A request whose response is not decoded: ApiVersions, whose version is known only from its content, or a SASL token
+ * without a header.
+ */
 export class RawExchange extends Exchange {
   #waiter: Waiter<Buffer> = Promise.withResolvers();
 
@@ -166,6 +169,11 @@ export class ExchangeQueue {
 
   get size(): number {
     return this.#size;
+  }
+
+  /** The oldest, whose response comes next. */
+  get first(): Exchange | undefined {
+    return this.#first;
   }
 
   push(exchange: Exchange): void {

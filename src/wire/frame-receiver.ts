@@ -7,6 +7,7 @@ const CHUNK_BYTES_MAX = 64 * 1024;
 /** The least free space that is worth a read. */
 const SPACE_BYTES_MIN = 4 * 1024;
 const LENGTH_BYTES = 4;
+const CORRELATION_ID_BYTES = 4;
 /** The largest response that is accepted. `fetch.max.bytes` and `message.max.bytes` keep those of brokers well below. */
 export const RESPONSE_BYTES_MAX = 1024 * 1024 * 1024;
 
@@ -43,6 +44,7 @@ export class FrameReceiver implements Receiver {
   #large: Buffer | undefined;
   #largeFilled = 0;
   #isStopped = false;
+  #frameBytesMin = CORRELATION_ID_BYTES;
   /** Set from the first {@link release} on. */
   #spare: { readonly chunk: SpareMemory; readonly large: SpareMemory } | undefined;
 
@@ -78,6 +80,11 @@ export class FrameReceiver implements Receiver {
     this.#spare.large.release();
   }
 
+  /** The next frame has no correlation id, and may be empty. */
+  acceptShortFrame(): void {
+    this.#frameBytesMin = 0;
+  }
+
   /** Ignores all later bytes. */
   stop(): void {
     this.#isStopped = true;
@@ -87,6 +94,7 @@ export class FrameReceiver implements Receiver {
     this.#largeFilled += length;
     if (this.#largeFilled < large.length) return;
     this.#large = undefined;
+    this.#frameBytesMin = CORRELATION_ID_BYTES;
     this.#spare?.large.retire(large);
     this.#handler.frame(large, 0, large.length);
   }
@@ -98,7 +106,7 @@ export class FrameReceiver implements Receiver {
     if (length === this.#offered && this.#chunkBytes < CHUNK_BYTES_MAX) this.#chunkBytes *= 2;
     while (end - at >= LENGTH_BYTES) {
       const size = chunk.readInt32BE(at);
-      if (size < LENGTH_BYTES || size > this.frameBytesMax) {
+      if (size < this.#frameBytesMin || size > this.frameBytesMax) {
         this.#isStopped = true;
         this.#handler.badFrame(size);
         return;
@@ -113,6 +121,7 @@ export class FrameReceiver implements Receiver {
         break;
       }
       at = frameEnd;
+      this.#frameBytesMin = CORRELATION_ID_BYTES;
       if (this.#handler.frame(chunk, frameStart, frameEnd)) this.#isKept = true;
       if (this.#isStopped) return;
     }

@@ -144,7 +144,7 @@ const rows: readonly Row[] = [
   {
     section: "tools",
     words: "console",
-    about: "open topics, messages and groups of any Kafka in a browser",
+    about: "open topics, messages and groups of a cluster in a browser",
     from: tools,
   },
   {

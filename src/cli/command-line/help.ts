@@ -52,7 +52,7 @@ export async function helpText(terminal: Terminal, topic: HelpTopic): Promise<st
 function rootHelp(page: Page): string {
   const { bold, dim } = page.paint;
   page.line(
-    `${bold("Moldau")} ${moldauVersion}  ${dim("event streaming for every Kafka client, and a command line for any Kafka")}`,
+    `${bold("Moldau")} ${moldauVersion}  ${dim("event streaming for every Kafka client, and a command line for Apache Kafka too")}`,
   );
   page.title("Usage");
   page.line("  moldau <command> [options]");

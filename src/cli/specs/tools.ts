@@ -20,7 +20,7 @@ export const doctor = command({
 
 export const consoleCommand = command({
   name: "console",
-  about: "Show topics, messages and groups of any Kafka in a browser",
+  about: "Show topics, messages and groups of a cluster in a browser",
   options: {
     listen: text({ takes: "address", about: "a port, or host:port (default: 127.0.0.1:8080)" }),
     "public-url": text({

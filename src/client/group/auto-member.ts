@@ -154,6 +154,8 @@ export class AutoMember implements Membership {
     const { group } = this.#options;
     const connection = await this.#cluster.coordinatorOf(group, deadline);
     if (connection.versionOf(consumerGroupHeartbeatCall) === undefined) return true;
+    // Without this request the group may have classic members, and must not be converted.
+    if (connection.versionOf(describeGroupsCall) === undefined) return true;
     const { groups } = await connection.request(
       describeGroupsCall,
       { groups: [group], includeAuthorizedOperations: false },

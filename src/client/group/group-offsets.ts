@@ -30,8 +30,6 @@ const commitByNameCall = { ...offsetCommitCall, maxVersion: TOPIC_ID_VERSION - 1
 const fetchByNameCall = { ...offsetFetchCall, maxVersion: TOPIC_ID_VERSION - 1 };
 const FETCH_GROUPS_VERSION = 8;
 const FETCH_STABLE_VERSION = 7;
-/** The offset of a partition without a commit. */
-const NO_OFFSET = -1;
 const NO_EPOCH = -1;
 /** Attempts for partitions that the coordinator does not know, before the other brokers are asked for them. */
 const UNKNOWN_TOPIC_ATTEMPTS_MAX = 3;
@@ -220,7 +218,7 @@ export async function fetchOffsets(
     const connection = await cluster.coordinatorOf(group, deadline);
     const response = await requestOffsets(cluster, connection, query, ids, deadline);
     return committedOf(group, response, ids).filter(
-      ({ offset }) => offset !== NO_OFFSET || query.withResets === true,
+      ({ offset }) => offset >= 0 || query.withResets === true,
     );
   };
   return deadline.retry(attempt, (thrown) => forgetAfter(cluster, group, thrown));

@@ -14,7 +14,7 @@ export const saslAuthenticateResponse = response(ApiKey.SASL_AUTHENTICATE, {
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullableVersions: "0+" }),
   authBytes: bytes("0+"),
-  sessionLifetimeMs: int64("1+", { default: 0, ignorable: true }),
+  sessionLifetimeMs: int64("1+", { default: 0, ignorable: true, saturates: true }),
 });
 export type SaslAuthenticateResponse = ValueOf<typeof saslAuthenticateResponse>;
 export type SaslAuthenticateResponseInput = InputOf<typeof saslAuthenticateResponse>;
