@@ -231,6 +231,25 @@ test("records are deleted up to an offset or to the end", async (t) => {
   assert.equal((await admin.topicOffsets(name))[0]?.earliest, 4);
 });
 
+test("ensure takes a list, and creates the other topics if one differs", async (t) => {
+  const { admin } = scene;
+  const [first, second] = [
+    topic(uniqueName("first"), { partitions: 1 }),
+    topic(uniqueName("second")),
+  ];
+  t.after(() => admin.deleteTopics([first.name, second.name]));
+  assert.deepEqual(await admin.ensure([first]), [
+    { topic: first.name, result: "created", differences: [] },
+  ]);
+  await assert.rejects(admin.ensure([topic(first.name, { partitions: 2 }), second]), TopicMismatch);
+  assert.deepEqual(
+    (await admin.ensure([second, first])).map(({ topic: name, result }) => [name, result]),
+    [second, first].map(({ name }) => [name, "unchanged"]),
+  );
+  // @ts-expect-error -- a name is no declaration
+  await assert.rejects(admin.ensure([first, "third"]), { code: "INVALID_ARGUMENT" });
+});
+
 test("ensureTopics creates a topic, compares it, and changes it only if allowed", async (t) => {
   const { admin } = scene;
   const name = uniqueName("declared");

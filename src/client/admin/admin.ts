@@ -13,7 +13,13 @@ import * as Configs from "./configs.ts";
 import * as Tokens from "./delegation-tokens.ts";
 import * as GroupInfo from "./describe-groups.ts";
 import * as TopicInfo from "./describe-topics.ts";
-import { ensureOptions, ensureTopic, type EnsureOptions, type EnsuredTopic } from "./ensure.ts";
+import {
+  ensureOptions,
+  ensureTopic,
+  ensureTopics,
+  type EnsureOptions,
+  type EnsuredTopic,
+} from "./ensure.ts";
 import * as Features from "./features.ts";
 import * as GroupOffsets from "./group-offsets.ts";
 import * as Groups from "./groups.ts";
@@ -143,7 +149,20 @@ export class Admin implements AsyncDisposable {
    *
    * @throws TopicMismatch if it differs, unless `grow` and `alter` allow the change
    */
-  async ensure(topic: AnyTopic, options: EnsureOptions = {}): Promise<EnsuredTopic> {
+  ensure(topic: AnyTopic, options?: EnsureOptions): Promise<EnsuredTopic>;
+  /**
+   * Ensures several topics, and returns their results in the same order. If some fail, the others are still ensured, and
+   * the call rejects with the first error.
+   */
+  ensure(topics: readonly AnyTopic[], options?: EnsureOptions): Promise<readonly EnsuredTopic[]>;
+  async ensure(
+    topic: AnyTopic | readonly AnyTopic[],
+    options: EnsureOptions = {},
+  ): Promise<EnsuredTopic | readonly EnsuredTopic[]> {
+    if (isList(topic)) {
+      check({ topics: topic, options }, listOf(kinds.typedTopic), ensureOptions);
+      return await ensureTopics(this.#cluster, topic, options);
+    }
     check({ topic, options }, kinds.typedTopic, ensureOptions);
     return await ensureTopic(this.#cluster, topic, options);
   }
@@ -772,4 +791,8 @@ export class Admin implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+function isList(topics: AnyTopic | readonly AnyTopic[]): topics is readonly AnyTopic[] {
+  return Array.isArray(topics);
 }

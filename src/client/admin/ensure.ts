@@ -101,6 +101,17 @@ export async function ensureTopic(
   return { topic: topic.name, result: "altered", differences };
 }
 
+/** Ensures the topics at the same time. Rejects with the first error, but only when no change is in progress. */
+export async function ensureTopics(
+  cluster: Cluster,
+  topics: readonly AnyTopic[],
+  options: EnsureOptions = {},
+): Promise<readonly EnsuredTopic[]> {
+  const results = topics.map((topic) => ensureTopic(cluster, topic, options));
+  await Promise.allSettled(results);
+  return await Promise.all(results);
+}
+
 /** Returns false if the topic exists meanwhile. */
 async function create(cluster: Cluster, topic: AnyTopic, deadline: Deadline): Promise<boolean> {
   const { name, partitions, replicationFactor, config } = topic;
