@@ -326,6 +326,7 @@ export type {
   ShareDecodeErrorPolicy,
   ShareOptions,
   ShareRetryOptions,
+  ShareStartPlace,
 } from "./share/share-options.ts";
 export { ShareLease } from "./share/share-lease.ts";
 export { ShareRecord } from "./share/share-record.ts";

@@ -22,6 +22,7 @@ import type { ResolvedShareOptions } from "./share-options.ts";
 import { SharePace } from "./share-pace.ts";
 import { SharePartition } from "./share-partition.ts";
 import type { ShareRecord } from "./share-record.ts";
+import { ShareStart } from "./share-start.ts";
 
 /** An acknowledgement that the group refused. The records are delivered again, unless they were accepted before. */
 export interface RefusedAcknowledgement extends TopicPartition {
@@ -54,6 +55,7 @@ export class ShareCore
   readonly buffer: ShareBuffer;
   readonly pace: SharePace;
   readonly isolation: ShareIsolation;
+  readonly start: ShareStart;
   /** Set with the option `retry` or `deadLetter`. */
   readonly failedJobs: FailedJobs | undefined;
   readonly jobs: JobListener = {
@@ -90,6 +92,7 @@ export class ShareCore
     this.buffer = new ShareBuffer(this, cluster.platform.clock);
     this.pace = new SharePace(options.maxRecords);
     this.isolation = new ShareIsolation(cluster, options.group, this.closing);
+    this.start = new ShareStart(cluster, options, selection.names ?? [], this.closing);
     const { retryPolicy } = options;
     this.failedJobs = retryPolicy === undefined ? undefined : new FailedJobs(this, retryPolicy);
     this.#fetcher = new ShareFetcher(this);

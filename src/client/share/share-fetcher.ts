@@ -37,6 +37,7 @@ import {
   type ShareMember,
 } from "./share-calls.ts";
 import type { ShareIsolation } from "./share-isolation.ts";
+import type { ShareStart } from "./share-start.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
 import type { SharePace } from "./share-pace.ts";
 import type { SharePartition } from "./share-partition.ts";
@@ -70,6 +71,7 @@ export interface ShareContext {
   readonly buffer: ShareBuffer;
   readonly pace: SharePace;
   readonly isolation: ShareIsolation;
+  readonly start: ShareStart;
   readonly jobs: JobListener;
   /** How many records the program waits for; 0 while some are buffered. */
   readonly room: number;
@@ -191,8 +193,14 @@ export class ShareFetcher {
         this.#context.lookUpLeaders(partition.topic);
         continue;
       }
-      if (!this.#context.isolation.isSettledAt(leader.leaderId)) {
-        this.#confirmIsolation(partition, leader.leaderId);
+      const { isolation, start, room } = this.#context;
+      if (!isolation.isSettledAt(leader.leaderId)) {
+        this.#confirm(isolation, partition, leader.leaderId);
+        continue;
+      }
+      if (!start.isSettledAt(leader.leaderId)) {
+        // The group begins only when a loop asks for records.
+        if (room > 0) this.#confirm(start, partition, leader.leaderId);
         continue;
       }
       const known = byNode.get(leader.leaderId);
@@ -202,12 +210,12 @@ export class ShareFetcher {
     return byNode;
   }
 
-  /** A leader that does not know the group's isolation level yet would deliver aborted records. */
-  #confirmIsolation(partition: SharePartition, nodeId: number): void {
+  /** A leader that does not know the group's settings yet would deliver aborted records, or skip waiting ones. */
+  #confirm(setting: ShareIsolation | ShareStart, partition: SharePartition, nodeId: number): void {
     if (this.#confirming.has(nodeId)) return;
     this.#confirming.add(nodeId);
     const context = this.#context;
-    void context.isolation
+    void setting
       .confirmAt(nodeId)
       .catch((thrown: unknown) => {
         if (this.#isClosed) return;

@@ -1,15 +1,11 @@
 import { messageOf } from "../../core/errors.ts";
-import { configEntryOf, resourceTypes } from "../admin/config-values.ts";
-import { alterConfigs, describeConfigsCall, type ConfigResource } from "../admin/configs.ts";
+import { alterConfigs, type ConfigResource } from "../admin/configs.ts";
 import { valuesOf } from "../admin/outcome.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { clientError, isRetriableError, KafkaError, throwOnError } from "../errors.ts";
+import { clientError, isRetriableError, KafkaError } from "../errors.ts";
+import { BROKER_MS_MAX, readGroupSetting, SPREAD_MS } from "./group-setting.ts";
 
 const SETTING = "share.isolation.level";
-/** How long a change of a setting usually needs at most to reach a broker. */
-const SPREAD_MS = 250;
-/** How long one broker may take to show the setting. */
-const BROKER_MS_MAX = 2_000;
 /** The restart of a broker delays a worker for less than this. */
 const WARN_AFTER_MS = 10_000;
 /** How often a worker checks whether the setting has been deleted, or a missing permission granted. */
@@ -112,25 +108,10 @@ export class ShareIsolation {
     return (await Promise.all(answers)).includes(true);
   }
 
-  /** Makes one attempt, so that the caller can turn to another leader. Without `nodeId` any broker answers. */
+  /** Without `nodeId` any broker answers. */
   async #isChosenAt(nodeId: number | undefined, timeoutMs?: number): Promise<boolean> {
-    const cluster = this.#cluster;
-    const { type, name: group } = this.#group;
-    const deadline = cluster.deadline({ timeoutMs, signal: this.#signal });
-    const connection = await (nodeId === undefined
-      ? cluster.anyConnection(deadline)
-      : cluster.connectionTo(nodeId, deadline));
-    const resource = { resourceType: resourceTypes.codeOf(type), resourceName: group };
-    const body = { resources: [{ ...resource, configurationKeys: [SETTING] }] };
-    // A short timeout of the request itself would close a connection that others share.
-    const bounds = cluster.anyBrokerBounds(cluster.deadline({ signal: this.#signal }));
-    const { results } = await deadline.within(
-      connection.request(describeConfigsCall, body, bounds),
-    );
-    for (const { errorCode, errorMessage } of results)
-      throwOnError(errorCode, { group }, errorMessage);
-    const level = results[0]?.configs.map(configEntryOf).find(({ name }) => name === SETTING);
-    if (level === undefined) throw clientError("UNSUPPORTED_API", `the broker has no ${SETTING}`);
+    const query = { group: this.#group.name, setting: SETTING, signal: this.#signal };
+    const level = await readGroupSetting(this.#cluster, { ...query, nodeId, timeoutMs });
     const isChosen = level.source !== "default" || level.value === "read_committed";
     if (isChosen && nodeId !== undefined) this.#informed.add(nodeId);
     return isChosen;

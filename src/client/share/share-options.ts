@@ -41,6 +41,20 @@ export type AcquireMode =
    */
   | "record_limit";
 
+/** Where a share group begins in a partition that it has never read. */
+export type ShareStartPlace =
+  /** At the first record, so that waiting jobs run. */
+  | "earliest"
+  /** At the end, so that waiting jobs are skipped. */
+  | "latest"
+  /** At the first record that is at most this old, rounded up to seconds. */
+  | { readonly durationMs: number };
+
+const startPlace: Kind<ShareStartPlace> = anyOf(
+  oneOf("earliest", "latest"),
+  oneField({ durationMs: whole({ max: Number.MAX_SAFE_INTEGER }) }),
+);
+
 /** What to do with records that their codecs cannot decode. */
 export type ShareDecodeErrorPolicy =
   /**
@@ -75,6 +89,12 @@ export interface ShareRetryOptions extends TypeOf<typeof retryOptions>, Named {}
 export const shareOptions = declareOptions({
   /** The share group to join. */
   group: text().required(),
+  /**
+   * Where the group begins in a partition that it has never read. This sets `share.auto.offset.reset` for all workers of
+   * the group, which needs the permission `AlterConfigs` on it. Default: as that setting says. If it is not set, the group
+   * begins at the end, and warns if it skips jobs.
+   */
+  from: startPlace,
   /** How records are acknowledged. Default `implicit`. */
   acknowledge: oneOf("implicit", "explicit").or("implicit"),
   /**

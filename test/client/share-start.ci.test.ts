@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Kafka, LogMethods, ShareOptions } from "../../src/client/index.ts";
+import { KitScene } from "./kit-scene.fixture.ts";
+
+function collecting(warnings: string[]): LogMethods {
+  const ignore = (): void => undefined;
+  return { debug: ignore, info: ignore, error: ignore, warn: (line) => void warnings.push(line) };
+}
+
+/** The jobs that a worker runs within a few seconds. */
+async function jobsOf(scene: KitScene, kafka: Kafka, options: ShareOptions): Promise<string[]> {
+  const done: string[] = [];
+  const worker = kafka.share("jobs", options);
+  await Promise.all([
+    worker.forEach(({ value }) => done.push(String(value))),
+    scene.pause(8_000).then(() => worker.close()),
+  ]);
+  return done;
+}
+
+test("from says where a new group begins, and only a group without a choice warns of the jobs that it skips", async () => {
+  await using scene = await KitScene.open();
+  const warnings: string[] = [];
+  const kafka = await scene.connect({ logger: collecting(warnings) });
+  await kafka.admin.createTopic({ name: "jobs", partitions: 1 });
+  assert.deepEqual(await jobsOf(scene, kafka, { group: "early" }), []);
+  const timestamp = kafka.cluster.platform.clock.nowMs() - 7_200_000;
+  await kafka.producer().sendAll("jobs", [{ value: "old", timestamp }, { value: "new" }]);
+  for (const name of ["chosen", "changed"])
+    await kafka.admin.alterConfigs(
+      { type: "group", name },
+      { "share.auto.offset.reset": "latest" },
+    );
+  const skips = "a new share group begins at the end, and skips up to 2 waiting jobs";
+  const cases: [ShareOptions, string[], string[]][] = [
+    [{ group: "a", from: "earliest" }, ["old", "new"], []],
+    [{ group: "b", from: "latest" }, [], []],
+    [{ group: "c", from: { durationMs: 3_600_000 } }, ["new"], []],
+    [{ group: "chosen" }, [], []],
+    [{ group: "changed", from: "earliest" }, ["old", "new"], []],
+    [{ group: "early" }, ["old", "new"], []],
+    [{ group: "d" }, [], [skips]],
+    [{ group: "d" }, [], []],
+    [{ group: "d", from: "earliest" }, [], []],
+  ];
+  for (const [options, jobs, expected] of cases) {
+    const found = [await jobsOf(scene, kafka, options), warnings.splice(0)];
+    assert.deepEqual(found, [jobs, expected], JSON.stringify(options));
+  }
+  await kafka.admin.alterShareGroupOffsets("d", [{ topic: "jobs", partition: 0, startOffset: 0 }]);
+  assert.deepEqual(await jobsOf(scene, kafka, { group: "d" }), ["old", "new"]);
+});
+
+test("a job that is sent between the join and the first loop is counted", async () => {
+  await using scene = await KitScene.open();
+  const warnings: string[] = [];
+  const kafka = await scene.connect({ logger: collecting(warnings) });
+  await kafka.admin.createTopic({ name: "jobs", partitions: 2 });
+  const worker = kafka.share("jobs", { group: "mail" });
+  await worker.ready();
+  await scene.pause(6_000);
+  await kafka.producer().send("jobs", { value: "first" });
+  const running = worker.forEach(() => assert.fail("the default must stay"));
+  await scene.pause(2_000);
+  await worker.close();
+  await running;
+  assert.deepEqual(warnings, ["a new share group begins at the end, and skips 1 waiting job"]);
+});
+
+test("a worker that may not set from fails instead of skipping jobs", async () => {
+  const acls = [
+    { resourceType: "topic", resourceName: "jobs", operation: "read" },
+    { resourceType: "group", resourceName: "*", operation: "read" },
+    { resourceType: "group", resourceName: "*", operation: "describeConfigs" },
+  ] as const;
+  const users = { root: "secret", worker: { password: "secret", acls } };
+  await using scene = await KitScene.open({ users });
+  const [root, worker] = [await scene.logIn("root"), await scene.logIn("worker")];
+  await scene.queue(root, "jobs", { jobs: 1 });
+  await assert.rejects(worker.share("jobs", { group: "mail", from: "earliest" }).ready(), {
+    code: "GROUP_AUTHORIZATION_FAILED",
+    remedy: /AlterConfigs on the group mail/,
+  });
+  assert.deepEqual(await jobsOf(scene, worker, { group: "jobs", from: "earliest" }), ["0"]);
+});
