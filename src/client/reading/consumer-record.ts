@@ -1,5 +1,6 @@
+import { bufferView } from "../../core/buffer-view.ts";
 import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
-import { headersAt, type RecordCursor, type RecordView } from "../../records/record-cursor.ts";
+import type { RecordCursor, RecordView } from "../../records/record-cursor.ts";
 import type { TimestampType } from "../../records/record-batch.ts";
 import { Headers } from "../topics/headers.ts";
 
@@ -10,20 +11,25 @@ export interface RecordOrigin {
   readonly partition: number;
   /** The decompressed records. */
   readonly bytes: Buffer;
+  /** `bytes.buffer` and `bytes.byteOffset`, which are too slow to read for each record. */
+  readonly memory?: ArrayBufferLike;
+  readonly memoryStart?: number;
   readonly baseOffset: number;
   /** Timestamps of the records are relative to this. */
   readonly baseTimestamp: number;
   readonly timestampType: TimestampType;
   readonly leaderEpoch: number;
+  /** Whether codecs will set the key and value of each record. */
+  readonly hasCodecs?: boolean;
 }
 
-/** Marks a key or value that was not read yet. No codec can return it. */
-const unread = Symbol("unread");
 const NO_HEADER_VALUES: Readonly<Record<string, string | undefined>> = Object.freeze({});
 
 /**
  * A record that was consumed. Without codecs, its key, value and headers are views of the received bytes. They stay
  * valid, but keep the whole response of the broker in memory: copy what you keep for long.
+ *
+ * Two records are deeply equal if their topic, partition, offset, timestamp, key, value and headers are.
  *
  * `K` and `V` are the types of the topic's codecs, `H` that of its declared headers, `N` its name.
  */
@@ -33,56 +39,52 @@ export class ConsumerRecord<
   H = Readonly<Record<never, never>>,
   N extends string = string,
 > {
+  // Test frameworks, spreading and `structuredClone` see only own fields, so these must not be getters.
+  readonly topic: N;
+  readonly partition: number;
+  readonly offset: number;
+  /** The timestamp in milliseconds since 1970, or -1. Beyond 2^53 it is rounded. */
+  readonly timestamp: number;
+  /** The decoded key, or its bytes for a topic without codecs. */
+  readonly key: K;
+  /** The decoded value, or its bytes for a topic without codecs. Null is a tombstone. */
+  readonly value: V;
+  /** All headers, in order. */
+  readonly headers: Headers;
   readonly #origin: RecordOrigin;
-  readonly #offsetDelta: number;
-  readonly #timestampDelta: number;
   readonly #keyStart: number;
   readonly #keyLength: number;
   readonly #valueStart: number;
   readonly #valueLength: number;
-  readonly #headersStart: number;
-  readonly #headerCount: number;
-  #key: unknown = unread;
-  #value: unknown = unread;
   #header: unknown = NO_HEADER_VALUES;
-  #headers: Headers | undefined;
 
   /** Creates the record at the position of the cursor. */
   constructor(origin: RecordOrigin, at: RecordPlace) {
+    const { baseTimestamp, hasCodecs } = origin;
     this.#origin = origin;
-    this.#offsetDelta = at.offsetDelta;
-    this.#timestampDelta = at.timestampDelta;
     this.#keyStart = at.keyStart;
     this.#keyLength = at.keyLength;
     this.#valueStart = at.valueStart;
     this.#valueLength = at.valueLength;
-    this.#headersStart = at.headersStart;
-    this.#headerCount = at.headerCount;
-  }
-
-  get topic(): N {
     // The topic was looked up by this name.
-    return this.#origin.topic as N;
+    this.topic = origin.topic as N;
+    this.partition = origin.partition;
+    this.offset = origin.baseOffset + at.offsetDelta;
+    this.timestamp =
+      origin.timestampType === "LogAppendTime" ? baseTimestamp : baseTimestamp + at.timestampDelta;
+    // Without a codec the type is that of the bytes. With one, `decoded` sets both.
+    this.key = (hasCodecs === true ? null : this.keyBytes) as K;
+    this.value = (hasCodecs === true ? null : this.valueBytes) as V;
+    this.headers =
+      at.headerCount === 0
+        ? Headers.none
+        : new Headers(viewOf(origin, at.headersStart, at.at - at.headersStart));
   }
 
   /** The id of the topic, if the consumer knows it. A topic that is deleted and created again has another id. */
   get topicId(): Uuid | undefined {
     const { topicId } = this.#origin;
     return topicId === ZERO_UUID ? undefined : topicId;
-  }
-
-  get partition(): number {
-    return this.#origin.partition;
-  }
-
-  get offset(): number {
-    return this.#origin.baseOffset + this.#offsetDelta;
-  }
-
-  /** The timestamp in milliseconds since 1970, or -1. Beyond 2^53 it is rounded. */
-  get timestamp(): number {
-    const { timestampType, baseTimestamp } = this.#origin;
-    return timestampType === "LogAppendTime" ? baseTimestamp : baseTimestamp + this.#timestampDelta;
   }
 
   /** Whether the producer or the broker set the timestamp. Formats before 0.10 have none. */
@@ -95,31 +97,14 @@ export class ConsumerRecord<
     return this.#origin.leaderEpoch;
   }
 
-  /** The decoded key, or its bytes for a topic without codecs. */
-  get key(): K {
-    // Without a codec the type is that of the bytes.
-    if (this.#key === unread) this.#key = this.keyBytes;
-    return this.#key as K;
-  }
-
-  /** The decoded value, or its bytes for a topic without codecs. Null is a tombstone. */
-  get value(): V {
-    if (this.#value === unread) this.#value = this.valueBytes;
-    return this.#value as V;
-  }
-
   /** The bytes of the key, with any codec. */
   get keyBytes(): Buffer | null {
-    const start = this.#keyStart;
-    return this.#keyLength < 0 ? null : this.#origin.bytes.subarray(start, start + this.#keyLength);
+    return this.#keyLength < 0 ? null : viewOf(this.#origin, this.#keyStart, this.#keyLength);
   }
 
   /** The bytes of the value, with any codec. */
   get valueBytes(): Buffer | null {
-    const start = this.#valueStart;
-    return this.#valueLength < 0
-      ? null
-      : this.#origin.bytes.subarray(start, start + this.#valueLength);
+    return this.#valueLength < 0 ? null : viewOf(this.#origin, this.#valueStart, this.#valueLength);
   }
 
   /** Whether the value is null. In a compacted topic that deletes earlier records with this key. */
@@ -141,15 +126,6 @@ export class ConsumerRecord<
     return length < 0 ? null : decode(this.#origin.bytes, start, start + length);
   }
 
-  /** All headers, in order. */
-  get headers(): Headers {
-    this.#headers ??=
-      this.#headerCount === 0
-        ? Headers.none
-        : new Headers(headersAt(this.#origin.bytes, this.#headersStart, this.#headerCount));
-    return this.#headers;
-  }
-
   /** The headers that the topic declares, by name. */
   get header(): H {
     return this.#header as H;
@@ -166,8 +142,10 @@ export class ConsumerRecord<
     value: unknown,
     header: Readonly<Record<string, string>> | undefined,
   ): void {
-    this.#key = key;
-    this.#value = value;
+    // oxlint-disable-next-line typescript/no-this-alias -- the fields are read-only for programs
+    const fields: { key: unknown; value: unknown } = this;
+    fields.key = key;
+    fields.value = value;
     if (header !== undefined) this.#header = header;
   }
 
@@ -190,7 +168,12 @@ export class ConsumerRecord<
   }
 }
 
-/** The positions of a record's parts in the bytes of its origin. */
+function viewOf(origin: RecordOrigin, start: number, length: number): Buffer {
+  const { bytes, memory = bytes.buffer, memoryStart = bytes.byteOffset } = origin;
+  return bufferView(memory, memoryStart + start, length);
+}
+
+/** The positions of a record's parts in the bytes of its origin. `at` is the end of the record. */
 export type RecordPlace = Pick<
   RecordCursor,
   | "offsetDelta"
@@ -201,6 +184,7 @@ export type RecordPlace = Pick<
   | "valueLength"
   | "headersStart"
   | "headerCount"
+  | "at"
 >;
 
 /** The positions in a record of format 0 or 1, whose origin has offset and timestamp 0. */
@@ -217,6 +201,7 @@ export function legacyPlace(view: RecordView): RecordPlace & { readonly bytes: B
     valueLength: view.value?.length ?? -1,
     headersStart: 0,
     headerCount: 0,
+    at: 0,
   };
 }
 

@@ -28,6 +28,8 @@ export interface ChunkOwner {
   readonly topic: string;
   readonly topicId?: Uuid;
   readonly partition: number;
+  /** Set if the topic has codecs. */
+  readonly decoder?: unknown;
   /** Offset of the next record. Earlier records are skipped. */
   position: number;
   /** Leader epoch of the record before the position, -1 if it is not known (KIP-320). */
@@ -317,7 +319,7 @@ export abstract class RecordChunk<R> {
 }
 
 function originOf(
-  { topic, topicId, partition }: ChunkOwner,
+  { topic, topicId, partition, decoder }: ChunkOwner,
   bytes: Buffer,
   baseOffset: number,
   baseTimestamp: number,
@@ -329,10 +331,13 @@ function originOf(
     topicId,
     partition,
     bytes,
+    memory: bytes.buffer,
+    memoryStart: bytes.byteOffset,
     baseOffset,
     baseTimestamp,
     timestampType,
     leaderEpoch,
+    hasCodecs: decoder !== undefined,
   };
 }
 

@@ -100,7 +100,7 @@ export class TopicDecoder {
       // The other part may reject later, without effect.
       if (key instanceof Promise) key.catch(() => undefined);
       if (value instanceof Promise) value.catch(() => undefined);
-      throw new RecordDecodeError(record, part, thrown);
+      throw undecodable(record, part, thrown);
     }
   }
 
@@ -154,12 +154,22 @@ async function decodedLater(
 ): Promise<void> {
   const [keyOutcome, valueOutcome] = await Promise.allSettled([key, value]);
   if (keyOutcome.status === "rejected") {
-    throw new RecordDecodeError(record, "key", keyOutcome.reason);
+    throw undecodable(record, "key", keyOutcome.reason);
   }
   if (valueOutcome.status === "rejected") {
-    throw new RecordDecodeError(record, "value", valueOutcome.reason);
+    throw undecodable(record, "value", valueOutcome.reason);
   }
   record.decoded(keyOutcome.value, valueOutcome.value, header);
+}
+
+/** The error for a record that keeps its bytes as key and value. */
+function undecodable(
+  record: ConsumerRecord,
+  part: RecordDecodeError["part"],
+  cause: unknown,
+): RecordDecodeError {
+  record.decoded(record.keyBytes, record.valueBytes, undefined);
+  return new RecordDecodeError(record, part, cause);
 }
 
 function refused(why: string): MoldauError {

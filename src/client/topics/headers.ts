@@ -1,4 +1,6 @@
+import { pushAll } from "../../core/lists.ts";
 import type { NewHeader } from "../../records/build.ts";
+import { decodeHeaderList, encodeHeaderList } from "../../records/encoded-headers.ts";
 import type { RecordHeader } from "../../records/record-cursor.ts";
 
 /** A value of a header to send. */
@@ -15,10 +17,22 @@ export type HeadersInput =
 export class Headers implements Iterable<RecordHeader> {
   /** The headers of records that have none. */
   static readonly none: Headers = new Headers([]);
-  readonly #headers: readonly RecordHeader[];
+  /**
+   * `node:assert` compares only own fields, and `structuredClone` copies only those. This one holds all headers without
+   * the cost of decoding them.
+   */
+  private readonly "moldau.headers": Buffer;
+  #decoded: readonly RecordHeader[] | undefined;
 
-  constructor(headers: readonly RecordHeader[]) {
-    this.#headers = headers;
+  /** Takes a list, or the bytes of the headers in a record. */
+  constructor(headers: readonly RecordHeader[] | Buffer) {
+    const isEncoded = !isHeaderList(headers);
+    this["moldau.headers"] = isEncoded ? headers : encodeHeaderList(headers);
+    this.#decoded = isEncoded ? undefined : headers;
+  }
+
+  get #headers(): readonly RecordHeader[] {
+    return (this.#decoded ??= decodeHeaderList(this["moldau.headers"]));
   }
 
   get size(): number {
@@ -54,6 +68,27 @@ export class Headers implements Iterable<RecordHeader> {
       this.#headers.map(({ key, value }) => [key, value?.toString("utf8") ?? null]),
     );
   }
+
+  /** Shows all values of a name, as strings unless they are binary. */
+  [Symbol.for("nodejs.util.inspect.custom")](): unknown {
+    return Object.fromEntries(
+      [...Map.groupBy(this.#headers, ({ key }) => key)].map(([name, headers]) => {
+        const values = headers.map(({ value }) => readable(value));
+        return [name, values.length === 1 ? values[0] : values];
+      }),
+    );
+  }
+}
+
+function isHeaderList(
+  headers: readonly RecordHeader[] | Buffer,
+): headers is readonly RecordHeader[] {
+  return Array.isArray(headers);
+}
+
+function readable(value: Buffer | null): string | Buffer | null {
+  const text = value?.toString("utf8");
+  return text === undefined || /\uFFFD|(?![\t\n\r])\p{Cc}/u.test(text) ? value : text;
 }
 
 /** Headers in the record format. */
@@ -64,7 +99,10 @@ export function headersToWrite(input: HeadersInput | Headers | undefined): reado
   const written: NewHeader[] = [];
   for (const [key, value] of Object.entries(input)) {
     if (value === undefined) continue;
-    if (isSeveral(value)) for (const one of value) written.push({ key, value: bytesOf(one) });
+    // The field of a `Headers` that was spread into this object.
+    if (key === "moldau.headers" && value instanceof Uint8Array)
+      pushAll(written, decodeHeaderList(Buffer.from(value)));
+    else if (isSeveral(value)) for (const one of value) written.push({ key, value: bytesOf(one) });
     else written.push({ key, value: bytesOf(value) });
   }
   return written;

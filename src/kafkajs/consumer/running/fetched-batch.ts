@@ -125,8 +125,8 @@ function messageOf(
     attributes: 0,
     timestamp: String(timestamp),
     offset: String(record.offset),
-    key: record.keyBytes,
-    value: record.valueBytes,
+    key: record.key,
+    value: record.value,
     headers: record.headers.size === 0 ? {} : headersOf(record.headers),
     isControlRecord: false,
     batchContext,
@@ -184,8 +184,8 @@ function legacyMessage(record: ConsumerRecord): KafkaMessage {
     magicByte: hasTimestamp ? 1 : 0,
     attributes: 0,
     timestamp: String(record.timestamp),
-    key: record.keyBytes,
-    value: record.valueBytes,
+    key: record.key,
+    value: record.value,
   };
   return message;
 }
