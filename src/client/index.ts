@@ -68,6 +68,7 @@ export type {
   ShareGroupMember,
 } from "./admin/group-descriptions.ts";
 export type {
+  CommitReport,
   GroupOffset,
   GroupOffsetsOptions,
   GroupOffsetsQuery,
@@ -81,6 +82,21 @@ export type {
   MemberSelector,
   RemoveMembersOptions,
 } from "./admin/groups.ts";
+export type {
+  RerunCounts,
+  RerunOptions,
+  RerunProgress,
+  RerunResult,
+} from "./admin/dead-letters/act-on-letters.ts";
+export type {
+  DeadLetterCause,
+  DeadLetterExample,
+  DeadLetterList,
+  DeadLettersOptions,
+  FailingRecord,
+} from "./admin/dead-letters/list-letters.ts";
+export type { FailureNote } from "./failures/commit-note.ts";
+export type { DeadLetterWriter } from "./failures/letter-formats.ts";
 export type { GroupLag, GroupLagOptions, GroupPartitionLag } from "./admin/lag.ts";
 export type {
   BrokerLogDirs,

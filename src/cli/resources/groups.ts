@@ -49,10 +49,13 @@ export async function groupsWithLag(
   return groups;
 }
 
-/** The sum of the lags; null if the end of a partition is unknown, or if the group has no offset in any of them. */
+/** The sum of the lags without the group's dead letter topic; null if the end of a partition is unknown, or if the group has no offset in any of them. */
 export function totalLag(
-  partitions: readonly Pick<GroupPartitionLag, "committed" | "lag">[],
+  all: readonly (Pick<GroupPartitionLag, "committed" | "lag"> & {
+    readonly isDeadLetterTopic?: boolean | undefined;
+  })[],
 ): number | null {
+  const partitions = all.filter(({ isDeadLetterTopic }) => !isDeadLetterTopic);
   const counted = partitions.filter(({ committed, lag }) => committed !== null || lag !== null);
   if (counted.length === 0) return partitions.length === 0 ? 0 : null;
   let sum = 0;

@@ -10,6 +10,9 @@ import * as kinds from "./arguments.ts";
 import * as Brokers from "./brokers.ts";
 import type { ConfigEntry, ConfigResourceType } from "./config-values.ts";
 import * as Configs from "./configs.ts";
+import { actOnDeadLetters } from "./dead-letters/act-on-letters.ts";
+import type { RerunOptions, RerunResult } from "./dead-letters/act-on-letters.ts";
+import * as Letters from "./dead-letters/list-letters.ts";
 import * as Tokens from "./delegation-tokens.ts";
 import * as GroupInfo from "./describe-groups.ts";
 import * as TopicInfo from "./describe-topics.ts";
@@ -448,6 +451,21 @@ export class Admin implements AsyncDisposable {
   ): Promise<readonly Outcome<GroupLag>[]> {
     check({ groups, options }, listOf(kinds.groupSelector), groupLagOptions);
     return await groupLagOf(this.#cluster, groups, options);
+  }
+
+  /** Lists the records that a group retries, and its dead letters by cause. Reads the whole dead letter topic. */
+  deadLetters(options: Letters.DeadLettersOptions): Promise<Letters.DeadLetterList> {
+    return Letters.listDeadLetters(this.#cluster, options);
+  }
+
+  /** Queues dead letters to run again in the group that failed, and in no other. You can repeat a call that failed. */
+  rerunDeadLetters(group: string, options: RerunOptions): Promise<RerunResult> {
+    return actOnDeadLetters(this.#cluster, { action: "rerun", group }, options);
+  }
+
+  /** Takes dead letters off a group's list for good. Queued letters still run. You can repeat a call that failed. */
+  discardDeadLetters(group: string, options: RerunOptions): Promise<RerunResult> {
+    return actOnDeadLetters(this.#cluster, { action: "discard", group }, options);
   }
 
   /** Lists the names of the stream programs whose manifest this user may read, including stopped programs. */

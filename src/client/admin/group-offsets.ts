@@ -19,6 +19,11 @@ import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import { throwOnError } from "../errors.ts";
+import {
+  failureOfCommit,
+  marksDeadLetterTopic,
+  type FailureNote,
+} from "../failures/commit-note.ts";
 import { changeGroupOffsets } from "./requests/change-group-offsets.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
@@ -47,8 +52,16 @@ const GROUPS_PER_REQUEST_MAX = 100;
 /** The generation id for commits from outside the group. */
 const NO_GENERATION = -1;
 
+/** What a consumer with the options `retry` and `deadLetter` reports in a commit. */
+export interface CommitReport {
+  /** The record that the group's handler fails on. It stays if the group stops. */
+  readonly failure?: FailureNote;
+  /** Set if the topic is the group's dead letter topic, in which it only runs letters again. */
+  readonly isDeadLetterTopic?: true;
+}
+
 /** The committed offset of a group in a partition. */
-export interface GroupOffset extends TopicPartition {
+export interface GroupOffset extends TopicPartition, CommitReport {
   /** The offset of the record to be read next. */
   readonly offset: number;
   /** The leader epoch of the record before it, if it is known (KIP-320). */
@@ -200,12 +213,15 @@ function offsetsOf(topics: WireTopics): GroupOffset[] {
   for (const { name: topic, partitions } of topics) {
     for (const { partitionIndex, committedOffset, committedLeaderEpoch, metadata } of partitions) {
       if (committedOffset < 0) continue;
+      const failure = failureOfCommit({ offset: committedOffset, metadata });
       offsets.push({
         topic,
         partition: partitionIndex,
         offset: committedOffset,
         leaderEpoch: orNull(committedLeaderEpoch),
         metadata: metadata ?? "",
+        ...(failure !== undefined && { failure }),
+        ...(marksDeadLetterTopic(metadata) && { isDeadLetterTopic: true }),
       });
     }
   }

@@ -12,8 +12,9 @@ import {
   type AnyGroupDescription,
   type GroupSelector,
 } from "./describe-groups.ts";
+import { deadLetterTopicsOf } from "./dead-letters/letter-offsets.ts";
 import type { GroupMember } from "./group-descriptions.ts";
-import { listGroupOffsets, type GroupOffset } from "./group-offsets.ts";
+import { listGroupOffsets, type CommitReport, type GroupOffset } from "./group-offsets.ts";
 import { listOffsets, type OffsetQuery } from "./offsets.ts";
 import type { Outcome, Settled } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
@@ -24,7 +25,7 @@ import { listShareGroupOffsets, type ShareGroupOffset } from "./share-offsets.ts
 const PARTITIONS_PER_TURN = 5_000;
 
 /** The lag of a group in one partition. */
-export interface GroupPartitionLag extends TopicPartition {
+export interface GroupPartitionLag extends TopicPartition, CommitReport {
   /** The committed offset; null without one. */
   readonly committed: number | null;
   /** The offset of the next record to be written; null if the partition no longer exists. */
@@ -38,7 +39,7 @@ export interface GroupPartitionLag extends TopicPartition {
 /** The lag of a group. */
 export interface GroupLag {
   readonly group: string;
-  /** The sum over all partitions with a known lag. */
+  /** The sum over all partitions with a known lag. The group's dead letter topic does not count, because the group skips most of it. */
   readonly lag: number;
   /** The lag of each partition, sorted by topic and partition. */
   readonly partitions: readonly GroupPartitionLag[];
@@ -187,16 +188,21 @@ class Reckoning {
     const description = described?.value ?? null;
     const readers = readersOf(description);
     const partitions: GroupPartitionLag[] = [];
-    for (const { topic, partition, offset } of offsets) {
+    for (const { topic, partition, offset, failure } of offsets) {
       const member = readers.get(topic, partition)?.member ?? null;
-      partitions.push(this.#partitionLag({ topic, partition }, offset, member));
+      const lag = this.#partitionLag({ topic, partition }, offset, member);
+      partitions.push(failure === undefined ? lag : { ...lag, failure });
     }
     for (const { topic, partition, member } of readers) {
       if (offsets.get(topic, partition) !== undefined) continue;
       partitions.push(this.#partitionLag({ topic, partition }, null, member));
     }
     await this.#pace.after(partitions.length);
-    return { value: lagFrom(group, partitions, description), error: undefined };
+    const deadLetterTopics = deadLetterTopicsOf(committed.value);
+    const marked = partitions.map((one): GroupPartitionLag =>
+      deadLetterTopics.includes(one.topic) ? { ...one, isDeadLetterTopic: true } : one,
+    );
+    return { value: lagFrom(group, marked, description), error: undefined };
   }
 
   #partitionLag(
@@ -248,6 +254,9 @@ function lagFrom(
   partitions.sort((a, b) =>
     a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
   );
-  const lag = partitions.reduce((sum, one) => sum + (one.lag ?? 0), 0);
+  const lag = partitions.reduce(
+    (sum, one) => sum + (one.isDeadLetterTopic ? 0 : (one.lag ?? 0)),
+    0,
+  );
   return { group, lag, partitions, description };
 }

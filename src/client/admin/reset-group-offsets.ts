@@ -6,11 +6,13 @@ import { listOf, text } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import { clientError, type KafkaError } from "../errors.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
+import { withDeadLetterMarks, withoutDeadLetterTopics } from "./dead-letters/letter-offsets.ts";
+import { commitsOf } from "./dead-letters/letter-topics.ts";
 import { describeTopics } from "./describe-topics.ts";
-import { alterGroupOffsets, listGroupOffsets } from "./group-offsets.ts";
+import { alterGroupOffsets, type GroupOffset } from "./group-offsets.ts";
 import { unlessRefused } from "./requests/group-refusal.ts";
 import { listOffsets, type OffsetPlace } from "./offsets.ts";
-import { only, valuesOf } from "./outcome.ts";
+import { valuesOf } from "./outcome.ts";
 import { callOptions } from "./requests/routes.ts";
 
 /** The new position of a group in every partition. */
@@ -28,7 +30,7 @@ export type ResetPlace =
 
 export const resetGroupOffsetsOptions = declareOptions({
   ...callFields,
-  /** The topics whose partitions are reset. Default: all with a committed offset. */
+  /** The topics whose partitions are reset. Default: all with a committed offset, except the group's dead letter topic. */
   topics: listOf(text()),
 });
 
@@ -49,7 +51,8 @@ export async function resetGroupOffsets(
 ): Promise<readonly ResetOffset[]> {
   const place = placeOf(cluster, to);
   const bounds = callOptions(cluster.deadline(options));
-  const partitions = await partitionsOf(cluster, group, options.topics, bounds);
+  const commits = await commitsOf(cluster, group, bounds);
+  const partitions = await partitionsOf(cluster, { group, commits }, options.topics, bounds);
   const lookUp = async (at: OffsetPlace): Promise<readonly (number | null)[]> => {
     const queries = partitions.map((one) => ({ ...one, at }));
     return valuesOf(await listOffsets(cluster, queries, bounds)).map(({ offset }) => offset);
@@ -65,7 +68,8 @@ export async function resetGroupOffsets(
     if (typeof first !== "number" || typeof end !== "number") throw unbounded(topic, partition);
     return { topic, partition, offset: Math.max(first, Math.min(end, wanted[at] ?? end)) };
   });
-  valuesOf(await unlessRefused(group, alterGroupOffsets(cluster, group, offsets, bounds)));
+  const marked = withDeadLetterMarks(commits, offsets);
+  valuesOf(await unlessRefused(group, alterGroupOffsets(cluster, group, marked, bounds)));
   return offsets;
 }
 
@@ -91,7 +95,7 @@ function isTime(timestamp: number): boolean {
 
 async function partitionsOf(
   cluster: Cluster,
-  group: string,
+  { group, commits }: { readonly group: string; readonly commits: readonly GroupOffset[] },
   topics: readonly string[] | undefined,
   bounds: CallOptions,
 ): Promise<readonly TopicPartition[]> {
@@ -101,8 +105,7 @@ async function partitionsOf(
       partitions.map(({ partition }) => ({ topic, partition })),
     );
   }
-  const committed =
-    topics === undefined ? only(await listGroupOffsets(cluster, [group], bounds)) : [];
+  const committed = topics === undefined ? withoutDeadLetterTopics(commits) : [];
   if (committed.length > 0) return committed;
   throw clientError("NO_OFFSET", `group ${group} has no offsets that could be reset`, {
     context: { group },

@@ -1,3 +1,5 @@
+import { deadLetterTopicsOf } from "../../client/admin/dead-letters/letter-offsets.ts";
+import type { FailingRecord } from "../../client/admin/dead-letters/list-letters.ts";
 import type { AnyGroupDescription } from "../../client/admin/describe-groups.ts";
 import { listLogBounds } from "../../client/admin/log-positions.ts";
 import {
@@ -24,6 +26,7 @@ import {
 } from "../sampling/broker-insight.ts";
 import { groupType } from "../sampling/group-sampler.ts";
 import { decodedRow } from "../messages/decoded-rows.ts";
+import { HIDDEN_ERROR } from "../messages/masks.ts";
 import { sumOfLags } from "../state/group-lag.ts";
 import { ifAllowed } from "../sessions/if-allowed.ts";
 import { groupOffsets, type GroupPosition } from "./group-positions.ts";
@@ -76,6 +79,7 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   const memberMovedMs = movesOf(state, name, memberRows);
   const times = state.view.nextRecordTimes(name);
   const stalledSince = stallTimes(state, name);
+  const deadLetterTopics = deadLetterTopicsOf(offsets);
   const partitionRows = sorted.map((partition, index): GroupPartition => {
     const key = keyOf(partition);
     const position = positions.get(key);
@@ -88,6 +92,8 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
       memberMovedMs,
       waitingFor,
       committed: position?.offset,
+      failure: failureAt(state, position),
+      isDeadLetterTopic: deadLetterTopics.includes(partition.topic),
       reader: readers.get(key),
       commit: commits[index],
       fetched: fetches?.get(key),
@@ -110,7 +116,18 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   };
 }
 
-function totalLag(rows: readonly GroupPartition[]): Pick<GroupRow, "lag" | "upperBounds"> {
+/** The failure that a commit reports. Its message can quote a hidden field, so a console with masks shows none. */
+function failureAt(
+  { masks }: ConsoleState,
+  position: GroupPosition | undefined,
+): FailingRecord | undefined {
+  if (position?.failure === undefined) return undefined;
+  const { topic, partition, failure } = position;
+  return { topic, partition, ...failure, ...(masks !== undefined && { message: HIDDEN_ERROR }) };
+}
+
+function totalLag(all: readonly GroupPartition[]): Pick<GroupRow, "lag" | "upperBounds"> {
+  const rows = all.filter(({ isDeadLetterTopic }) => !isDeadLetterTopic);
   // A share group has no lag where it has not begun.
   const counted = rows.filter((row) => row.lag !== undefined || row.endOffset === undefined);
   const lag = sumOfLags(counted.map((row) => row.lag));
@@ -286,7 +303,11 @@ function partitionOf(
     waitingFor,
     movedMs,
     memberMovedMs,
+    failure,
+    isDeadLetterTopic,
   }: {
+    readonly failure: FailingRecord | undefined;
+    readonly isDeadLetterTopic: boolean;
     readonly movedMs: number;
     readonly of: TopicPartition;
     readonly memberMovedMs: ReadonlyMap<string, number>;
@@ -316,6 +337,8 @@ function partitionOf(
     movedMs,
     memberMovedMs: memberMovedMs.get(reader?.memberId ?? "") ?? sinceMs,
     observedSinceMs: Math.max(sinceMs, fetched?.sinceMs ?? 0),
+    failure,
+    isDeadLetterTopic,
   });
   return {
     topic,
@@ -329,6 +352,7 @@ function partitionOf(
     ...(reader === undefined || fetch === undefined || fetch === null
       ? {}
       : { fetchOffset: fetch.offset, lastFetchMs: fetch.lastMs }),
+    ...(isDeadLetterTopic && { isDeadLetterTopic }),
     ...(commit === undefined ? {} : { lastCommitMs: commit.lastMs }),
     ...(nextRecordMs === undefined ? {} : { nextRecordMs }),
     verdict,

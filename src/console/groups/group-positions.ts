@@ -1,3 +1,4 @@
+import type { CommitReport } from "../../client/admin/group-offsets.ts";
 import type { PartitionOffset } from "../../client/admin/log-positions.ts";
 import { only, type Outcome } from "../../client/admin/outcome.ts";
 import type { CallOptions } from "../../client/cluster/cluster.ts";
@@ -5,7 +6,7 @@ import type { Kafka } from "../../client/kafka.ts";
 import { beginningAtEarliest } from "./share-start.ts";
 
 /** How far a group is in a partition: its committed offset, or the start offset of a share group. */
-export interface GroupPosition extends PartitionOffset {
+export interface GroupPosition extends PartitionOffset, CommitReport {
   /** For a share group: the records that are not acknowledged, if the broker counts them. */
   readonly shareLag?: number;
 }

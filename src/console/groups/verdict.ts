@@ -1,3 +1,5 @@
+import type { FailingRecord } from "../../client/admin/dead-letters/list-letters.ts";
+import { failureText } from "../../client/failures/failure-text.ts";
 import type { FetchPlace, Reader } from "../sampling/broker-insight.ts";
 import type { Verdict } from "../shared/group-api.ts";
 import { mayBeLastMarker } from "../state/group-lag.ts";
@@ -30,6 +32,9 @@ export interface ReadingFacts {
   readonly memberMovedMs: number;
   /** Since when the broker counts fetches. */
   readonly observedSinceMs: number;
+  /** The failure that the last commit reports. Other clients report none. */
+  readonly failure?: FailingRecord | undefined;
+  readonly isDeadLetterTopic?: boolean | undefined;
 }
 
 /** A member without a fetch for this long is not reading. */
@@ -39,6 +44,7 @@ export const COMMITLESS_MS = 20_000;
 /** After this many fetches of the same records, a member is stuck there. */
 const REPEATS_MIN = 3;
 
+const NO_MEMBER = "No member of the group reads this partition: start a consumer.";
 const FAILS = "it probably fails to process that record";
 
 const rebalancing: ReadonlySet<string> = new Set([
@@ -49,15 +55,31 @@ const rebalancing: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Why a group makes progress in a partition, or why not. Returns the first reason that applies: no member, a member that
- * crashes, a rebalance, a deleted offset, no fetches, a record that fails, no commits, an open transaction.
+ * Why a group makes progress in a partition, or why not. Returns the first reason that applies: a failure that the group
+ * reports, no member, a member that crashes, a rebalance, a deleted offset, no fetches, a record that fails, no commits,
+ * an open transaction.
  */
 export function verdictOf(facts: ReadingFacts): Verdict {
+  if (facts.failure !== undefined) return reportedFailure(facts, facts.failure);
+  if (facts.isDeadLetterTopic === true && !facts.hasMember) {
+    const text =
+      "This is the group's dead letter topic. Queued letters run when a member reads it.";
+    return { kind: "well", text };
+  }
   const verdict = firstReason(facts);
   // A member that fetches at a marker fails at the record after it.
   return verdict.offset === undefined
     ? verdict
     : { ...verdict, offset: nextRecord(facts, verdict.offset) };
+}
+
+/** The report outlasts its member, so without one it tells what the next member will meet. */
+function reportedFailure(facts: ReadingFacts, failure: FailingRecord): Verdict {
+  const { offset } = failure;
+  const text = failureText(failure, facts.nowMs);
+  if (facts.hasMember || rebalancing.has(facts.groupState))
+    return { kind: "failing", offset, text };
+  return { kind: "no-member", offset, text: `${NO_MEMBER} ${text}` };
 }
 
 function firstReason(facts: ReadingFacts): Verdict {
@@ -66,8 +88,7 @@ function firstReason(facts: ReadingFacts): Verdict {
   const lag = countRecords(facts, committed).records;
   if (!facts.hasMember && !rebalancing.has(facts.groupState)) {
     if (lag === 0) return { kind: "well", text: "All records are read. No member is reading now." };
-    const text = "No member of the group reads this partition: start a consumer.";
-    return crashesAtStart(facts, next) ?? { kind: "no-member", text };
+    return crashesAtStart(facts, next) ?? { kind: "no-member", text: NO_MEMBER };
   }
   if (lag === 0 && committed !== undefined && committed <= endOffset) {
     return { kind: "well", text: "All records are read and committed." };

@@ -1,4 +1,10 @@
 /** Recognizes the records in which Kafka's own tools copy or quote the records of other topics. */
+import {
+  ORIGIN_TOPIC_HEADERS,
+  QUOTING_HEADERS,
+  STEP_HEADER,
+  STORED_HEADER,
+} from "../../client/failures/letter-formats.ts";
 import { parseMaskRule, type MaskRule } from "./mask-rule.ts";
 
 /** The parts of a record that users see. */
@@ -10,41 +16,12 @@ export interface RecordContent {
 
 export const HIDE_EVERYTHING: readonly MaskRule[] = ["key", "value", "headers"].map(parseMaskRule);
 
-/** Importing the client's constant would load the producer at the start of every broker. */
-const DEAD_LETTER_PREFIX = "moldau.deadletter.";
-/** These headers name a dead letter's topic in Moldau, share groups, Connect, Streams and Spring. */
-const ORIGIN_HEADERS = new Set([
-  `${DEAD_LETTER_PREFIX}topic`,
-  "__dlq.errors.topic",
-  "__connect.errors.topic",
-  "__streams.errors.topic",
-  "kafka_dlt-original-topic",
-  // Spring's retry topics and Spring Cloud Stream use other names.
-  "kafka_original-topic",
-  "x-original-topic",
-]);
-const ERROR_HEADERS = [
-  `${DEAD_LETTER_PREFIX}error`,
-  "__connect.errors.exception.message",
-  "__connect.errors.exception.stacktrace",
-  // This header has the message of the exception after its class.
-  "__streams.errors.exception",
-  "__streams.errors.message",
-  "__streams.errors.stacktrace",
-  ...["kafka_dlt-", "kafka_dlt-key-", "kafka_", "kafka_key-", "x-"].flatMap((prefix) => [
-    `${prefix}exception-message`,
-    `${prefix}exception-stacktrace`,
-  ]),
-  // These serialized exceptions contain the bytes that Spring could not deserialize.
-  "springDeserializerExceptionKey",
-  "springDeserializerExceptionValue",
-];
 const RULES_BY_HEADER = new Map<string, readonly MaskRule[]>([
-  ...ERROR_HEADERS.map((name) => [name, [parseMaskRule(`headers.${name}`)]] as const),
+  ...Array.from(QUOTING_HEADERS, (name) => [name, [parseMaskRule(`headers.${name}`)]] as const),
   // An earlier step of the stream program may have made a hidden field the key.
-  [`${DEAD_LETTER_PREFIX}step`, [parseMaskRule("key")]],
+  [STEP_HEADER, [parseMaskRule("key")]],
   // The value comes from the program's state, so its fields may have other names.
-  [`${DEAD_LETTER_PREFIX}stored`, [parseMaskRule("value")]],
+  [STORED_HEADER, [parseMaskRule("value")]],
 ]);
 const PROGRAM_ERROR = ["value.failure.message", "value.failure.remedy"].map(parseMaskRule);
 const CONNECTOR_ERROR = [parseMaskRule("value.trace")];
@@ -65,7 +42,7 @@ export function rulesForCopy(
   rulesForTopic: (topic: string) => readonly MaskRule[],
 ): readonly MaskRule[] {
   const rules = Array.from(headers, (header) =>
-    ORIGIN_HEADERS.has(header.key)
+    ORIGIN_TOPIC_HEADERS.has(header.key)
       ? rulesForTopic(String(header.value))
       : (RULES_BY_HEADER.get(header.key) ?? []),
   );

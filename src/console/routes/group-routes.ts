@@ -1,3 +1,7 @@
+import {
+  withDeadLetterMarks,
+  withoutDeadLetterTopics,
+} from "../../client/admin/dead-letters/letter-offsets.ts";
 import type { Context, Hono } from "hono";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
 import { planOffsetMoves, type OffsetTarget } from "../../client/admin/offset-moves.ts";
@@ -66,7 +70,7 @@ async function resetOffsets(
   const [described] = await kafka.admin.describeGroups([group], bounds);
   const type = described?.value?.type ?? "Classic";
   const committed = await groupOffsets(kafka, { group, type }, bounds);
-  const partitions = await partitionsToReset(kafka, committed, reset);
+  const partitions = await partitionsToReset(kafka, withoutDeadLetterTopics(committed), reset);
   if (partitions.length === 0) {
     throw new BadRequest(
       `The group ${group} has no committed offsets to reset.`,
@@ -90,7 +94,7 @@ async function resetOffsets(
   const starts = offsets.map(({ offset, ...place }) => ({ ...place, startOffset: offset }));
   const outcomes = await (type === "Share"
     ? kafka.admin.alterShareGroupOffsets(group, starts, bounds)
-    : kafka.admin.alterGroupOffsets(group, offsets, bounds));
+    : kafka.admin.alterGroupOffsets(group, withDeadLetterMarks(committed, offsets), bounds));
   throwFirstError(outcomes);
   return { applied: true, rows, ...risks, ...advise() };
 }

@@ -45,6 +45,8 @@ export interface GroupSample {
   readonly committed: ReadonlyMap<string, ReadonlyMap<number, number>>;
   /** For a share group: the records that are not acknowledged, as the broker counts them (KIP-1226). */
   readonly shareLags?: ReadonlyMap<string, ReadonlyMap<number, number>>;
+  /** The group's dead letter topics. It skips most of their records, so they add nothing to its lag. */
+  readonly deadLetterTopics?: readonly string[];
   /** Why the offsets are missing: the coordinator has not told them yet, or not for this user. */
   readonly missing?: "unknown" | "not allowed";
 }

@@ -1,5 +1,6 @@
 import { crc32c } from "../../core/crc32c.ts";
 import type { Kafka } from "../../client/kafka.ts";
+import { deadLetterTopicsOf } from "../../client/admin/dead-letters/letter-offsets.ts";
 import type { AnyGroupDescription } from "../../client/admin/describe-groups.ts";
 import { AuthorizationError } from "../../client/errors.ts";
 import { groupOffsetsOf, type GroupPosition } from "../groups/group-positions.ts";
@@ -26,6 +27,7 @@ interface Known {
   membership: Membership;
   committed: GroupSample["committed"];
   shareLags: GroupSample["committed"];
+  deadLetterTopics: readonly string[];
   missing: GroupSample["missing"];
   starts: number;
   /** The epoch of an empty group. It grows with members that come and go between two samples. */
@@ -72,6 +74,7 @@ export class GroupSampler {
           membership: NO_MEMBERS,
           committed: NO_OFFSETS,
           shareLags: NO_OFFSETS,
+          deadLetterTopics: [],
           missing: "unknown",
           starts: 0,
           emptyEpoch: undefined,
@@ -210,10 +213,15 @@ function learnPositions(
   const lags = positions.flatMap(({ topic, partition, shareLag }) =>
     shareLag === undefined ? [] : [{ topic, partition, offset: shareLag }],
   );
-  const isKnown = isSame(known.committed, positions) && isSame(known.shareLags, lags);
+  const deadLetterTopics = deadLetterTopicsOf(positions);
+  const isKnown =
+    isSame(known.committed, positions) &&
+    isSame(known.shareLags, lags) &&
+    known.deadLetterTopics.join() === deadLetterTopics.join();
   if (isKnown && known.missing === missing) return;
   known.committed = byTopic(positions);
   known.shareLags = byTopic(lags);
+  known.deadLetterTopics = deadLetterTopics;
   known.missing = missing;
   known.sample = undefined;
 }
@@ -241,7 +249,7 @@ function byTopic(offsets: readonly GroupPosition[]): GroupSample["committed"] {
 }
 
 function sampleOf(name: string, known: Known): GroupSample {
-  const { listing, membership, committed, shareLags, missing, starts } = known;
+  const { listing, membership, committed, shareLags, deadLetterTopics, missing, starts } = known;
   return {
     name,
     type: groupType(listing.type),
@@ -250,6 +258,7 @@ function sampleOf(name: string, known: Known): GroupSample {
     committed,
     starts,
     ...(shareLags.size === 0 ? {} : { shareLags }),
+    ...(deadLetterTopics.length === 0 ? {} : { deadLetterTopics }),
     ...(missing === undefined ? {} : { missing }),
   };
 }

@@ -95,6 +95,8 @@ export interface GroupPartition extends Counted {
   readonly lastCommitMs?: number;
   /** When the next record was written, as in {@link GroupRow.oldestMs}. */
   readonly nextRecordMs?: number;
+  /** Set in the group's dead letter topic, whose lag is not part of the group's. */
+  readonly isDeadLetterTopic?: true;
   readonly verdict: Verdict;
 }
 /** Why a group makes progress in a partition, or why not. */
@@ -107,13 +109,14 @@ export interface Verdict {
     | "never-commits"
     | "never-acknowledges"
     | "same-offset"
+    | "failing"
     | "rebalancing"
     | "open-transaction"
     | "out-of-range"
     | "unknown";
   /** One sentence, shown on the page. */
   readonly text: string;
-  /** For `same-offset`: the offset that the member fetches again and again, and the record there. Likewise for `never-acknowledges`. */
+  /** For `same-offset`: the offset that the member fetches again and again, and the record there. Likewise for `never-acknowledges` and `failing`. */
   readonly offset?: number;
   readonly record?: MessageRow;
   /** For `rebalancing`: the members that have not rejoined yet. Known only for Moldau. */

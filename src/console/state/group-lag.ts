@@ -100,6 +100,7 @@ function lagOf(
   const topics: (TopicSample | undefined)[] = [];
   const byTopic: (readonly [topic: string, lag: Count | undefined])[] = [];
   for (const name of topicsOf(group)) {
+    if (group.deadLetterTopics?.includes(name) === true) continue;
     const topic = samples.get(name);
     const lags: (Count | undefined)[] = [];
     for (const { topicId, log, committed, lag } of partitionLags(group, topic)) {

@@ -1,3 +1,7 @@
+import {
+  withDeadLetterMarks,
+  withoutDeadLetterTopics,
+} from "../../../client/admin/dead-letters/letter-offsets.ts";
 import { describeGroups } from "../../../client/admin/describe-groups.ts";
 import { alterGroupOffsets, listGroupOffsets } from "../../../client/admin/group-offsets.ts";
 import { valueOf, type PartitionOutcome } from "../../../client/admin/outcome.ts";
@@ -136,7 +140,7 @@ export async function committedOf(
 
 /** The offsets of a group, and how to change them. */
 interface GroupOffsets {
-  /** Partitions that the group has read. */
+  /** Partitions that the group has read, except those of its dead letter topic. */
   readonly partitions: readonly TopicPartition[];
   readonly committed: readonly PartitionOffset[];
   set(positions: readonly PartitionOffset[]): Promise<readonly PartitionOutcome[]>;
@@ -159,8 +163,9 @@ async function groupOffsetsOf(cluster: Cluster, group: string): Promise<GroupOff
   const [described] = await describeGroups(cluster, [group]);
   if (described?.value?.type !== "Share") {
     const committed = await committedOf(cluster, group);
-    const set: GroupOffsets["set"] = (positions) => alterGroupOffsets(cluster, group, positions);
-    return { partitions: committed, committed, set };
+    const set: GroupOffsets["set"] = (positions) =>
+      alterGroupOffsets(cluster, group, withDeadLetterMarks(committed, positions));
+    return { partitions: withoutDeadLetterTopics(committed), committed, set };
   }
   const [found] = await listShareGroupOffsets(cluster, [group]);
   const partitions = found === undefined ? [] : valueOf(found);

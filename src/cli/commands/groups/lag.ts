@@ -139,11 +139,12 @@ function unknownRows(
 }
 
 function rowsOf(
-  { group, partitions, description }: CountedLag,
+  { group, partitions: all, description }: CountedLag,
   listed: GroupListing | undefined,
   by: By,
   at: number,
 ): LagRow[] {
+  const partitions = all.filter(({ isDeadLetterTopic }) => !isDeadLetterTopic);
   const state = description?.state ?? listed?.state ?? "";
   const row = (of: readonly CountedPartitionLag[], topic: string | null): LagRow => ({
     at,

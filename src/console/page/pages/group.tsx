@@ -323,6 +323,7 @@ const verdictColors: Readonly<Record<Verdict["kind"], string>> = {
   "never-commits": "warn",
   "never-acknowledges": "bad",
   "same-offset": "bad",
+  failing: "bad",
   rebalancing: "warn",
   "open-transaction": "warn",
   "out-of-range": "bad",

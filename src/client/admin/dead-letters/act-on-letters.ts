@@ -1,0 +1,187 @@
+/**
+ * Runs a group's dead letters again, or discards them. Both append an entry to the letter's partition, and write no other
+ * topic. That entry is also the record of progress, so a call that was interrupted can be repeated.
+ */
+import type { Cluster } from "../../cluster/cluster.ts";
+import { callFields } from "../../cluster/cluster-options.ts";
+import type { Position } from "../../consumer/consumer-options.ts";
+import { clientError } from "../../errors.ts";
+import { CAUSE_ID, identifyCause } from "../../failures/cause-id.ts";
+import type { DeadLetter } from "../../failures/letter-formats.ts";
+import { discardMarkerFor, rerunRequestFor } from "../../failures/letter-headers.ts";
+import type { Kind, Named, TypeOf } from "../../options/kind.ts";
+import { callback, flag, listOf, offset, text, whole } from "../../options/kinds.ts";
+import { declareData, declareOptions, invalidArgument } from "../../options/options.ts";
+import { check } from "../arguments.ts";
+import { PartitionIndex } from "../requests/partition-index.ts";
+import { EntryWriter } from "./entry-writer.ts";
+import { deadLetterTopicsOf } from "./letter-offsets.ts";
+import { LetterScan } from "./letter-scan.ts";
+import {
+  checkExists,
+  commitsOf,
+  committedBounds,
+  wholeBounds,
+  type PartitionBounds,
+} from "./letter-topics.ts";
+
+/** A transaction has at most this many entries, and the bytes of one fetch. */
+const ENTRIES_PER_TRANSACTION_MAX = 500;
+
+const position: Kind<Position> = declareData({
+  topic: text().required(),
+  partition: whole().required(),
+  offset: offset().required(),
+});
+
+const rerunOptions = declareOptions({
+  ...callFields,
+  /** Chooses all dead letters of the group. */
+  all: flag(),
+  /** Chooses the letters with this cause, by its `id`. */
+  cause: text(),
+  /** Chooses the letter of the record at this position of its source topic. */
+  record: position,
+  /** Chooses only from this dead letter topic, if the group has several. */
+  topic: text(),
+  /** Leaves out the letters from these offsets on, and those of other partitions. Takes the `ends` of a list or a dry run. */
+  before: listOf(position),
+  /** Only counts the letters. Default false. */
+  dryRun: flag().or(false),
+  /** Gets the counts so far, after each transaction and while the topic is read. */
+  onProgress: callback<(progress: RerunProgress) => void>(),
+});
+
+/**
+ * Options for running dead letters again, and for discarding them. Give one of `all`, `cause` and `record`. `timeoutMs`
+ * limits each request, not the whole call. The `signal` stops the call between two transactions.
+ */
+export interface RerunOptions extends TypeOf<typeof rerunOptions>, Named {}
+
+/** The numbers of the chosen letters. */
+export interface RerunCounts {
+  /** The letters that were queued or discarded. In a dry run, those that would be. */
+  readonly letters: number;
+  /** The letters that cannot run again, because they lack their record. They stay dead. */
+  readonly shortened: number;
+  /** The letters whose request the topic refused because of `max.message.bytes`. They stay dead. */
+  readonly tooLarge: number;
+}
+
+/** The state of a rerun or a discard. */
+export interface RerunProgress extends RerunCounts {
+  /** The share of the work that is done, from 0 to 1. */
+  readonly share: number;
+}
+
+/** The result of a rerun or a discard. */
+export interface RerunResult extends RerunCounts {
+  /** The offsets up to which the dead letter topics were read. */
+  readonly ends: readonly Position[];
+}
+
+export interface LetterAction {
+  readonly action: "rerun" | "discard";
+  readonly group: string;
+}
+
+export async function actOnDeadLetters(
+  cluster: Cluster,
+  { action, group }: LetterAction,
+  options: RerunOptions,
+): Promise<RerunResult> {
+  check({ group, options }, text(), rerunOptions);
+  checkChoice(options ?? {});
+  const call = { timeoutMs: options.timeoutMs, signal: options.signal };
+  const commits = await commitsOf(cluster, group, call);
+  await checkExists(cluster, group, commits, call);
+  const topics = chooseTopics(group, deadLetterTopicsOf(commits), options.topic);
+  if (options.dryRun === true) {
+    const bounds = await committedBounds(cluster, topics, call);
+    return await act(cluster, { action, group, bounds, writer: undefined }, options);
+  }
+  const writer = new EntryWriter(cluster, group);
+  try {
+    // **Each letter is queued once.** After the fence no earlier run can write, and a later run fences this one.
+    await writer.fenceOthers(call);
+    const bounds = await wholeBounds(cluster, topics, call);
+    return await act(cluster, { action, group, bounds, writer }, options);
+  } finally {
+    // An error here would hide the one that left a transaction open. The coordinator aborts that transaction.
+    await writer.close().catch(() => undefined);
+  }
+}
+
+function checkChoice({ all, cause, record }: RerunOptions): void {
+  if ([all === true, cause !== undefined, record !== undefined].filter(Boolean).length !== 1) {
+    const remedy = "Give exactly one of all: true, cause and record.";
+    throw invalidArgument({ message: "it is not clear which dead letters are meant", remedy });
+  }
+  if (cause !== undefined && !CAUSE_ID.test(cause)) {
+    const remedy = "Give the id of a cause from admin.deadLetters.";
+    throw invalidArgument({ message: "a cause's id has eight hexadecimal digits", remedy });
+  }
+}
+
+/** **Only the group's own dead letter topic is written.** Nobody would run a request in another one, and its readers do not expect it. */
+function chooseTopics(group: string, own: readonly string[], topic: string | undefined): string[] {
+  const topics = own.filter((name) => topic === undefined || name === topic);
+  if (topics.length > 0) return topics;
+  const message =
+    topic === undefined
+      ? `group ${group} has no dead letter topic from which it runs letters again`
+      : `group ${group} does not run letters again from ${topic}`;
+  throw clientError("INVALID_ARGUMENT", message, {
+    context: { group },
+    remedy:
+      "Start a consumer of the group with the option deadLetter. Other dead letters return with `moldau replay --cause`.",
+  });
+}
+
+interface Run extends LetterAction {
+  readonly bounds: readonly PartitionBounds[];
+  /** `undefined` in a dry run. */
+  readonly writer: EntryWriter | undefined;
+}
+
+async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<RerunResult> {
+  const { action, group, bounds, writer } = run;
+  const call = { timeoutMs: options.timeoutMs, signal: options.signal };
+  const counts = { letters: 0, shortened: 0, tooLarge: 0 };
+  let share = 0;
+  const onProgress = (now: number): void =>
+    options.onProgress?.({ ...counts, share: (share = now) });
+  const before = options.before && new PartitionIndex(options.before);
+  const entryFor = action === "rerun" ? rerunRequestFor : discardMarkerFor;
+  const scan = new LetterScan(cluster, { group, call, onProgress });
+  const ranges = bounds.map((one) => ({ ...one, queuedFrom: Infinity }));
+  for await (const entries of scan.openEntries(ranges)) {
+    const chosen = entries.filter(
+      ({ record: { topic, partition, offset }, letter }) =>
+        (before === undefined || offset < (before.get(topic, partition)?.offset ?? 0)) &&
+        isChosen(letter, options),
+    );
+    const usable = chosen.filter(({ letter }) => action === "discard" || !letter?.isShortened);
+    counts.shortened += chosen.length - usable.length;
+    for (let at = 0; at < usable.length; at += ENTRIES_PER_TRANSACTION_MAX) {
+      cluster.deadline({ ...call, timeoutMs: Infinity }).check();
+      const records = usable.slice(at, at + ENTRIES_PER_TRANSACTION_MAX).map((one) => one.record);
+      const topic = records[0]?.topic ?? "";
+      const written = (await writer?.write(topic, records.map(entryFor))) ?? records.length;
+      counts.letters += written;
+      counts.tooLarge += records.length - written;
+      onProgress(share);
+    }
+  }
+  const ends = bounds.map(({ topic, partition, end }) => ({ topic, partition, offset: end }));
+  return { ...counts, ends };
+}
+
+/** Only a letter with an identity has a state that an entry can change. */
+function isChosen(letter: DeadLetter | undefined, { cause, record }: RerunOptions): boolean {
+  if (letter?.identity === undefined) return false;
+  if (cause !== undefined) return identifyCause(letter).id === cause;
+  if (record === undefined) return true;
+  const { topic, partition, offset } = letter;
+  return topic === record.topic && partition === record.partition && offset === record.offset;
+}
