@@ -8,6 +8,7 @@ import { ApiKey } from "../../src/protocol/apis.ts";
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { apiCall } from "../../src/wire/api-call.ts";
 import type { Machines } from "../cli/machines.fixture.ts";
+import { letter, markTopic } from "../client/dead-letters.fixture.ts";
 import type { Features } from "../console/pairs/features.fixture.ts";
 import { Shop } from "../streams/programs/shop.fixture.ts";
 
@@ -70,6 +71,12 @@ async function leaveHangingTransaction({ kafka }: Features): Promise<void> {
   );
 }
 
+async function leaveDeadLetters({ kafka }: Features): Promise<void> {
+  await kafka.admin.createTopic({ name: "dead", partitions: 1 });
+  await markTopic(kafka, { group: "billing", topic: "dead" });
+  await kafka.producer().sendAll("dead", [letter({ offset: 1 }), letter({ offset: 2 })]);
+}
+
 /** These lines run against one broker with logins, a schema registry and the topic `orders`. */
 export const ON_ONE_BROKER: readonly Step<Features>[] = [
   (features) => features.begin(["open"], "first"),
@@ -106,6 +113,11 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "kafka-console-consumer --topic orders --group c --from-beginning --max-messages 1",
   "kafka-consumer-perf-test --topic orders --num-records 1",
   "group reset a --to earliest -y",
+  leaveDeadLetters,
+  "group failures billing",
+  "group failures --topic dead",
+  "group rerun billing --record orders-0@1",
+  "group discard billing --all -y",
   "group list",
   "lag",
   "group seek a orders:0=1 -y",

@@ -89,7 +89,7 @@ const rows: readonly Row[] = [
   {
     section: "cluster",
     words: "group groups",
-    about: "list, describe, reset, seek, restore, delete, delete-offsets",
+    about: "list, describe, failures, rerun, discard, reset, seek, restore, delete, delete-offsets",
     from: group,
   },
   {

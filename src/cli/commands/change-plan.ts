@@ -275,6 +275,8 @@ const PAST: Readonly<Record<ChangeAction, string>> = {
   add: "added",
   remove: "removed",
   restore: "restored",
+  rerun: "queued",
+  discard: "discarded",
 };
 
 /** Differences in one line at most. */

@@ -8,6 +8,18 @@ export const groupCommands: readonly CommandSpec[] = [
     async () => (await import("../commands/groups/group-describe.ts")).run,
   ),
   withCode(
+    specs.groupFailures,
+    async () => (await import("../commands/groups/group-failures.ts")).run,
+  ),
+  withCode(
+    specs.groupRerun,
+    async () => (await import("../commands/groups/group-rerun.ts")).runRerun,
+  ),
+  withCode(
+    specs.groupDiscard,
+    async () => (await import("../commands/groups/group-rerun.ts")).runDiscard,
+  ),
+  withCode(
     specs.groupReset,
     async () => (await import("../commands/groups/group-reset.ts")).runReset,
   ),

@@ -3,6 +3,7 @@ import { listGroups } from "../../client/admin/groups.ts";
 import type { GroupType } from "../../client/admin/names/group-types.ts";
 import type { GroupPartitionLag } from "../../client/admin/lag.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
+import { isKafkaError } from "../../client/errors.ts";
 import { namesMatching, notFound } from "../parsing/name-patterns.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
@@ -26,6 +27,20 @@ export async function allGroupNames(cluster: Cluster): Promise<string[]> {
 /** The problem of an unknown group, with the most similar name as a hint. */
 export async function missingGroup(cluster: Cluster, name: string): Promise<Problem> {
   return notFound("group", name, await allGroupNames(cluster));
+}
+
+/** Waits for a call, and turns its error about an unknown group into {@link missingGroup}. */
+export async function namingMissingGroup<T>(
+  cluster: Cluster,
+  name: string,
+  call: Promise<T>,
+): Promise<T> {
+  try {
+    return await call;
+  } catch (thrown) {
+    const isMissing = isKafkaError(thrown) && thrown.code === "GROUP_ID_NOT_FOUND";
+    throw isMissing ? await missingGroup(cluster, name) : thrown;
+  }
 }
 
 export interface GroupWithLag {

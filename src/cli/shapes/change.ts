@@ -25,6 +25,8 @@ export const CHANGE_ACTIONS = [
   "add",
   "remove",
   "restore",
+  "rerun",
+  "discard",
 ] as const;
 
 export const CHANGE_RESULTS = ["planned", "done", "unchanged", "failed"] as const;

@@ -1,5 +1,6 @@
 import {
   boolean,
+  choice,
   integer,
   list,
   nullable,
@@ -25,6 +26,52 @@ export const groupShape = shape("Group", "one group of moldau group list", {
 });
 
 export type GroupRow = ItemOf<typeof groupShape>;
+
+const heldBy = choice(
+  ["giveUpMax", "deadLetter"],
+  "why it is no dead letter: the limit retry.giveUpMax, or a letter that cannot be written",
+);
+const errorName = text("name of the error");
+const errorMessage = nullable(
+  text("message of the error, without numbers, ids and quoted strings"),
+);
+
+const failure = object(
+  {
+    offset: integer("offset of the record"),
+    attempts: integer("how often it has failed"),
+    firstAt: integer("time of its first failure, in milliseconds since 1970"),
+    name: errorName,
+    message: errorMessage,
+    heldBy: nullable(heldBy),
+  },
+  "the record that the group's handler fails on",
+);
+
+export const failureShape = shape(
+  "Failure",
+  "a record that fails now, or the dead letters with one cause",
+  {
+    kind: choice(["failing", "dead-letters"], "failing is a record that the group still retries"),
+    cause: nullable(text("id for --cause; null for a failing record")),
+    group: nullable(text("the group or connector; null if the letters name none")),
+    name: errorName,
+    message: errorMessage,
+    record: nullable(text("the failing record, or that of the newest letter, such as orders-0@17")),
+    firstAt: integer("time of the first failure or the oldest letter, in milliseconds since 1970"),
+    attempts: optional(integer("how often the failing record has failed")),
+    heldBy: optional(nullable(heldBy)),
+    lastAt: optional(integer("time of the newest letter")),
+    dead: optional(integer("letters that are neither queued nor discarded")),
+    queued: optional(nullable(integer("letters that wait to run again; null without a group"))),
+    shortened: optional(integer("dead letters that lack their record, and cannot run again")),
+    writer: optional(text("moldau, broker, connect, kafka-streams or spring")),
+    letter: optional(text("position of the newest letter in the dead letter topic")),
+    example: optional(text("whole message of the newest letter's error")),
+  },
+);
+
+export type FailureRow = ItemOf<typeof failureShape>;
 
 const topicPartition = object({ topic: text(""), partition: integer("") }, "");
 
@@ -61,6 +108,8 @@ export const groupDescriptionShape = shape("GroupDescription", "one group in det
         memberId: nullable(text("member that reads the partition")),
         clientId: nullable(text("")),
         host: nullable(text("")),
+        failure: optional(failure),
+        isDeadLetterTopic: optional(boolean("true if the lag is not part of the group's")),
       },
       "",
     ),

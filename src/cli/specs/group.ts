@@ -63,12 +63,81 @@ export const groupDescribe = command({
   shape: async () => (await import("../shapes/group.ts")).groupDescriptionShape,
 });
 
+export const groupFailures = command({
+  name: "group failures",
+  about: "Show the records that a group fails on, and its dead letters by cause",
+  details:
+    "A cause is the name of an error and its message without numbers, ids and quoted strings. With --topic the " +
+    "command also reads the letters of share groups, stream programs, Kafka Connect, Kafka Streams and Spring.",
+  args: [{ ...group, name: "[group]" }],
+  options: {
+    topic: text({
+      short: "t",
+      takes: "topic",
+      about: "read this dead letter topic",
+      completes: "topics",
+    }),
+    ...outputOptions,
+    ...connectionOptions,
+  },
+  examples: [
+    ["moldau group failures billing", "errors and dead letters by cause"],
+    ["moldau group failures billing -o wide", "with the whole message of an example"],
+    ["moldau group failures --topic jobs-dead", "the letters of all writers of a topic"],
+  ],
+  shape: async () => (await import("../shapes/group.ts")).failureShape,
+});
+
+const letterOptions = {
+  cause: text({ takes: "id", about: "the letters with this cause, from group failures" }),
+  record: text({ takes: "topic-partition@offset", about: "the letter of this record" }),
+  all: flag({ about: "all dead letters of the group" }),
+  topic: text({
+    short: "t",
+    takes: "topic",
+    about: "only in this dead letter topic, if the group has several",
+    completes: "topics",
+  }),
+  ...changeOptions,
+  ...outputOptions,
+  ...connectionOptions,
+};
+
+export const groupRerun = command({
+  name: "group rerun",
+  about: "Run dead letters again, in the group that failed and in no other",
+  details:
+    "The letters are queued in the group's dead letter topic, and its members run them. You can interrupt and " +
+    "repeat the command: no letter is queued twice.",
+  args: [group],
+  options: letterOptions,
+  examples: [
+    ["moldau group rerun billing --cause 3f2a91c0", "the letters with one cause"],
+    ["moldau group rerun billing --record orders-0@17", "the letter of one record"],
+    ["moldau group rerun billing --all --dry-run", "count the letters"],
+  ],
+  changes: true,
+  shape: changeShape,
+});
+
+export const groupDiscard = command({
+  name: "group discard",
+  about: "Take dead letters off the list of a group, so that they cannot run again",
+  details:
+    "The letters stay in the dead letter topic until retention deletes them. Queued letters still run.",
+  args: [group],
+  options: letterOptions,
+  examples: [["moldau group discard billing --cause 3f2a91c0", "the letters with one cause"]],
+  changes: true,
+  shape: changeShape,
+});
+
 export const groupReset = command({
   name: "group reset",
   about: "Move the committed offsets of a group, for all its topics or some",
   details:
     "The group must have no members. The new offsets are shown first; an offset outside of the log becomes its " +
-    "start or its end.",
+    "start or its end. The group's dead letter topic moves only if you name it.",
   args: [group],
   options: {
     to: text({

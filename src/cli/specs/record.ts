@@ -269,6 +269,10 @@ export const replay = command({
   options: {
     from: text({ takes: "position", about: `${positions} (default: earliest)` }),
     ...readingToEnd,
+    cause: text({
+      takes: "id",
+      about: "only the dead letters with this cause, from group failures --topic",
+    }),
     follow: flag({ about: "continue with new records after the end" }),
     "from-file": flag({ about: "read the source from an ndjson file" }),
     "from-line": whole({
@@ -300,6 +304,10 @@ export const replay = command({
     [
       "moldau replay orders orders-retry --from 1h --grep timeout",
       "copy the records of the last hour with a word",
+    ],
+    [
+      "moldau replay jobs-dead jobs --cause 3f2a91c0",
+      "return dead letters to all readers of a topic",
     ],
     ["moldau replay orders --to-file orders.ndjson -n 1000", "a fixture for tests"],
     ["moldau replay --from-file orders.ndjson orders --dry-run", "count the records in the file"],

@@ -133,14 +133,20 @@ export interface DeadLetter {
 
 /** The parts of a record that tell whether it is a dead letter. */
 export interface LetterRecord {
-  readonly key: Buffer | null;
-  readonly value: Buffer | null;
-  readonly headers: Iterable<LetterHeader>;
+  readonly key?: unknown;
+  readonly value: unknown;
+  readonly headers: Iterable<{
+    readonly key: string | Uint8Array;
+    readonly value: Uint8Array | null;
+  }>;
 }
 
 /** Reads a dead letter. The record that failed may have been a dead letter itself, so the last writer's headers count. */
 export function readDeadLetter(record: LetterRecord): DeadLetter | undefined {
-  const headers = Array.from(record.headers);
+  const headers = Array.from(record.headers, ({ key, value }): LetterHeader => ({
+    key: String(key),
+    value: value === null || Buffer.isBuffer(value) ? value : Buffer.from(value),
+  }));
   const last = headers.findLast(({ key }) => FORMATS_BY_TOPIC_HEADER.has(key));
   const format = last && FORMATS_BY_TOPIC_HEADER.get(last.key);
   if (format === undefined) return undefined;
@@ -161,7 +167,8 @@ export function readDeadLetter(record: LetterRecord): DeadLetter | undefined {
     name: firstText(format.names).split(":", 1)[0] ?? "",
     message: firstText(format.messages),
     // By default a broker writes only the position.
-    isShortened: format.writer === "broker" && record.key === null && record.value === null,
+    isShortened:
+      format.writer === "broker" && (record.key ?? null) === null && record.value === null,
     identity: undefined,
   };
 }

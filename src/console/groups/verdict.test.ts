@@ -165,3 +165,43 @@ for (const [what, facts, kind] of cases) {
     assert.match(verdict.text, /^[A-Z].*\.$/);
   });
 }
+
+const failure = {
+  topic: "orders",
+  partition: 0,
+  offset: 52,
+  attempts: 12,
+  sinceMs: NOW - 300_000,
+  name: "GatewayError",
+  message: "timeout",
+};
+
+test("a failure that the group reports comes before every guess", () => {
+  for (const facts of [
+    moving,
+    standing,
+    { ...standing, fetch: undefined },
+    { ...moving, hasMember: false, groupState: "Reconciling" },
+  ]) {
+    assert.deepEqual(verdictOf({ ...facts, failure }), {
+      kind: "failing",
+      offset: 52,
+      text: "orders-0@52 has failed 12 times since 1970-01-01 00:11 UTC (5 minutes ago): GatewayError: timeout.",
+    });
+  }
+  const stopped = verdictOf({ ...standing, hasMember: false, groupState: "Empty", failure });
+  assert.equal(stopped.kind, "no-member");
+  assert.match(stopped.text, /start a consumer\. orders-0@52 has failed 12 times/);
+});
+
+test("the verdict says what keeps a failing record from becoming a dead letter", () => {
+  const textOf = (heldBy: "giveUpMax" | "deadLetter"): string =>
+    verdictOf({ ...standing, failure: { ...failure, heldBy } }).text;
+  assert.match(textOf("giveUpMax"), /raise retry\.giveUpMax/);
+  assert.match(textOf("deadLetter"), /dead letter cannot be written/);
+});
+
+test("letters in the dead letter topic of a stopped group are no backlog", () => {
+  const facts = { ...standing, hasMember: false, groupState: "Empty", isDeadLetterTopic: true };
+  assert.equal(verdictOf(facts).kind, "well");
+});

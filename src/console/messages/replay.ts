@@ -3,7 +3,8 @@ import { resolvePositions, type LogPosition } from "../../client/admin/log-posit
 import { KafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
-import { returnDeadLetter } from "../../client/producer/copying/dead-letter-return.ts";
+import { readDeadLetter } from "../../client/failures/letter-formats.ts";
+import { isActionFor, returnDeadLetter } from "../../client/producer/copying/dead-letter-return.ts";
 import { copyOfRecord } from "../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import { BadRequest, wholeIn } from "../http/request.ts";
@@ -65,7 +66,7 @@ export async function replay(
       for (const record of batch) {
         const end = ranges.get(record.partition)?.to ?? 0;
         if (record.offset + 1 >= end) open.delete(record.partition);
-        if (record.offset >= end) continue;
+        if (record.offset >= end || isActionFor(readDeadLetter(record), target)) continue;
         const keepPartition = record.partition < partitions;
         const copy = copyOfRecord(record, { keepPartition });
         if (!(await writer.write(returnDeadLetter(copy, { topic: target, partitions })))) return;

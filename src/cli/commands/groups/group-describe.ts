@@ -1,6 +1,8 @@
 import type { GroupMember } from "../../../client/admin/group-descriptions.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { GroupPartitionLag } from "../../../client/admin/lag.ts";
+import { failureText } from "../../../client/failures/failure-text.ts";
+import { shellWord } from "../../../core/shell-word.ts";
 import { tasksBySubtopology } from "../../../client/admin/streams-groups.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -44,6 +46,7 @@ export function run(
           .map(
             (item) =>
               inWords(terminal, item, options.members, wide) +
+              failuresText(terminal, item) +
               programText(terminal, item.program, wide),
           )
           .join("\n"),
@@ -95,6 +98,8 @@ function partitionOf({
   end,
   lag,
   member,
+  failure,
+  isDeadLetterTopic,
 }: GroupPartitionLag): GroupPartition {
   return {
     topic,
@@ -105,6 +110,17 @@ function partitionOf({
     memberId: member?.memberId ?? null,
     clientId: member?.clientId ?? null,
     host: member?.host ?? null,
+    ...(failure && {
+      failure: {
+        offset: failure.offset,
+        attempts: failure.attempts,
+        firstAt: failure.sinceMs,
+        name: failure.name,
+        message: failure.message ?? null,
+        heldBy: failure.heldBy ?? null,
+      },
+    }),
+    ...(isDeadLetterTopic && { isDeadLetterTopic }),
   };
 }
 
@@ -153,7 +169,44 @@ function printCsv(
   }
   const rowsOf = ({ partitions }: GroupDescriptionItem) => partitions;
   const listing = nestedListing({ ...groups, rowsOf, columns: partitionColumns });
-  return printItems(terminal, options, listing);
+  if (!listing.items.some(({ row }) => row.failure !== undefined || row.isDeadLetterTopic))
+    return printItems(terminal, options, listing);
+  // These columns come last, so that the others keep their positions.
+  return printItems(terminal, options, {
+    ...listing,
+    columns: [...listing.columns, ...failureColumns],
+  });
+}
+
+const failureColumns: readonly Column<{ readonly row: GroupPartition }>[] = [
+  { title: "isDeadLetterTopic", of: ({ row }) => row.isDeadLetterTopic ?? false },
+  ...(["offset", "attempts", "firstAt", "name", "message", "heldBy"] as const).map((name) => ({
+    title: `failure.${name}`,
+    of: ({ row }: { readonly row: GroupPartition }) => row.failure?.[name],
+  })),
+];
+
+/** The records that the group fails on, and a note about its dead letter topic. */
+function failuresText(terminal: Terminal, { group, partitions }: GroupDescriptionItem): string {
+  const { red, dim } = paintFor(terminal, terminal.stdout);
+  const nowMs = terminal.platform.clock.nowMs();
+  const lines = partitions.flatMap(({ topic, partition, failure }) => {
+    if (failure === undefined) return [];
+    const { firstAt: sinceMs, message, heldBy } = failure;
+    const note = {
+      ...failure,
+      sinceMs,
+      message: message ?? undefined,
+      heldBy: heldBy ?? undefined,
+    };
+    return `${red("✗")} ${failureText({ topic, partition, ...note }, nowMs)}\n`;
+  });
+  const topics = partitions.filter((one) => one.isDeadLetterTopic).map(({ topic }) => topic);
+  for (const topic of new Set(topics)) {
+    const text = `${topic} has the dead letters, and adds nothing to the lag. List them with: moldau group failures ${shellWord(group)}`;
+    lines.push(`${dim(text)}\n`);
+  }
+  return lines.length === 0 ? "" : `\n${lines.join("")}`;
 }
 
 const nameColumns: readonly Column<GroupPartition>[] = [
@@ -164,7 +217,8 @@ const nameColumns: readonly Column<GroupPartition>[] = [
 const lagColumn: Column<GroupPartition> = {
   title: "lag",
   of: ({ lag }) => lag,
-  color: ({ lag }) => ((lag ?? 0) > 0 ? "yellow" : undefined),
+  color: ({ lag, isDeadLetterTopic }) =>
+    (lag ?? 0) > 0 && !isDeadLetterTopic ? "yellow" : undefined,
   right: true,
 };
 

@@ -9,7 +9,7 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { replay } from "../../specs/record.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
-import { filterOf } from "../../records/filter.ts";
+import { filterOf, isFiltered } from "../../records/filter.ts";
 import { checkedRecords, Import, nothingWritten, prepareTopic } from "../../records/import.ts";
 import { checkFiles, InputPosition, recordRunsIn, type RecordRuns } from "../../records/input.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
@@ -17,6 +17,8 @@ import { PLAIN_INPUT, type InputOptions } from "../../records/record-maker.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { producerOptions } from "./produce.ts";
+import { withLetterFilter } from "../../records/letter-filter.ts";
+import { copyReaderWarnings } from "../../../client/admin/risks/copy-readers.ts";
 import { ExpiringRecords } from "../../../client/admin/risks/copy-risks.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 
@@ -35,11 +37,15 @@ export function fromFile(
   };
   const count = options.count ?? Infinity;
   const position = new InputPosition();
-  const runs = selected(recordRunsIn(terminal, [file], input, position), selectionOf(options));
+  const runs = selected(
+    recordRunsIn(terminal, [file], input, position),
+    selectionOf(options, target),
+  );
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
       const check = await prepareTopic(cluster, target, options);
       const expiring = await ExpiringRecords.of(cluster, target);
+      await printWarnings(terminal, await copyReaderWarnings(cluster, { target }));
       if (options["dry-run"]) {
         let found = 0;
         for await (const record of checkedRecords({ runs, position, count }, check)) {
@@ -112,11 +118,13 @@ export function printPlan(
 /** Returns the record to send, or `undefined` to skip it. */
 type Selection = (record: RawRecord) => RawRecord | undefined;
 
-function selectionOf(options: Options<typeof replay>): Selection {
-  const matches = filterOf(options);
+function selectionOf(options: Options<typeof replay>, target: string): Selection {
+  const matches = withLetterFilter(filterOf(options), { cause: options.cause, target });
+  const takesAll = !isFiltered(options) && options.cause === undefined;
   const fresh = options["new-timestamps"];
   return (record) => {
-    if (matches !== undefined && !matches(printableOf(record))) return undefined;
+    const isPlain = takesAll && record.headers === undefined;
+    if (!isPlain && !matches(printableOf(record))) return undefined;
     return fresh ? { ...record, timestamp: undefined } : record;
   };
 }

@@ -27,6 +27,8 @@ import { read, readingOf, schemaDecoderOf, type Reading } from "./consume.ts";
 import { producerOptions } from "./produce.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
 import { isFiltered } from "../../records/filter.ts";
+import { withLetterFilter } from "../../records/letter-filter.ts";
+import { copyReaderWarnings } from "../../../client/admin/risks/copy-readers.ts";
 import { ExpiringRecords, ShiftedOffsets } from "../../../client/admin/risks/copy-risks.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 
@@ -52,7 +54,9 @@ export function run(
   return withStop((signal) =>
     withCluster(terminal, options, async (cluster, properties) => {
       const schemas = isFiltered(options) ? await schemaDecoderOf(terminal, options) : undefined;
-      const reading = boundedReading(terminal, source, options, schemas);
+      const bounded = boundedReading(terminal, source, options, schemas);
+      const matches = withLetterFilter(bounded.matches, { cause: options.cause, target });
+      const reading = { ...bounded, matches };
       const perSecond = options.rate;
       const replay = { terminal, options, properties, cluster, source, reading, perSecond, signal };
       return target === undefined ? toFile(replay, file ?? "") : toTopic(replay, target);
@@ -110,7 +114,7 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
   );
   await out?.close();
   // The offsets of groups matter only for a copy of the whole topic.
-  if (options.from === undefined && !isFiltered(options))
+  if (options.from === undefined && options.cause === undefined && !isFiltered(options))
     await printWarnings(terminal, shifted.warnings());
   const what = `${countText(count, "record")} of ${replay.source}`;
   const done = isDry ? `would write ${what} to ${file}` : `wrote ${what} to ${file}`;
@@ -122,6 +126,7 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
 async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   const { terminal, options, properties, cluster, source, reading, perSecond, signal } = replay;
   const expiring = await ExpiringRecords.of(cluster, target, options.create ? source : target);
+  await printWarnings(terminal, await copyReaderWarnings(cluster, { source, target }));
   if (options["dry-run"]) {
     let count = 0;
     await read(

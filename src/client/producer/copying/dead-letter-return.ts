@@ -1,4 +1,4 @@
-import { DEAD_LETTER_PREFIX } from "../../failures/letter-headers.ts";
+import { readDeadLetter, type DeadLetter } from "../../failures/letter-formats.ts";
 import { headersToWrite } from "../../topics/headers.ts";
 import type { RawRecord } from "../records/producer-record.ts";
 
@@ -15,14 +15,16 @@ export function returnDeadLetter(
   record: RawRecord,
   { topic, partitions }: ReplayTarget,
 ): RawRecord {
-  const headers = headersToWrite(record.headers);
-  const fact = (name: string): string => {
-    const header = headers.findLast(({ key }) => String(key) === DEAD_LETTER_PREFIX + name);
-    return Buffer.from(header?.value ?? "").toString();
-  };
-  if (headers.length === 0 || fact("step") === "" || fact("topic") !== topic) return record;
-  const text = fact("partition");
-  return /^\d+$/.test(text) && Number(text) < partitions
-    ? { ...record, partition: Number(text) }
-    : record;
+  const letter = readDeadLetter({ ...record, headers: headersToWrite(record.headers) });
+  if (letter?.step === undefined || letter.topic !== topic) return record;
+  const { partition } = letter;
+  return partition !== undefined && partition < partitions ? { ...record, partition } : record;
+}
+
+/**
+ * Whether an entry is a request or a marker about a record of the target. A replay skips these entries: a request
+ * would repeat its letter, and a marker has no content.
+ */
+export function isActionFor(letter: DeadLetter | undefined, target: string | undefined): boolean {
+  return letter !== undefined && letter.kind !== "letter" && letter.topic === target;
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { RerunOptions } from "../../src/client/admin/dead-letters/act-on-letters.ts";
-import { LetterScan } from "../../src/client/admin/dead-letters/letter-scan.ts";
+import { LetterScan, type OpenEntry } from "../../src/client/admin/dead-letters/letter-scan.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import type { RawRecord } from "../../src/client/producer/records/producer-record.ts";
 import { actionsIn, letter, markTopic, noteFailure } from "./dead-letters.fixture.ts";
@@ -222,7 +222,8 @@ test("windows of any size find the last entry of each record", async (t) => {
   for (const windowBytesMax of [1, 500, Infinity]) {
     const scan = new LetterScan(kafka.cluster, { group, call: {}, windowBytesMax });
     const range = { topic, partition: 0, first: 0, end: entries.length, queuedFrom };
-    const found = await Array.fromAsync(scan.openEntries([range]));
+    const found: (readonly OpenEntry[])[] = [];
+    for await (const some of scan.openEntries([range])) found.push(some);
     assert.deepEqual(
       found.flat().map(({ record }) => record.offset),
       expected,
