@@ -219,11 +219,13 @@ export type {
   StartPlace,
 } from "./consumer/consumer-options.ts";
 export type { ConsumerCloseOptions } from "./reading/consumer-arguments.ts";
-export { ConsumerRecord } from "./reading/consumer-record.ts";
+export { ConsumerRecord, type FirstPosition } from "./reading/consumer-record.ts";
 export { Consumer, type Lag, type PartitionLag } from "./consumer/consumer.ts";
 export { DEAD_LETTER_PREFIX } from "./failures/letter-headers.ts";
 export type { ReadableOptions } from "./consumer/loops/streams.ts";
 export type { ForEachOptions } from "./consumer/loops/for-each.ts";
+export type { ForEachBatchOptions } from "./consumer/loops/job-loop.ts";
+export type { RetryOptions } from "./failures/retry-policy.ts";
 export type { PollOptions } from "./consumer/loops/poller.ts";
 export type { Rebalance } from "./consumer/group/rebalance-events.ts";
 export { RecordDecodeError } from "./reading/topic-decoder.ts";

@@ -1,4 +1,11 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
+import {
+  deadLetterOption,
+  groupRetryOptions,
+  retryPolicyOf,
+  withTopicName,
+  type RetryPolicy,
+} from "../failures/retry-policy.ts";
 import type { MembershipOptions } from "../group/membership.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import {
@@ -19,6 +26,7 @@ import {
   wireDuration,
 } from "../options/kinds.ts";
 import { declareData, invalidArgument, oneField, declareOptions } from "../options/options.ts";
+import type { AnyTopic } from "../topics/topic.ts";
 
 /** A position in a partition. */
 export interface Position extends TopicPartition {
@@ -72,7 +80,7 @@ export type DecodeErrorPolicy =
    * Sends the record to another topic, with headers that describe its origin and the error (`moldau.deadletter.topic`,
    * `.partition`, `.offset`, `.timestamp`, `.part`, `.error`). It counts as processed when it is written there.
    */
-  | { readonly deadLetter: string };
+  | { readonly deadLetter: string | AnyTopic };
 
 const position: Kind<Position> = declareData({
   topic: text().required(),
@@ -99,7 +107,7 @@ const commitMode: Kind<CommitMode> = anyOf(
 );
 const decodeErrorPolicy: Kind<DecodeErrorPolicy> = anyOf(
   oneOf("throw", "skip"),
-  oneField({ deadLetter: text() }),
+  oneField({ deadLetter: deadLetterOption }),
 );
 const assignors: Kind<MembershipOptions["assignors"]> = listOf(
   oneOf("range", "roundrobin", "sticky", "cooperative-sticky"),
@@ -125,8 +133,19 @@ export const consumeOptions = declareOptions({
   isolation: oneOf("read_committed", "read_uncommitted").or("read_committed"),
   /** Closes the consumer when aborted. Its loops end normally. */
   signal: abortSignal(),
-  /** What to do with records that their codecs cannot decode. Default `throw`. */
-  onDecodeError: decodeErrorPolicy.or("throw"),
+  /** What to do with records that their codecs cannot decode. Default: they go to `deadLetter`; without it `throw`. */
+  onDecodeError: decodeErrorPolicy,
+  /**
+   * Retries a record after a growing delay if the function of `forEach` or `forEachBatch` throws, which then does not end the
+   * loop. Only the record's partition or key waits. Other loops refuse this option. Default: with `deadLetter` `{}`, and
+   * otherwise no retries.
+   */
+  retry: groupRetryOptions,
+  /**
+   * An existing topic for records that have failed in all attempts of `retry`. Headers describe the origin and the error. The
+   * group also reads this topic, to run the letters again that an operator has chosen.
+   */
+  deadLetter: deadLetterOption,
 
   /** The number of bytes that the broker waits for before it responds. Default 1. */
   fetchMinBytes: wireBytes().or(1),
@@ -166,7 +185,8 @@ export const consumeOptions = declareOptions({
    * assignors.
    */
   assignors,
-  /** The assignor for the new protocol: `uniform` or `range`. Default: the broker's first assignor. */
+  /** The assignor for the new protocol: `uniform` or `range`. Default: the broker's first assignor, or `range` for one topic
+   * with `deadLetter`, so that no member gets only dead letters. */
   remoteAssignor: text(),
   /** The session timeout in the classic protocol. Default 45,000. */
   sessionTimeoutMs: wireDuration().or(45_000),
@@ -192,6 +212,9 @@ export interface ResolvedOptions extends GivenOptions {
   readonly untilEnd: boolean;
   readonly readCommitted: boolean;
   readonly rack: string;
+  readonly onDecodeError: "throw" | "skip" | { readonly deadLetter: string };
+  /** Set with the option `retry` or `deadLetter`. */
+  readonly retryPolicy: RetryPolicy | undefined;
 }
 
 type GivenOptions = ReturnType<typeof consumeOptions.read>;
@@ -200,8 +223,13 @@ type GivenOptions = ReturnType<typeof consumeOptions.read>;
 export function resolveOptions(options: ConsumeOptions, rack: string | undefined): ResolvedOptions {
   const given = consumeOptions.read(options);
   checkTogether(options);
+  const retryPolicy = retryPolicyOf(given);
+  const deadLetter = retryPolicy?.deadLetter;
+  const { onDecodeError = deadLetter === undefined ? "throw" : { deadLetter } } = given;
   return {
     ...given,
+    retryPolicy,
+    onDecodeError: withTopicName(onDecodeError),
     onOutOfRange: given.onOutOfRange ?? policyOf(given.from),
     commitEveryMs: given.group === undefined ? undefined : commitInterval(given.commit),
     untilEnd: given.until === "end",
@@ -235,7 +263,15 @@ function checkTogether(options: ConsumeOptions): void {
     const remedy = "Give it one; it may come from an environment variable that is empty.";
     throw invalidArgument({ message: "a group needs a name", remedy });
   }
-  const inGroup = ["commit", "instanceId", "groupProtocol", "assignors", "remoteAssignor"] as const;
+  const inGroup = [
+    "commit",
+    "instanceId",
+    "groupProtocol",
+    "assignors",
+    "remoteAssignor",
+    "retry",
+    "deadLetter",
+  ] as const;
   for (const name of inGroup) {
     if (group !== undefined || options[name] === undefined) continue;
     throw invalidArgument({

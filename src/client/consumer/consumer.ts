@@ -3,6 +3,8 @@ import type { ReadableStream } from "node:stream/web";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clientError } from "../errors.ts";
+import { RecordRetries } from "../failures/record-retries.ts";
+import { checkDeadLetter } from "../failures/retry-policy.ts";
 import { createMembership } from "../group/create-membership.ts";
 import type {
   GroupMetadata,
@@ -16,7 +18,7 @@ import type { BatchesOptions } from "../reading/batch-loop.ts";
 import { BatchIterator } from "./loops/batch-iterator.ts";
 import { Committer } from "./group/committer.ts";
 import { TransactionOffsets } from "./group/transaction-offsets.ts";
-import { offsetsToCommit, type Done } from "./group/offsets-to-commit.ts";
+import { limitedByLoop, offsetsToCommit, type Done } from "./group/offsets-to-commit.ts";
 import {
   checkPartitions,
   checkPlace,
@@ -28,8 +30,10 @@ import { ConsumerCore, type ConsumerLoopOwner } from "./core/consumer-core.ts";
 import { resolveOptions, type ConsumeOptions, type Position } from "./consumer-options.ts";
 import { ConsumerRecord } from "../reading/consumer-record.ts";
 import { ClientRegistration } from "../reading/client-registration.ts";
-import { DeadLetterTopic } from "../reading/dead-letters.ts";
-import { ForEach, type ForEachOptions } from "./loops/for-each.ts";
+import { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
+import { ForEach, forEachOptions, type ForEachOptions } from "./loops/for-each.ts";
+import { forEachBatchOptions, JobLoop, type ForEachBatchOptions } from "./loops/job-loop.ts";
+import type { JobContext } from "./loops/job-runner.ts";
 import { GroupAssignment } from "./group/group-assignment.ts";
 import { IdleConsumer, type KeptConsumers } from "../reading/idle-consumer.ts";
 import { Poller, type PollOptions } from "./loops/poller.ts";
@@ -57,6 +61,9 @@ import {
 const ASSIGNORS: MembershipOptions["assignors"] = ["cooperative-sticky"];
 /** Most other clients offer one of these by default. */
 const OTHER_ASSIGNORS: MembershipOptions["assignors"] = ["range", "roundrobin", "sticky"];
+
+/** How many partitions `forEachBatch` processes at a time. */
+const BATCHES_AT_WORK_MAX = 1_000;
 
 /** The position of a consumer in a partition, and the end of that partition. */
 export interface PartitionLag extends TopicPartition {
@@ -87,8 +94,8 @@ export interface ConsumerParts {
  * retries by itself; a non-retriable error ends the loop with a `KafkaError`.
  *
  * It starts when the program asks for the first record, or calls {@link ready}. One loop runs at a time: over
- * single records (`for await (const record of consumer)`), over {@link batches}, with {@link forEach}, as a stream,
- * or with calls of {@link poll}.
+ * single records (`for await (const record of consumer)`), over {@link batches}, with {@link forEach} or
+ * {@link forEachBatch}, as a stream, or with calls of {@link poll}.
  *
  * A record counts as processed when the program asks for the next one, after the body of the loop has returned. In
  * a group the consumer commits processed records once a second (see the option `commit`), before partitions are
@@ -112,6 +119,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   readonly #events = new RebalanceEvents();
   readonly #owner: ConsumerLoopOwner;
   readonly #poller: Poller;
+  readonly #jobContext: JobContext;
   readonly #deadLetters: DeadLetterTopic | undefined;
   readonly #createMembership: typeof createMembership;
   readonly #idle: IdleConsumer;
@@ -130,6 +138,8 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   ) {
     const selection = TopicSelection.forConsumer(topics, cluster);
     const resolved = resolveOptions(options, cluster.rack);
+    const { group, retryPolicy } = resolved;
+    checkDeadLetter(retryPolicy?.deadLetter, selection.names);
     const metrics = cluster.metrics.addConsumer(resolved.group, resolved.instanceId);
     this.#core = new ConsumerCore(cluster, selection, resolved, metrics);
     this.#committer = new Committer(this.#core);
@@ -138,9 +148,20 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     this.#deadLetters = DeadLetterTopic.forDecodeErrors(cluster, resolved.onDecodeError);
     this.#registration = new ClientRegistration(this.#core, this, parts.kept, () => this.#stop());
     this.#idle = new IdleConsumer(cluster, resolved.group, () => this.#leaveWhenIdle());
+    const decoding = new ConsumerDecoding(this.#core, this.#deadLetters);
+    this.#jobContext = {
+      core: this.#core,
+      decoding,
+      commits: this.#committer.queue,
+      transactions: this.#transactionOffsets,
+      retries:
+        retryPolicy && group !== undefined
+          ? new RecordRetries(cluster, group, retryPolicy)
+          : undefined,
+    };
     this.#owner = {
       core: this.#core,
-      decoding: new ConsumerDecoding(this.#core, this.#deadLetters),
+      decoding,
       start: () => {
         this.#idle.stop();
         return this.#start();
@@ -158,25 +179,51 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   /** Iterates over single records. */
   [Symbol.asyncIterator](): AsyncIterableIterator<RecordOf<T>> {
+    this.#checkNoRetries("for await");
     return asDecoded(new RecordIterator(this.#owner));
   }
 
   /** Iterates over batches. The records of a batch count as processed when the program asks for the next one. */
   batches(options: BatchesOptions = {}): AsyncIterableIterator<RecordOf<T>[]> {
+    this.#checkNoRetries("batches");
     return asDecoded(new BatchIterator(this.#owner, options));
   }
 
   /**
    * Calls `work` for each record, several at a time if the options say so. A record counts as processed when its `work`
    * and that of all earlier records has resolved. Resolves when there are no more records. Rejects with the first error
-   * of `work`, or with the error that ended the loop, once all calls have ended.
+   * of `work`, or with the error that ended the loop, once all calls have ended. With the option `retry` or `deadLetter`, an
+   * error of `work` fails only its record, and a record with a dead letter counts as processed.
    */
   async forEach(
     work: (record: RecordOf<T>) => unknown,
     options: ForEachOptions = {},
   ): Promise<void> {
     checkWork(work);
-    await new ForEach(this.#owner, work as (record: ConsumerRecord) => unknown, options).run();
+    const each = work as (record: ConsumerRecord) => unknown;
+    if (this.#jobContext.retries === undefined)
+      return await new ForEach(this.#owner, each, options).run();
+    const { concurrency, maxAtWork } = forEachOptions.read(options);
+    const limits = {
+      concurrency: typeof concurrency === "number" ? Math.floor(concurrency) : concurrency,
+      maxAtWork,
+    };
+    await new JobLoop(this.#owner, this.#jobContext, { each }, limits).run();
+  }
+
+  /**
+   * Like {@link forEach}, but calls `work` with batches, each of one partition. With the option `retry` or `deadLetter`, the
+   * records of a batch that has failed are passed again in batches of one, so `work` must tolerate repeated records.
+   */
+  async forEachBatch(
+    work: (records: RecordOf<T>[]) => unknown,
+    options: ForEachBatchOptions = {},
+  ): Promise<void> {
+    checkWork(work);
+    const batch = work as (records: ConsumerRecord[]) => unknown;
+    const { concurrency, ...batches } = forEachBatchOptions.read(options);
+    const limits = { concurrency, maxAtWork: BATCHES_AT_WORK_MAX, batches };
+    await new JobLoop(this.#owner, this.#jobContext, { batch }, limits).run();
   }
 
   /**
@@ -191,11 +238,13 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
    * commits a record after the program asks for the next one.
    */
   readable(options: ReadableOptions = {}): Readable {
+    this.#checkNoRetries("readable");
     return nodeReadable(this.#owner, options);
   }
 
   /** The records as a web stream. */
   readableStream(options: WebReadableOptions = {}): ReadableStream<RecordOf<T>> {
+    this.#checkNoRetries("readableStream");
     return webReadable(this.#owner, options) as ReadableStream<unknown> as ReadableStream<
       RecordOf<T>
     >;
@@ -206,6 +255,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
    */
   async poll(maxWaitMs: number, options: PollOptions = {}): Promise<RecordOf<T>[]> {
     this.#checkOpen();
+    this.#checkNoRetries("poll");
     const records: unknown[] = await this.#poller.poll(maxWaitMs, options);
     return records as RecordOf<T>[];
   }
@@ -300,19 +350,19 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     partitions?: readonly TopicPartition[],
   ): Promise<readonly Position[]> {
     await this.ready();
-    return seekToTime(this.#core, this.#these(partitions), Number(time));
+    return seekToTime(this.#core, this.#toSeek(partitions), Number(time));
   }
 
   /** Continues at the oldest record. */
   async seekToBeginning(partitions?: readonly TopicPartition[]): Promise<readonly Position[]> {
     await this.ready();
-    return seekToEnds(this.#core, this.#these(partitions), "earliest");
+    return seekToEnds(this.#core, this.#toSeek(partitions), "earliest");
   }
 
   /** Continues with records that are written from now on. */
   async seekToEnd(partitions?: readonly TopicPartition[]): Promise<readonly Position[]> {
     await this.ready();
-    return seekToEnds(this.#core, this.#these(partitions), "latest");
+    return seekToEnds(this.#core, this.#toSeek(partitions), "latest");
   }
 
   // Committing
@@ -321,8 +371,9 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
    * Commits offsets for the group. Without an argument: the position of the program. In the body of a loop that
    * includes its record or batch; in {@link forEach} only with `commit: "manual"` and one record at a time.
    *
-   * With a record or several: these and all earlier ones of their partitions. With positions: these offsets, each that
-   * of the next record to read.
+   * With a record or several: these and all earlier ones of their partitions. In a concurrent {@link forEach} the commit
+   * stops at the first unfinished record, and a later one makes up for that. With positions: these offsets, each that of
+   * the next record to read.
    *
    * While the consumer closes, commits work as long as it waits for the program.
    */
@@ -333,7 +384,11 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     const offsets =
       done === undefined
         ? undefined
-        : offsetsToCommit(done, (all) => this.#committer.queue.identify(all));
+        : limitedByLoop(
+            core,
+            done,
+            offsetsToCommit(done, (all) => this.#committer.queue.identify(all)),
+          );
     if (offsets === undefined) this.#checkNoStream();
     const wasAway = core.membership === undefined || this.#leaving !== undefined;
     try {
@@ -383,8 +438,11 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     }
     this.#checkLost();
     this.#checkNoStream();
-    const only = this.#core.loop?.callerPartition;
-    const positions = only === undefined ? this.#positions() : [only.offsetToCommit(only.position)];
+    const { callerPartition: only, callerEndOffset = Infinity } = this.#core.loop ?? {};
+    const positions =
+      only === undefined
+        ? this.#positions()
+        : [only.offsetToCommit(Math.min(only.position, callerEndOffset))];
     return this.#transactionOffsets.offer(positions);
   }
 
@@ -460,6 +518,12 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     );
   }
 
+  #checkNoRetries(loop: string): void {
+    if (this.#jobContext.retries === undefined) return;
+    const message = `retry and deadLetter do not work with ${loop}, because the consumer cannot see the program's errors there`;
+    throw clientError("INVALID_ARGUMENT", message, { remedy: "Use forEach or forEachBatch." });
+  }
+
   #checkOpen(): void {
     if (this.#closing !== undefined) throw clientError("CLOSED", "the consumer was closed");
   }
@@ -475,6 +539,14 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     const { partitions: read, away } = this.#core;
     if (partitions === undefined) return [...read.values(), ...away.values()];
     return partitions.map((partition) => this.#core.assigned(partition));
+  }
+
+  /** The dead letter topic is left out unless it is named, because a seek there would repeat or skip requests. */
+  #toSeek(partitions: readonly TopicPartition[] | undefined): AssignedPartition[] {
+    const { deadLetter } = this.#core;
+    return this.#these(partitions).filter(
+      ({ topic }) => partitions !== undefined || topic !== deadLetter,
+    );
   }
 
   #positions(): OffsetToCommit[] {
@@ -558,6 +630,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     this.#registration.resume();
     await IdleConsumer.relieve(core.cluster, group);
     await checkGroupTopics(core);
+    await this.#jobContext.retries?.prepare(core.closing);
     if (core.options.from === "latest") await core.noteTopics(core.selection.names ?? null);
     const options = this.#membershipOptions(group);
     const assignment = new GroupAssignment(
@@ -581,16 +654,18 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   }
 
   #membershipOptions(group: string): MembershipOptions {
-    const { options } = this.#core;
+    const { options, selection, deadLetter } = this.#core;
+    // Other assignors balance all partitions together, and may give a member only those of the dead letter topic.
+    const needsRange = deadLetter !== undefined && selection.names?.length === 1;
     return {
       group,
       protocol: options.groupProtocol,
-      subscription: this.#core.selection.subscription(),
+      subscription: selection.subscription(deadLetter),
       instanceId: options.instanceId,
       rack: options.rack === "" ? undefined : options.rack,
       assignors: options.assignors ?? ASSIGNORS,
       otherAssignors: options.assignors === undefined ? OTHER_ASSIGNORS : undefined,
-      remoteAssignor: options.remoteAssignor,
+      remoteAssignor: options.remoteAssignor ?? (needsRange ? "range" : undefined),
       sessionTimeoutMs: options.sessionTimeoutMs,
       heartbeatIntervalMs: options.heartbeatIntervalMs,
       rebalanceTimeoutMs: options.rebalanceTimeoutMs,
@@ -602,7 +677,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   /** A loop has read all records, or the consumer is closing. */
   async #finish(): Promise<void> {
     if (this.#core.isStopping) await this.close();
-    else await this.#committer.flush();
+    else await this.#committer.finish();
   }
 
   /** The signal of the options was aborted. */
@@ -623,7 +698,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     this.#committer.stop();
     let failure: { readonly thrown: unknown } | undefined;
     try {
-      if (core.membership !== undefined) await this.#committer.flush();
+      if (core.membership !== undefined) await this.#committer.finish();
     } catch (thrown) {
       failure = { thrown };
     }
@@ -632,6 +707,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     await core.membership?.leave(core.cluster.deadline());
     await core.close();
     await this.#deadLetters?.close();
+    await this.#jobContext.retries?.close();
     core.cluster.metrics.remove(core.metrics);
     this.#events.close();
     if (failure !== undefined) throw failure.thrown;

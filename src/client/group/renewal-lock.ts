@@ -10,14 +10,17 @@ export class RenewalLock {
   isUsed = false;
   #sending = 0;
   #renewal: Promise<void> | undefined;
+  readonly #sends = new Set<Promise<void>>();
 
   /** Sends the offsets of a transaction, after a renewal that is under way. Later renewals wait at the coordinator for its end. */
   async send(sendOffsets: () => Promise<void>): Promise<void> {
     this.isUsed = true;
     this.#sending++;
     try {
-      if (this.#renewal !== undefined) await this.#renewal;
-      await sendOffsets();
+      while (this.#renewal !== undefined) await this.#renewal;
+      const sending = sendOffsets();
+      this.#sends.add(sending);
+      await sending.finally(() => this.#sends.delete(sending));
     } finally {
       this.#sending--;
     }
@@ -27,6 +30,13 @@ export class RenewalLock {
   async renew(renewOffsets: () => Promise<void>): Promise<void> {
     if (this.#sending > 0) return;
     this.#renewal = renewOffsets();
+    await this.#renewal;
+    this.#renewal = undefined;
+  }
+
+  /** Like {@link renew}, but waits for the transactions that are sending offsets. Busy transactions then cannot crowd it out. */
+  async renewNext(renewOffsets: () => Promise<void>): Promise<void> {
+    this.#renewal = Promise.allSettled(this.#sends).then(renewOffsets);
     await this.#renewal;
     this.#renewal = undefined;
   }

@@ -23,6 +23,26 @@ export interface RecordOrigin {
   readonly hasCodecs?: boolean;
 }
 
+/** The position and timestamp of a record in the topic to which it was first written. */
+export interface FirstPosition<N extends string = string> {
+  readonly topic: N;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestamp: number;
+}
+
+/** Few records fail or run again, so the others do not pay for these fields. */
+const attempts = new WeakMap<object, number>();
+const origins = new WeakMap<object, FirstPosition>();
+
+export function setAttempt(record: ConsumerRecord, attempt: number): void {
+  if (attempt > 1) attempts.set(record, attempt);
+}
+
+export function setOrigin(record: ConsumerRecord, origin: FirstPosition): void {
+  origins.set(record, origin);
+}
+
 const NO_HEADER_VALUES: Readonly<Record<string, string | undefined>> = Object.freeze({});
 
 /**
@@ -129,6 +149,20 @@ export class ConsumerRecord<
   /** The headers that the topic declares, by name. */
   get header(): H {
     return this.#header as H;
+  }
+
+  /** The number of this attempt with the option `retry`, from 1. It includes the attempts that former members have reported. */
+  get attempt(): number {
+    return attempts.get(this) ?? 1;
+  }
+
+  /** The first position of the record. It differs from its own only if a dead letter is run again from the dead letter topic. */
+  get origin(): FirstPosition<N> {
+    const { topic, partition, offset, timestamp } = this;
+    // A rerun comes from one of the selected topics.
+    return (
+      (origins.get(this) as FirstPosition<N> | undefined) ?? { topic, partition, offset, timestamp }
+    );
   }
 
   /** Bytes of key and value. */

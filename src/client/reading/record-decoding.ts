@@ -40,8 +40,8 @@ export abstract class RecordDecoding<P extends TakenFrom, R extends ConsumerReco
     return decoding === undefined || this.#decodeLater(from, record, decoding);
   }
 
-  /** Throws the error, or returns false: the program does not get the record. */
-  protected abstract failed(from: P, record: R, thrown: unknown): false | Promise<false>;
+  /** Throws the error, or returns whether the loop gets the record. Only a loop that writes its dead letter does. */
+  protected abstract failed(from: P, record: R, thrown: unknown): boolean | Promise<false>;
 
   /** Makes the record the next one to take, without counting a delivery. */
   protected abstract postpone(from: P, record: R): void;
@@ -80,7 +80,7 @@ export abstract class RecordDecoding<P extends TakenFrom, R extends ConsumerReco
       );
   }
 
-  #failed(from: P, record: R, thrown: unknown): false | Promise<false> {
+  #failed(from: P, record: R, thrown: unknown): boolean | Promise<false> {
     const outage = outageIn(thrown);
     if (outage !== undefined) return this.#holdUp(from, record, Promise.resolve(outage));
     if (thrown instanceof RecordDecodeError && thrown.cause instanceof UnusableSchema) {

@@ -2,7 +2,7 @@ import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { clientError, type KafkaError } from "../errors.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import type { RecordLoop, ReadingCore } from "./reading-core.ts";
-import type { TopicDecoder } from "./topic-decoder.ts";
+import type { RecordDecoder } from "./topic-decoder.ts";
 import { TransactionReads, type Rereader } from "./transaction-reads.ts";
 
 /** How long the program may process buffered records before the event loop runs. */
@@ -11,12 +11,12 @@ const TURN_MS = 4;
 const TURN_RECORDS_MIN = 1;
 const TURN_RECORDS_MAX = 1_024;
 /** How often a member reports progress while a loop waits for records. */
-const POLLED_MS = 1_000;
+export const POLLED_MS = 1_000;
 
 /** The source of a record: a partition, or a chunk of a share group. */
 export interface TakenFrom {
   /** `undefined` if programs get the bytes. */
-  readonly decoder: TopicDecoder | undefined;
+  readonly decoder: RecordDecoder | undefined;
   /** How often the program has moved the position. Records that were taken before the last time are dropped. */
   readonly seeks: number;
   /** Whether the partition was revoked, or the session lost. */

@@ -21,6 +21,19 @@ export function callInSpan<R extends ConsumerRecord>(
   return span.run(() => workIn(span, work, record));
 }
 
+/** The same for the function of `forEachBatch`. */
+export function callBatchInSpan<R extends ConsumerRecord>(
+  core: Pick<RecordSource<unknown, R>, "cluster" | "options">,
+  work: RecordWork<R[]>,
+  batch: R[],
+): unknown {
+  const tracing = activeTracing(core.cluster);
+  if (tracing === undefined) return work(batch);
+  const { clientId } = core.cluster;
+  const span = tracing.startProcessBatch(batch, { clientId, group: core.options.group });
+  return span.run(() => workIn(span, work, batch));
+}
+
 async function workIn<R>(span: ProcessSpan, work: RecordWork<R>, record: R): Promise<void> {
   try {
     await work(record);
@@ -29,4 +42,8 @@ async function workIn<R>(span: ProcessSpan, work: RecordWork<R>, record: R): Pro
     span.end(thrown);
     throw thrown;
   }
+}
+
+export function isThenable(value: unknown): boolean {
+  return typeof value === "object" && value !== null && "then" in value;
 }

@@ -55,6 +55,9 @@ export class RecordDecodeError extends RecordError {
 /** Gets a warning with its facts, as `Logger.warn` does. */
 export type Warn = (message: string, facts: Record<string, string | number>) => void;
 
+/** Decodes the records of a partition. */
+export type RecordDecoder = Pick<TopicDecoder, "decode">;
+
 /** Decodes records with the codecs of their topic. */
 export class TopicDecoder {
   readonly #key: (record: ConsumerRecord) => unknown;

@@ -69,9 +69,16 @@ export class TopicSelection {
     return !isInternal && this.#pattern?.test(topic) === true;
   }
 
-  /** The subscription of a group. Its patterns are in RE2 syntax and match whole names. */
-  subscription(): Subscription {
-    if (this.names !== undefined) return { kind: "topics", topics: this.names };
+  /** The subscription of a group, with its dead letter topic. Its patterns are in RE2 syntax and match whole names. */
+  subscription(deadLetter?: string): Subscription {
+    const { names } = this;
+    if (names !== undefined)
+      return { kind: "topics", topics: deadLetter === undefined ? names : [...names, deadLetter] };
+    if (deadLetter !== undefined) {
+      const { source = "", flags } = this.#pattern ?? {};
+      const either = new RegExp(`${source}|^${deadLetter.replaceAll(".", "\\.")}$`, flags);
+      return new TopicSelection(either).subscription();
+    }
     const { source = "", ignoreCase = false } = this.#pattern ?? {};
     return {
       kind: "pattern",

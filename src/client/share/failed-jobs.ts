@@ -1,18 +1,15 @@
 import { messageOf } from "../../core/errors.ts";
-import { backoffMs } from "../../wire/backoff.ts";
 import { describeConfigs } from "../admin/configs.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { clientError, isKafkaError } from "../errors.ts";
-import { DeadLetterTopic } from "../reading/dead-letters.ts";
+import { clientError } from "../errors.ts";
+import { DeadLetterTopic, failureFacts } from "../failures/dead-letter-topic.ts";
+import { attemptsMaxFor, retryDelayMs, type RetryPolicy } from "../failures/retry-policy.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
 import type { ShareBuffer } from "./share-buffer.ts";
-import type { RetryPolicy } from "./share-options.ts";
 import type { ShareRecord } from "./share-record.ts";
 
 /** The default of `group.share.delivery.count.limit`, for members that may not read the settings of their group. */
 const DELIVERY_LIMIT = 5;
-/** Pauses between attempts to write a dead letter. */
-const WRITE_BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
 
 /** The parts of a share consumer that its failed jobs need. */
 export interface FailedJobsContext {
@@ -43,17 +40,9 @@ export class FailedJobs {
 
   /** Learns the delivery limit. Throws if the dead letter topic is missing, before any job depends on it. */
   async prepare(): Promise<void> {
-    const { deadLetter } = this.#policy;
-    if (deadLetter === undefined) return;
+    if (this.#deadLetters === undefined) return;
     const { cluster, options, closing: signal } = this.#context;
-    await cluster.topic(deadLetter, { signal }).catch((cause: unknown) => {
-      if (!isKafkaError(cause) || cause.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw cause;
-      throw clientError("INVALID_ARGUMENT", `the dead letter topic ${deadLetter} does not exist`, {
-        cause,
-        context: { topic: deadLetter },
-        remedy: `Create it first: kafka.admin.ensure(topic("${deadLetter}")).`,
-      });
-    });
+    await this.#deadLetters.checkExists({ signal });
     const group = { type: "group", name: options.group } as const;
     const [outcome] = await describeConfigs(cluster, [group], { signal });
     const settings = outcome?.value ?? [];
@@ -80,8 +69,8 @@ export class FailedJobs {
     isRejected: boolean,
     cause: unknown,
   ): Promise<void> | undefined {
-    const { attempts, delayMs, delayMaxMs } = this.#policy;
-    if (isRejected || record.attempt >= attempts) {
+    const { cluster, buffer } = this.#context;
+    if (isRejected || record.attempt >= attemptsMaxFor(cluster, this.#policy, cause)) {
       if (this.#deadLetters === undefined) return undefined;
       const reason = cause ?? (isRejected ? "it was rejected" : "it was released");
       const writing = this.#giveUp(this.#deadLetters, chunk, record, reason);
@@ -91,9 +80,7 @@ export class FailedJobs {
       this.#writing.add(ended);
       return writing;
     }
-    const { cluster, buffer } = this.#context;
-    const bounds = { firstMs: delayMs, maxMs: delayMaxMs };
-    const waitMs = backoffMs(cluster.platform.random, record.attempt, bounds);
+    const waitMs = retryDelayMs(cluster, this.#policy, record.attempt);
     cluster.logger.warn("a job failed and is retried", {
       ...factsOf(record),
       delayMs: Math.round(waitMs),
@@ -124,23 +111,23 @@ export class FailedJobs {
   ): Promise<void> {
     const { cluster, options, closing } = this.#context;
     const { deadLetter } = this.#policy;
-    const facts = { group: options.group, attempts: `${record.attempt}`, error: messageOf(cause) };
+    const facts = failureFacts(options.group, record.attempt, cause);
     const accept = chunk.keep(record);
-    for (let failures = 1; ; failures++) {
-      try {
-        await deadLetters.sendRecord(record, facts);
-        break;
-      } catch (thrown) {
+    let refusal: unknown = clientError("CLOSED", "the consumer is closed");
+    const isWritten = await deadLetters.sendPatiently(record, facts, {
+      signal: closing,
+      followsPartition: false,
+      isWanted: () => record.lockRemainingMs > 0,
+      onRefused: (thrown) => {
+        refusal = thrown;
         cluster.logger.error("a dead letter cannot be written; its job stays locked", {
           ...factsOf(record),
           deadLetter,
           reason: messageOf(thrown),
         });
-        const pauseMs = backoffMs(cluster.platform.random, failures, WRITE_BACKOFF);
-        await cluster.deadline({ timeoutMs: Infinity, signal: closing }).wait(pauseMs);
-        if (closing.aborted || record.lockRemainingMs === 0) throw thrown;
-      }
-    }
+      },
+    });
+    if (!isWritten) throw refusal;
     cluster.logger.warn("a job went to the dead letter topic", {
       ...factsOf(record),
       deadLetter,

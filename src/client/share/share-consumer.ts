@@ -7,7 +7,8 @@ import {
   type ConsumerCloseOptions,
 } from "../reading/consumer-arguments.ts";
 import { ClientRegistration } from "../reading/client-registration.ts";
-import { DeadLetterTopic } from "../reading/dead-letters.ts";
+import { checkDeadLetter } from "../failures/retry-policy.ts";
+import { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
 import { IdleConsumer, type KeptConsumers } from "../reading/idle-consumer.ts";
 import { warnOfMissingTopics } from "../reading/missing-topics.ts";
 import { RecordIterator } from "../reading/record-iterator.ts";
@@ -17,7 +18,7 @@ import { TopicSelection, asDecoded, type TopicLike } from "../reading/topic-sele
 import { clientError } from "../errors.ts";
 import { EpochMember } from "../group/epoch/epoch-member.ts";
 import type { MembershipOptions } from "../group/membership.ts";
-import { checkTopicName, type Topic } from "../topics/topic.ts";
+import type { Topic } from "../topics/topic.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
 import { ShareBatches } from "./share-batches.ts";
@@ -96,7 +97,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
       throw clientError("INVALID_ARGUMENT", message);
     }
     const resolved = resolveShareOptions(options, cluster.rack);
-    checkDeadLetter(resolved.deadLetter, selection.names);
+    checkDeadLetter(resolved.retryPolicy?.deadLetter, selection.names);
     const metrics = cluster.metrics.addConsumer(resolved.group);
     const core = new ShareCore(cluster, selection, resolved, metrics);
     this.#core = core;
@@ -321,15 +322,6 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     await core.failedJobs?.close();
     core.cluster.metrics.remove(core.metrics);
   }
-}
-
-function checkDeadLetter(deadLetter: string | undefined, topics: readonly string[]): void {
-  if (deadLetter === undefined) return;
-  checkTopicName(deadLetter);
-  if (!topics.includes(deadLetter)) return;
-  throw clientError("INVALID_ARGUMENT", `the group reads its own dead letter topic ${deadLetter}`, {
-    remedy: "Give deadLetter another topic, or failed jobs would come back forever.",
-  });
 }
 
 /** How long a consumer keeps its records after a loop has ended; `undefined` for the default. */

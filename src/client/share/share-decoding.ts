@@ -1,5 +1,5 @@
 import { messageOf } from "../../core/errors.ts";
-import type { DeadLetterTopic } from "../reading/dead-letters.ts";
+import type { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
 import { RecordDecoding } from "../reading/record-decoding.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";

@@ -1,8 +1,14 @@
+import {
+  deadLetterOption,
+  retryOptions,
+  retryPolicyOf,
+  withTopicName,
+  type RetryPolicy,
+} from "../failures/retry-policy.ts";
 import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import {
   anyOf,
   bytes,
-  count,
   duration,
   flag,
   MIB,
@@ -14,6 +20,7 @@ import {
   wireDuration,
 } from "../options/kinds.ts";
 import { invalidArgument, oneField, declareOptions } from "../options/options.ts";
+import type { AnyTopic } from "../topics/topic.ts";
 
 /** How records are acknowledged. */
 export type AcknowledgeMode =
@@ -67,21 +74,12 @@ export type ShareDecodeErrorPolicy =
   /** The record is not delivered again. Logs a warning. */
   | "reject"
   /** Sends the record to another topic, with headers that describe its origin, and accepts it. */
-  | { readonly deadLetter: string };
+  | { readonly deadLetter: string | AnyTopic };
 
 const decodeErrorPolicy: Kind<ShareDecodeErrorPolicy> = anyOf(
   oneOf("throw", "release", "reject"),
-  oneField({ deadLetter: text() }),
+  oneField({ deadLetter: deadLetterOption }),
 );
-
-export const retryOptions = declareOptions({
-  /** How often a job runs before it goes to `deadLetter`. Default: 5 with `deadLetter`, and no limit without it. */
-  attempts: count(),
-  /** The delay before the second attempt. It doubles with each one, and varies by 20 % at random. Default 1,000. */
-  delayMs: wireDuration().or(1_000),
-  /** The longest delay. Default: 60,000, or `delayMs` if that is longer. */
-  delayMaxMs: wireDuration(),
-});
 
 /** How a share consumer retries failed jobs. Times are in milliseconds. */
 export interface ShareRetryOptions extends TypeOf<typeof retryOptions>, Named {}
@@ -107,7 +105,7 @@ export const shareOptions = declareOptions({
    * An existing topic for jobs that are rejected, have failed in all attempts of `retry`, or have reached the group's
    * delivery limit. Headers describe the origin and the error.
    */
-  deadLetter: text(),
+  deadLetter: deadLetterOption,
   /**
    * Whether locks are renewed for records that the loop works on or has not reached yet (KIP-1222), so that a job may take
    * any time. Otherwise they expire after `share.record.lock.duration.ms` of the group. Default true.
@@ -146,20 +144,10 @@ export interface ShareOptions extends TypeOf<typeof shareOptions>, Named {}
 /** {@link ShareOptions} with defaults. */
 export interface ResolvedShareOptions extends ReturnType<typeof shareOptions.read>, Named {
   readonly isImplicit: boolean;
+  readonly onDecodeError: "throw" | "release" | "reject" | { readonly deadLetter: string };
   /** Set with the option `retry` or `deadLetter`. */
   readonly retryPolicy: RetryPolicy | undefined;
 }
-
-/** The options `retry` and `deadLetter` with defaults. */
-export interface RetryPolicy {
-  readonly attempts: number;
-  readonly delayMs: number;
-  readonly delayMaxMs: number;
-  readonly deadLetter: string | undefined;
-}
-
-const ATTEMPTS = 5;
-const DELAY_MAX_MS = 60_000;
 
 /** Throws a `KafkaError` `INVALID_ARGUMENT` for invalid options. */
 export function resolveShareOptions(
@@ -175,25 +163,7 @@ export function resolveShareOptions(
     ...given,
     isImplicit: given.acknowledge === "implicit",
     rack: given.rack ?? rack,
+    onDecodeError: withTopicName(given.onDecodeError),
     retryPolicy: retryPolicyOf(given),
   };
-}
-
-function retryPolicyOf({
-  retry,
-  deadLetter,
-}: Pick<ShareOptions, "retry" | "deadLetter">): RetryPolicy | undefined {
-  if (retry === undefined && deadLetter === undefined) return undefined;
-  const {
-    attempts = deadLetter === undefined ? Infinity : ATTEMPTS,
-    delayMs,
-    delayMaxMs = Math.max(delayMs, DELAY_MAX_MS),
-  } = retryOptions.read(retry);
-  if (deadLetter === undefined && attempts !== Infinity) {
-    throw invalidArgument({
-      message: `a job would be lost after ${attempts} attempts, because there is no deadLetter`,
-      remedy: 'Add deadLetter: "topic", or leave out retry.attempts to try without a limit.',
-    });
-  }
-  return { attempts, delayMs, delayMaxMs, deadLetter };
 }

@@ -69,7 +69,7 @@ export class ShareRecord<
   }
 
   /** The number of this attempt: {@link deliveryCount}, plus the attempts of the option `retry` since the delivery. */
-  get attempt(): number {
+  override get attempt(): number {
     return this.#deliveryCount + this.#holder.retries;
   }
 

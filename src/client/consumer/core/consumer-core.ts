@@ -4,6 +4,10 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
 import { brokerError, clientError, kafkaError } from "../../errors.ts";
+import { PartitionFailures } from "../../failures/partition-failures.ts";
+import { rerunDecoder } from "../../failures/rerun-decoder.ts";
+import type { OffsetToCommit } from "../../group/membership.ts";
+import type { NamedOffsets } from "../loops/offsets-at-work.ts";
 import { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ResolvedOptions, StartPlace } from "../consumer-options.ts";
 import { Fetcher } from "../fetching/fetcher.ts";
@@ -21,7 +25,11 @@ import { TopicTracker } from "../../reading/topic-tracker.ts";
 import { TOPIC_EPOCH_GAP } from "../../../core/restored-topic.ts";
 
 /** A loop over the records of a consumer. */
-export type ConsumerLoop = RecordLoop<AssignedPartition>;
+export interface ConsumerLoop extends RecordLoop<AssignedPartition> {
+  /** The offset to commit for records that the program names, if records of one partition may finish out of order. */
+  limitCommit?(partition: AssignedPartition, named: NamedOffsets): OffsetToCommit | undefined;
+}
+
 export type ConsumerRecordTaker = RecordTaker<AssignedPartition, ConsumerRecord>;
 
 /** What loops need of a consumer. */
@@ -37,7 +45,9 @@ const LEFT_OUT_MS = 10_000;
  * group, or those that the program chose.
  */
 export class ConsumerCore extends ReadingCore<AssignedPartition> implements ReadingContext {
+  declare loop: ConsumerLoop | undefined;
   readonly options: ResolvedOptions;
+  readonly deadLetter: string | undefined;
   readonly rules: ReadingRules;
   readonly selection: TopicSelection;
   readonly partitions = new Map<string, AssignedPartition>();
@@ -69,6 +79,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     super(cluster, "consumer", metrics);
     this.selection = selection;
     this.options = options;
+    this.deadLetter = options.retryPolicy?.deadLetter;
     this.rules = rules;
     this.history = rules.history ?? new ReadHistory();
     this.buffer = new RecordBuffer(
@@ -138,11 +149,14 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
     for (const { topic, partition } of partitions) {
       const name = topicPartitionName(topic, partition);
       if (this.partitions.has(name)) continue;
-      const decoder = this.selection.decoderOf(topic);
+      const isDeadLetter = topic === this.deadLetter;
+      const decoder = isDeadLetter ? rerunDecoder(this.selection) : this.selection.decoderOf(topic);
       const added = new AssignedPartition({ topic, partition }, decoder, startsAt);
       added.topicId = topicIdOf(this.cluster, topic);
       added.reads = this.history.open(name);
-      added.resetsTo = this.rules.startOf?.(topic);
+      added.resetsTo = isDeadLetter ? "earliest" : this.rules.startOf?.(topic);
+      const { retryPolicy } = this.options;
+      added.handlerFailures = retryPolicy && new PartitionFailures(retryPolicy);
       added.startsWithoutCommit = added.resetsTo;
       added.before = this.away.get(name);
       added.isPaused = added.before?.isPaused ?? false;
@@ -159,6 +173,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   remove(partitions: readonly AssignedPartition[]): void {
     for (const partition of partitions) {
       partition.isGone = true;
+      this.loop?.cancelWaits?.(partition);
       this.buffer.drop(partition);
       if (partition.uncommittedFrom >= 0 && this.options.commit === "manual") {
         this.lost.set(partition.name, partition);
@@ -224,6 +239,8 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
   /** Continues to read a partition at another offset. */
   seek(partition: AssignedPartition, offset: number): void {
     partition.seeks++;
+    this.loop?.cancelWaits?.(partition);
+    partition.handlerFailures?.forgetBefore(offset);
     const isThere = offset === partition.position && partition.wanted === undefined;
     if (isThere && partition.failure === undefined) return;
     // An offset that was read keeps its epoch, so that a truncation is noticed. After an error the program knows of it.
@@ -399,7 +416,7 @@ export class ConsumerCore extends ReadingCore<AssignedPartition> implements Read
       ? "a topic was restored and is read from the offset of the group"
       : "a topic was created again and is read from its beginning";
     this.cluster.logger.warn(warning, { topic, partition: index });
-    if (this.options.onOutOfRange === "fail") {
+    if (this.options.onOutOfRange === "fail" && topic !== this.deadLetter) {
       const message = `partition ${name}: the topic was deleted and created again; its offsets mean other records`;
       this.buffer.drop(partition);
       this.buffer.fail(

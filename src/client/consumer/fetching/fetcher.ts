@@ -156,7 +156,7 @@ export class Fetcher {
     const { partitions } = this.#context;
     for (const partition of partitions.values()) {
       if (partition.wanted !== undefined || partition.failure !== undefined) continue;
-      if (partition.isPaused || partition.isRevoked) continue;
+      if (partition.isPaused || partition.isBlocked || partition.isRevoked) continue;
       if (partition.fetchOffset >= partition.untilOffset) continue;
       if (partition.retryAtMs > nowMs) {
         this.#timer.wakeAt(partition.retryAtMs);
@@ -271,7 +271,7 @@ export class Fetcher {
     if (free >= wanted) return wanted;
     const worthwhile = Math.min(fetchPartitionMaxBytes, prefetchMaxBytes / 2);
     if (free >= worthwhile) return Math.floor(free);
-    // Buffered records of paused partitions must not hold up the others.
+    // Buffered records of paused and blocked partitions must not hold up the others.
     if (this.#dropPaused()) return this.#bytesToFetch(partitions);
     return 0;
   }
@@ -279,7 +279,7 @@ export class Fetcher {
   #dropPaused(): boolean {
     const { partitions, buffer } = this.#context;
     for (const partition of partitions.values()) {
-      if (!partition.isPaused || partition.bufferedBytes === 0) continue;
+      if (!(partition.isPaused || partition.isBlocked) || partition.bufferedBytes === 0) continue;
       buffer.drop(partition);
       partition.moveTo(partition.position, partition.positionEpoch);
       return true;

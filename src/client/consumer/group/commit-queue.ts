@@ -9,8 +9,8 @@ import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { RenewalLock } from "../../group/renewal-lock.ts";
 import { topicIdOf } from "../../reading/leaders.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
-import { startNoteOf } from "../positions/added-partitions.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
+import { CommitNotes, type StoredCommit } from "./commit-notes.ts";
 import { warnIfSkipping } from "./skipped-records.ts";
 
 /** A crash has no last commit, so offsets are renewed at this age. Brokers keep them for a week by default. */
@@ -20,6 +20,9 @@ const RENEWAL_CHECK_MS = 60_000;
 const HANDOVER_AGE_MS = 10_000;
 /** How long a renewal waits for the offsets, which an open transaction holds back. */
 const RENEWAL_FETCH_MS = 2_000;
+/** A partition gets at most one note in this time. */
+const NOTE_INTERVAL_MS = 1_000;
+const NO_COMMIT = { offset: -1, leaderEpoch: -1 } as const;
 
 /**
  * The only place where a consumer commits. It sends one commit at a time and in order, adds the topic id and leader epoch of each
@@ -31,6 +34,8 @@ export class CommitQueue {
   readonly #onStored: ((partition: AssignedPartition) => void) | undefined;
   #tail: Promise<unknown> = Promise.resolve();
   #renewalTimer: Timer | undefined;
+  #noteTimer: Timer | undefined;
+  readonly #notes: CommitNotes;
   /** Whether the program may commit in a way that this queue does not see, such as in a transaction of another library. */
   #mayCommitElsewhere: boolean;
   /** The position of each partition at the last check for renewals, and since when it has been there. */
@@ -40,6 +45,7 @@ export class CommitQueue {
   constructor(core: ConsumerCore, onStored?: (partition: AssignedPartition) => void) {
     this.#core = core;
     this.#onStored = onStored;
+    this.#notes = new CommitNotes(core);
     this.#mayCommitElsewhere = core.options.commit === "manual";
   }
 
@@ -62,7 +68,7 @@ export class CommitQueue {
       if (offsets.length === 0 && isManual) return offsets;
       this.#mayCommitElsewhere = false;
       if (this.lock.isUsed) this.#warnIfSkipping(offsets);
-      await this.#send(isManual ? offsets : this.#withStarts(offsets), deadlineOf());
+      await this.#sendWithNotes(isManual ? offsets : this.#withStarts(offsets), deadlineOf());
       if (isManual) this.saveStarts();
       return offsets;
     });
@@ -87,7 +93,7 @@ export class CommitQueue {
    */
   bind(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
     return offsets.flatMap(({ topicId, ...offset }) => {
-      const metadata = offset.metadata ?? startNoteOf(this.#core, offset.topic);
+      const metadata = offset.metadata ?? this.#notes.plainNoteOf(offset.topic);
       return (
         this.#withTopicId(metadata === undefined ? offset : { ...offset, metadata }, topicId) ?? []
       );
@@ -108,15 +114,16 @@ export class CommitQueue {
       void this.#renew(unsaved, () => cluster.deadline());
   }
 
-  /** Renews offsets from now on. */
+  /** Renews offsets from now on, and keeps their notes up to date. */
   startRenewals(): void {
-    const { cluster, partitions } = this.#core;
+    const { cluster, partitions, options } = this.#core;
+    if (options.retryPolicy !== undefined) this.#noteTimer ??= this.#scheduleNotes();
     this.#renewalTimer ??= cluster.platform.clock.setTimer(RENEWAL_CHECK_MS, () => {
       const timer = this.#renewalTimer;
       const due = [...partitions.values()].filter((one) => this.#isOlder(one, RENEWAL_AGE_MS));
       void this.#renew(due, () => cluster.deadline()).then(() => {
         if (this.#renewalTimer !== timer) return;
-        this.stopRenewals();
+        this.#renewalTimer = undefined;
         this.startRenewals();
       });
     });
@@ -125,6 +132,84 @@ export class CommitQueue {
   stopRenewals(): void {
     this.#renewalTimer?.cancel();
     this.#renewalTimer = undefined;
+    this.#noteTimer?.cancel();
+    this.#noteTimer = undefined;
+  }
+
+  /**
+   * Commits outdated notes again, and with manual commits passes dead letters. The offsets are fetched as for a renewal, so no
+   * commit of the program is undone. Never rejects, because the next call tries again.
+   */
+  async updateNotes(
+    partitions: readonly AssignedPartition[],
+    deadlineOf: () => Deadline,
+  ): Promise<void> {
+    const core = this.#core;
+    const isDue = (one: AssignedPartition): boolean => this.#exists(one) && this.#notes.isDue(one);
+    if (core.options.retryPolicy === undefined || !partitions.some(isDue)) return;
+    const update = async (): Promise<void> => {
+      const isGuarded = this.#mayCommitElsewhere && !this.lock.isUsed;
+      const due = partitions.filter(
+        (one) => isDue(one) && !(isGuarded && core.loop?.isAtWorkOn?.(one) === true),
+      );
+      const held = isGuarded ? due : [];
+      for (const partition of held) core.setRenewing(partition, true);
+      try {
+        await this.#sendUpdates(due, deadlineOf);
+      } catch (thrown) {
+        if (this.#notes.handleRefusal(thrown)) return;
+        const reason = messageOf(thrown);
+        core.cluster.logger.debug("the notes of commits are updated later", { reason });
+      } finally {
+        for (const partition of held) core.setRenewing(partition, false);
+      }
+    };
+    await this.#inTurn(() => this.lock.renewNext(update));
+  }
+
+  #scheduleNotes(): Timer {
+    const { cluster, partitions } = this.#core;
+    const timer = cluster.platform.clock.setTimer(NOTE_INTERVAL_MS, () => {
+      void this.updateNotes([...partitions.values()], () => cluster.deadline()).then(() => {
+        if (this.#noteTimer === timer) this.#noteTimer = this.#scheduleNotes();
+      });
+    });
+    return timer;
+  }
+
+  async #sendUpdates(
+    partitions: readonly AssignedPartition[],
+    deadlineOf: () => Deadline,
+  ): Promise<void> {
+    const { cluster, membership } = this.#core;
+    if (partitions.length === 0 || membership === undefined) return;
+    const deadline = cluster.deadline({ timeoutMs: RENEWAL_FETCH_MS });
+    const fetched = await membership.fetchCommitted(partitions, deadline);
+    const byName = new Map(fetched.map((offset) => [nameOf(offset), offset]));
+    const updates = partitions.flatMap((partition) => {
+      if (!this.#exists(partition)) return [];
+      const stored: StoredCommit =
+        byName.get(partition.name) ?? lostCommitOf(partition) ?? NO_COMMIT;
+      partition.committedMetadata = stored.metadata;
+      if (stored.offset > partition.committedOffset) {
+        partition.committedOffset = stored.offset;
+        partition.committedEpoch = stored.leaderEpoch;
+      }
+      const update = this.#notes.updateOf(partition, stored);
+      if (update === undefined) return [];
+      const { topicId, ...place } = update;
+      const offset = this.#withTopicId(place, topicId);
+      return offset === undefined
+        ? []
+        : [{ partition, offset, isMoved: offset.offset !== stored.offset }];
+    });
+    if (updates.length === 0) return;
+    await membership.commit(
+      updates.map(({ offset }) => offset),
+      deadlineOf(),
+    );
+    for (const { partition, offset } of updates) partition.committedMetadata = offset.metadata;
+    this.#stored(updates.filter(({ isMoved }) => isMoved).map(({ offset }) => offset));
   }
 
   /**
@@ -173,6 +258,20 @@ export class CommitQueue {
     return working;
   }
 
+  /** **A note that the broker refuses fails no commit.** */
+  async #sendWithNotes(offsets: readonly OffsetToCommit[], deadline: Deadline): Promise<void> {
+    if (this.#core.options.retryPolicy === undefined) return this.#send(offsets, deadline);
+    const send = (): Promise<void> =>
+      this.#send(
+        offsets.map((offset) => this.#notes.withFailures(offset)),
+        deadline,
+      );
+    await send().catch((thrown: unknown) => {
+      if (!this.#notes.handleRefusal(thrown)) throw thrown;
+      return send();
+    });
+  }
+
   async #send(offsets: readonly OffsetToCommit[], deadline: Deadline): Promise<void> {
     const { cluster, membership, metrics } = this.#core;
     if (offsets.length === 0 || membership === undefined) return;
@@ -203,6 +302,8 @@ export class CommitQueue {
       known.start = undefined;
       known.reads.onCommitted(stored);
       known.committedEpoch = stored.leaderEpoch;
+      known.committedMetadata = stored.metadata;
+      known.handlerFailures?.forgetBefore(Math.min(offset, core.doneOffset(known)));
       known.committedAtMs = this.#nowMs();
       known.mayCommitBack = known.reads.isTruncated(stored);
       if (offset > known.uncommittedFrom)

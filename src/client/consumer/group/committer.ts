@@ -89,9 +89,15 @@ export class Committer {
     }, this.#deadline);
   }
 
+  /** Like {@link flush}, and also stores the notes that the next owner continues with. */
+  async finish(partitions?: readonly AssignedPartition[]): Promise<void> {
+    await this.flush(partitions);
+    await this.queue.updateNotes(partitions ?? [...this.#core.partitions.values()], this.#deadline);
+  }
+
   /** The last commit before the member gives up these partitions. Rejects like {@link flush}. */
   async handOver(partitions: readonly AssignedPartition[]): Promise<void> {
-    await this.flush(partitions);
+    await this.finish(partitions);
     await this.queue.handOver(partitions, this.#deadline);
   }
 

@@ -66,6 +66,7 @@ export class GroupAssignment implements MembershipListener {
       // Records that were not taken belong to the next owner.
       found.isRevoked = true;
       this.#core.buffer.drop(found);
+      this.#core.loop?.cancelWaits?.(found);
     }
     if (reason === "rebalance") await this.#workDone(going, signal);
     const isLost = reason === "lost" || signal?.aborted === true;
@@ -84,7 +85,7 @@ export class GroupAssignment implements MembershipListener {
     const isDone = (): boolean => {
       const { loop } = core;
       if (loop?.isAtWork !== true || core.isDrained || core.closing.aborted) return true;
-      return going.every((partition) => loop.firstUndone(partition) === undefined);
+      return !going.some((one) => loop.isAtWorkOn?.(one) ?? loop.firstUndone(one) !== undefined);
     };
     if (isDone()) return Promise.resolve();
     return new Promise((resolve) => {

@@ -1,6 +1,7 @@
-import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import { clientError } from "../../errors.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
+import type { ConsumerCore } from "../core/consumer-core.ts";
 import type { Position } from "../consumer-options.ts";
 import { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { AnyRecord } from "../../reading/topic-decoder.ts";
@@ -30,6 +31,30 @@ export function offsetsToCommit(
   return highestBy(select(ofEachLog), nameOf);
 }
 
+/** Lowers the offsets after records as far as a concurrent loop has unfinished ones. Positions stay as the program has chosen them. */
+export function limitedByLoop(
+  core: ConsumerCore,
+  done: Done,
+  offsets: OffsetToCommit[],
+): OffsetToCommit[] {
+  const { loop } = core;
+  if (loop?.limitCommit === undefined) return offsets;
+  const given: readonly (AnyRecord | Position)[] = Array.isArray(done) ? done : [done];
+  const byName = Map.groupBy(given, nameOf);
+  return offsets.flatMap((highest) => {
+    const named = byName.get(nameOf(highest)) ?? [];
+    const records = named.filter((one) => one instanceof ConsumerRecord);
+    const partition = core.find(highest.topic, highest.partition);
+    const isChosen = named.some(
+      (one) => !(one instanceof ConsumerRecord) && one.offset >= highest.offset,
+    );
+    if (partition === undefined || isChosen) return highest;
+    return (
+      loop.limitCommit?.(partition, { offsets: records.map(({ offset }) => offset), highest }) ?? []
+    );
+  });
+}
+
 function offsetAfter({
   topic,
   partition,
@@ -50,7 +75,7 @@ function highestBy(
   );
 }
 
-function nameOf({ topic, partition }: OffsetToCommit): string {
+function nameOf({ topic, partition }: TopicPartition): string {
   return topicPartitionName(topic, partition);
 }
 

@@ -15,15 +15,18 @@ export function warnIfSkipping(
 ): void {
   if (pending === undefined || pending.failures === failedTransactions.count) return;
   const { fromOffset } = pending;
-  if (fromOffset >= toOffset) return;
+  const records = pending.countBefore(toOffset);
+  if (records === 0) return;
   core.cluster.logger.warn(
     "a transaction has failed, and the next commit includes earlier records; if only the failed one had their results, these are lost",
     {
       group: core.options.group,
       partition: name,
+      records,
       fromOffset,
       toOffset,
-      remedy: "Let the error of a transaction end the loop, or seek back to its records.",
+      remedy:
+        "Use forEach or forEachBatch with the option retry, let the error of a transaction end the loop, or seek back to its records.",
     },
   );
 }

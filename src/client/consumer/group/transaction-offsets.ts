@@ -1,7 +1,8 @@
+import { backoffMs, RETRY_BACKOFF } from "../../../wire/backoff.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import { TransactionReads } from "../../reading/transaction-reads.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
-import type { AssignedPartition } from "../state/assigned-partition.ts";
+import type { AssignedPartition, TransactionOffer } from "../state/assigned-partition.ts";
 import type { CommitQueue } from "./commit-queue.ts";
 import { checkChosenOffset, warnIfSkipping } from "./skipped-records.ts";
 
@@ -51,9 +52,14 @@ export class TransactionOffsets {
   /** Checks offsets that the program has chosen. Returns the function to call when they are committed. */
   watch(offsets: readonly OffsetToCommit[]): () => void {
     const core = this.#core;
+    const offers = new Map<AssignedPartition, TransactionOffer>();
     for (const chosen of offsets) {
       const partition = core.find(chosen.topic, chosen.partition);
-      if (partition === undefined || this.#offered.has(chosen)) continue;
+      if (partition === undefined) continue;
+      const offer = { offset: chosen, beforeOffset: partition.committedOffset, isCommitted: false };
+      partition.lastOffer = offer;
+      offers.set(partition, offer);
+      if (this.#offered.has(chosen)) continue;
       checkChosenOffset(core, partition, {
         offset: chosen.offset,
         doneOffset: this.#doneOffset(partition),
@@ -62,7 +68,42 @@ export class TransactionOffsets {
     return () => {
       for (const { topic, partition, offset } of offsets)
         core.find(topic, partition)?.endPending(offset);
+      for (const [partition, offer] of offers) {
+        offer.isCommitted = true;
+        partition.askedEnd = Math.min(offer.offset.offset, partition.position);
+      }
     };
+  }
+
+  /**
+   * **A retry never repeats the results of a committed transaction.** A function can throw after its commit, or without knowing the
+   * outcome. Then the group's stable offset decides. Resolves with the offset that a transaction of the last call has committed, with
+   * -1 if there is none, and with `undefined` if the signal is aborted before that is known.
+   */
+  async committedByLastCall(
+    partition: AssignedPartition,
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    const offer = partition.lastOffer;
+    if (offer === undefined) return -1;
+    const { offset } = offer.offset;
+    if (offer.isCommitted) return offset;
+    // After a seek back, the stable offset is the same for both outcomes. Repeating the record loses nothing.
+    if (offer.beforeOffset === offset) return -1;
+    const { cluster } = this.#core;
+    for (let failures = 1; !signal.aborted; failures++) {
+      const deadline = cluster.deadline({ timeoutMs: Infinity, signal });
+      const stable = await this.#core.membership
+        ?.fetchCommitted([partition], deadline)
+        .catch(() => undefined);
+      if (stable !== undefined) {
+        if (stable[0]?.offset !== offset) return -1;
+        this.#queue.storedByTransaction([offer.offset]);
+        return offset;
+      }
+      await deadline.wait(backoffMs(cluster.platform.random, failures, RETRY_BACKOFF));
+    }
+    return undefined;
   }
 
   /** Where the records of the calling transaction begin. */
@@ -72,7 +113,8 @@ export class TransactionOffsets {
 
   #warnIfBehind(partition: AssignedPartition, offset: number): void {
     const { loop, cluster, options } = this.#core;
-    const isInProcess = loop?.isConcurrent === true && offset < partition.position;
+    const isInProcess =
+      loop?.isConcurrent === true && offset < partition.position && offset !== loop.callerEndOffset;
     const isPutBack = offset <= (TransactionReads.current?.firstOf(partition) ?? -1);
     if (this.#hasWarned || (!isInProcess && !isPutBack)) return;
     this.#hasWarned = true;

@@ -1,6 +1,7 @@
 import { messageOf } from "../../../core/errors.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
-import type { DeadLetterTopic } from "../../reading/dead-letters.ts";
+import type { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
+import { acceptRequest } from "../../failures/rerun-decoder.ts";
 import { RecordDecoding } from "../../reading/record-decoding.ts";
 import { RecordDecodeError } from "../../reading/topic-decoder.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";
@@ -10,11 +11,34 @@ import type { AssignedPartition } from "../state/assigned-partition.ts";
 export class ConsumerDecoding extends RecordDecoding<AssignedPartition, ConsumerRecord> {
   readonly #core: ConsumerCore;
   readonly #deadLetters: DeadLetterTopic | undefined;
+  /** The errors of records for the topic `deadLetter`. The loop writes their letters, so that only their partitions wait. */
+  #errors: WeakMap<ConsumerRecord, RecordDecodeError> | undefined;
 
   constructor(core: ConsumerCore, deadLetters: DeadLetterTopic | undefined) {
     super(core);
     this.#core = core;
     this.#deadLetters = deadLetters;
+  }
+
+  /** Of the dead letter topic, the program gets only the requests for its own group. */
+  override decode(
+    partition: AssignedPartition,
+    record: ConsumerRecord,
+  ): boolean | Promise<boolean> {
+    const { deadLetter, options } = this.#core;
+    if (
+      deadLetter === undefined ||
+      partition.topic !== deadLetter ||
+      acceptRequest(record, options.group)
+    )
+      return super.decode(partition, record);
+    partition.passOver(record.offset);
+    return false;
+  }
+
+  /** The error of a record that the loop has got although it cannot be decoded. */
+  errorOf(record: ConsumerRecord): RecordDecodeError | undefined {
+    return this.#errors?.get(record);
   }
 
   protected postpone(partition: AssignedPartition, record: ConsumerRecord): void {
@@ -25,8 +49,17 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
     partition: AssignedPartition,
     record: ConsumerRecord,
     thrown: unknown,
-  ): false | Promise<false> {
-    const { onDecodeError } = this.#core.options;
+  ): boolean | Promise<false> {
+    const { options, deadLetter } = this.#core;
+    const { onDecodeError } = options;
+    // A request that was skipped would count as done, so it becomes a letter again.
+    const isForLoop =
+      partition.topic === deadLetter ||
+      (typeof onDecodeError === "object" && onDecodeError.deadLetter === deadLetter);
+    if (isForLoop && thrown instanceof RecordDecodeError) {
+      (this.#errors ??= new WeakMap()).set(record, thrown);
+      return true;
+    }
     if (!(thrown instanceof RecordDecodeError) || onDecodeError === "throw") {
       this.#core.putBack(partition, record.offset);
       throw thrown;

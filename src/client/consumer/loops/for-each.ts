@@ -4,10 +4,11 @@ import type { Named, TypeOf } from "../../options/kind.ts";
 import { anyOf, count, oneOf } from "../../options/kinds.ts";
 import { declareOptions } from "../../options/options.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
-import { callInSpan, type RecordWork } from "../../reading/record-work.ts";
+import { callInSpan, isThenable, type RecordWork } from "../../reading/record-work.ts";
 import { callerLocation } from "../../reading/call-stack.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
-import { OffsetsAtWork } from "./offsets-at-work.ts";
+import type { OffsetToCommit } from "../../group/membership.ts";
+import { OffsetsAtWork, type NamedOffsets } from "./offsets-at-work.ts";
 import { RecordTaker } from "../../reading/record-taker.ts";
 import type {
   ConsumerLoop,
@@ -23,7 +24,7 @@ export const forEachOptions = declareOptions({
   concurrency: anyOf(count(), oneOf("partition", "key")).or(1),
   /**
    * For `"key"`: the maximum number of records that are being processed or wait for another one with their key.
-   * Default 1,000.
+   * With `retry`, a partition also gets at most this many records past one that has failed. Default 1,000.
    */
   maxAtWork: count().or(1_000),
 });
@@ -99,6 +100,12 @@ export class ForEach implements ConsumerLoop {
 
   get callerPartition(): AssignedPartition | undefined {
     return this.#concurrency === "partition" ? this.#ownPartition() : undefined;
+  }
+
+  limitCommit(partition: AssignedPartition, named: NamedOffsets): OffsetToCommit | undefined {
+    const isOrdered = this.#concurrency === 1 || this.#concurrency === "partition";
+    if (this.#hasEnded || isOrdered) return named.highest;
+    return this.#offsets.limitCommit(partition, named, this.#taker.firstUndone(partition));
   }
 
   /** The partition of the record whose function is calling, while that record is in process. */
@@ -235,6 +242,7 @@ export class ForEach implements ConsumerLoop {
       }
     } catch (thrown) {
       this.#failure ??= { thrown };
+      this.#offsets.reopen(partition, record.offset);
       this.#leave(partition, record.offset, seeks);
     }
     this.#atWork--;
@@ -243,8 +251,4 @@ export class ForEach implements ConsumerLoop {
     this.#completion.notify();
     if (this.#failure !== undefined) this.#taker.interrupt();
   }
-}
-
-function isThenable(value: unknown): boolean {
-  return typeof value === "object" && value !== null && "then" in value;
 }

@@ -12,8 +12,8 @@ import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
 
 /** Whether the consumer begins at the end of this topic's partitions if they have no committed offset. */
-function beginsAtEnd({ rules, options }: ReadingContext, topic: string): boolean {
-  return (rules?.startOf?.(topic) ?? options.from) === "latest";
+function beginsAtEnd({ rules, options, deadLetter }: ReadingContext, topic: string): boolean {
+  return topic !== deadLetter && (rules?.startOf?.(topic) ?? options.from) === "latest";
 }
 
 /** The metadata for a commit that has none of the program. */

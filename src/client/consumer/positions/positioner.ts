@@ -3,6 +3,7 @@ import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { ZERO_UUID } from "../../../core/uuid.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { isRetriableError, kafkaError, KafkaError } from "../../errors.ts";
+import { parseCommitNote } from "../../failures/commit-note.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { StartPlace } from "../consumer-options.ts";
@@ -213,13 +214,15 @@ export class Positioner {
       if (place !== undefined) places.set(partition, place);
     }
     const logEnds = await this.#endsBehind(places);
-    for (const [partition, { offset, leaderEpoch }] of places) {
+    for (const [partition, { offset, leaderEpoch, metadata }] of places) {
       if (!isStill(partition, "start")) continue;
       const logEnd = offset > partition.untilOffset ? logEnds.get(partition)?.offset : Infinity;
       // The end is requested again in the next round.
       if (logEnd === undefined) continue;
       partition.committedOffset = offset;
       partition.committedEpoch = leaderEpoch;
+      partition.committedMetadata = metadata;
+      partition.handlerFailures?.inherit(parseCommitNote(metadata));
       partition.reads.lastCommit = { offset, leaderEpoch, topicId: partition.topicId };
       if (offset <= logEnd) this.#begin(partition, offset, leaderEpoch);
       else {
@@ -260,6 +263,7 @@ export class Positioner {
     this.#begin(partition, before.position, before.positionEpoch);
     partition.start = before.start;
     partition.pending = before.pending;
+    partition.handledEnd = before.handledEnd;
     partition.mayCommitBack = before.mayCommitBack || before.isMovedAway;
   }
 
@@ -330,15 +334,16 @@ export class Positioner {
 
   async #reset(partitions: readonly AssignedPartition[]): Promise<boolean> {
     if (partitions.length === 0) return false;
-    const { onOutOfRange } = this.#context.options;
-    if (onOutOfRange === "fail") {
-      for (const partition of partitions)
-        this.#context.buffer.fail(partition, outOfRange(partition));
-      return true;
+    const { options, deadLetter, buffer } = this.#context;
+    const { onOutOfRange } = options;
+    const byPlace = Map.groupBy(partitions, ({ topic, resetsTo }) =>
+      onOutOfRange === "fail" && topic !== deadLetter ? onOutOfRange : (resetsTo ?? onOutOfRange),
+    );
+    let isProgress = byPlace.has("fail");
+    for (const [place, group] of byPlace) {
+      if (place === "fail") for (const one of group) buffer.fail(one, outOfRange(one));
+      else if (await this.#resetTo(group, place)) isProgress = true;
     }
-    let isProgress = false;
-    const byPlace = Map.groupBy(partitions, ({ resetsTo }) => resetsTo ?? onOutOfRange);
-    for (const [place, group] of byPlace) if (await this.#resetTo(group, place)) isProgress = true;
     return isProgress;
   }
 

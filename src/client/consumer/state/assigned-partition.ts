@@ -2,12 +2,13 @@ import { topicPartitionName, type TopicPartition } from "../../../core/topic-par
 import { ZERO_UUID, type Uuid } from "../../../core/uuid.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import type { KafkaError } from "../../errors.ts";
+import type { PartitionFailures } from "../../failures/partition-failures.ts";
 import type { StartPlace } from "../consumer-options.ts";
-import { failedTransactions } from "../../reading/failed-transactions.ts";
 import type { ChunkOwner } from "../../reading/record-chunk.ts";
 import type { FetchedChunk } from "./fetched-chunk.ts";
+import { PendingRecords } from "./pending-records.ts";
 import { PartitionReads } from "./partition-reads.ts";
-import type { TopicDecoder } from "../../reading/topic-decoder.ts";
+import type { RecordDecoder } from "../../reading/topic-decoder.ts";
 
 /** Why the partition cannot be fetched yet. */
 export type PlaceWanted =
@@ -26,13 +27,12 @@ export interface DamagedBatch {
   fetches: number;
 }
 
-/** Records whose results a failed transaction may have lost. */
-interface PendingRecords {
-  readonly fromOffset: number;
-  /** The count of failed transactions when the first of them was due. */
-  readonly failures: number;
-  /** The last offset that the program has chosen for a transaction. */
-  sentOffset?: number;
+/** An offset that the program has given to a transaction. */
+export interface TransactionOffer {
+  readonly offset: OffsetToCommit;
+  /** The committed offset before the transaction. */
+  readonly beforeOffset: number;
+  isCommitted: boolean;
 }
 
 const NO_EPOCH = -1;
@@ -47,7 +47,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   /** The name of the partition, as `topic-partition`. */
   readonly name: string;
   /** `undefined` if programs get the bytes. */
-  readonly decoder: TopicDecoder | undefined;
+  readonly decoder: RecordDecoder | undefined;
   /**
    * Where to begin, whatever options and group say: for partitions and topics that were created while the consumer was
    * reading. `undefined` for all others.
@@ -105,6 +105,8 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   isQueued = false;
   /** Whether `forEach` is processing a record of it, and takes no other. */
   isHeld = false;
+  /** Whether it is held because a record waits for a retry. Like a paused partition, it then leaves the buffer to others. */
+  isBlocked = false;
   /** Whether its committed offset is being renewed, during which the program gets no records of it. */
   isRenewing = false;
 
@@ -128,6 +130,7 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   /** The committed offset, as far as this consumer knows; -1 without one. */
   committedOffset = -1;
   committedEpoch = NO_EPOCH;
+  committedMetadata: string | undefined;
   /** When this consumer last committed or renewed that offset, by the wall clock. */
   committedAtMs = -Infinity;
   /** Offset of the first record that the program got and has not committed; -1 without one. */
@@ -136,10 +139,23 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   pending: PendingRecords | undefined;
   /** Whether a commit may go back, because the program moved the position back. */
   mayCommitBack = false;
+  /** The highest offset that the program has asked to commit, in a transaction or among unfinished records. */
+  askedEnd = -1;
+
+  /** Set with the option `retry` or `deadLetter`. The fields after it are only kept then. */
+  handlerFailures: PartitionFailures | undefined;
+  /** The offset after the last record that the program's function has finished. */
+  handledEnd = -1;
+  /** The offset after the last record that is done without the program, which will therefore not commit it. */
+  passedEnd = -1;
+  /** Identifies the running call of the program's function, if that call can commit its own records. */
+  runningCall: object | undefined;
+  /** The last offset that a transaction got since that call began. */
+  lastOffer: TransactionOffer | undefined;
 
   constructor(
     { topic, partition }: TopicPartition,
-    decoder: TopicDecoder | undefined,
+    decoder: RecordDecoder | undefined,
     startsAt?: StartPlace,
   ) {
     this.topic = topic;
@@ -170,6 +186,9 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
     this.position = offset;
     if (offset <= this.uncommittedFrom) this.uncommittedFrom = -1;
     if (offset <= (this.pending?.fromOffset ?? -1)) this.pending = undefined;
+    this.askedEnd = Math.min(this.askedEnd, offset);
+    this.handledEnd = Math.min(this.handledEnd, offset);
+    this.passedEnd = Math.min(this.passedEnd, offset);
     this.positionEpoch = epoch;
     this.fetchOffset = offset;
     this.fetchEpoch = epoch;
@@ -183,13 +202,20 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   /** The program gets the record at this offset. */
   onTaken(offset: number): void {
     if (this.uncommittedFrom < 0) this.uncommittedFrom = offset;
-    this.pending ??= pendingFrom(offset);
+    if (this.pending === undefined) this.pending = new PendingRecords(offset);
+    else this.pending.add(offset);
+  }
+
+  /** The record is done without the program: it has a dead letter, or is an entry of the dead letter topic for others. */
+  passOver(offset: number): void {
+    this.passedEnd = Math.max(this.passedEnd, offset + 1);
+    if (this.pending?.countBefore(offset) === 0) this.endPending(offset + 1);
   }
 
   /** The records before this offset are committed. */
   endPending(offset: number): void {
     if (this.pending === undefined || offset <= this.pending.fromOffset) return;
-    this.pending = offset < this.position ? pendingFrom(offset) : undefined;
+    this.pending = offset < this.position ? this.pending.from(offset) : undefined;
   }
 
   /** The end of the records that this consumer can read, as of the last response; -1 before the first. */
@@ -216,8 +242,4 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
     const { topic, partition, topicId } = this;
     return { topic, partition, offset, leaderEpoch: this.epochAt(offset), topicId };
   }
-}
-
-function pendingFrom(fromOffset: number): PendingRecords {
-  return { fromOffset, failures: failedTransactions.count };
 }

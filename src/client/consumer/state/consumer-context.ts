@@ -30,6 +30,8 @@ export interface ReadingContext {
   readonly channel: string;
   readonly options: ResolvedOptions;
   readonly rules?: ReadingRules;
+  /** The dead letter topic, which the group reads from its beginning whatever the options say. */
+  readonly deadLetter?: string | undefined;
   readonly metrics: ConsumerMetrics;
   /** The partitions that this consumer reads, by `topic-partition`. */
   readonly partitions: ReadonlyMap<string, AssignedPartition>;
