@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { withHooks } from "../../src/client/cluster/connection-hooks.ts";
-import { topic } from "../../src/client/index.ts";
+import { topic, type Kafka } from "../../src/client/index.ts";
 import { KitScene } from "./kit-scene.fixture.ts";
 
 /** The lines that reach standard error from now on. */
@@ -18,9 +18,11 @@ for (const loop of ["consume", "share"] as const) {
     await using scene = await KitScene.open();
     const lines = printed(t);
     const [kafka, silent] = [await scene.connect(), await scene.connect({ logger: "silent" })];
-    await kafka[loop]("ordres", { group: "a" }).ready();
-    await silent[loop]("ordres", { group: "b" }).ready();
-    await kafka[loop]("orders", { group: "c" }).ready();
+    const join = (client: Kafka, name: string, group: string): Promise<void> =>
+      (loop === "share" ? client.share(name, { group }) : client.consume(name, { group })).ready();
+    await join(kafka, "ordres", "a");
+    await join(silent, "ordres", "b");
+    await join(kafka, "orders", "c");
     await kafka.admin.ensure(topic("orders"));
     await scene.pause(10_000);
     assert.equal(lines.length, 1);

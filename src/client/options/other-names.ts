@@ -13,7 +13,7 @@ const manualCommit: Meaning = {
 const commitInterval: Meaning = { option: "commit", remedy: "Write commit: { everyMs: … }." };
 const startPlace: Meaning = {
   option: "from",
-  remedy: 'Write from: "earliest" (the default) or from: "latest".',
+  remedy: 'Write from: "earliest" or from: "latest".',
 };
 const isolation: Meaning = {
   option: "isolation",

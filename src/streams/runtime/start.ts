@@ -56,14 +56,14 @@ export async function startStreams(
         throw thrown;
       });
     });
-    return await run(parts, supervisor);
+    return await run(supervisor);
   } catch (thrown) {
     await Promise.allSettled([endpoint?.close(), state.close()]);
     throw thrown;
   }
 }
 
-async function run(parts: OpenedParts, supervisor: Supervisor): Promise<Running> {
+async function run(supervisor: Supervisor): Promise<Running> {
   const { queries } = supervisor;
   await supervisor.started;
   return {
