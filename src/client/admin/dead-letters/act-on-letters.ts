@@ -34,7 +34,7 @@ const position: Kind<Position> = declareData({
   offset: offset().required(),
 });
 
-const rerunOptions = declareOptions({
+export const rerunOptions = declareOptions({
   ...callFields,
   /** Chooses all dead letters of the group. */
   all: flag(),

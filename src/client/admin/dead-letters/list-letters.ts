@@ -21,7 +21,7 @@ const SOURCE_TOPICS_MAX = 100;
 /** Maximum length of a string from a header. */
 const TEXT_LENGTH_MAX = 2_000;
 
-const deadLettersOptions = declareOptions({
+export const deadLettersOptions = declareOptions({
   ...callFields,
   /** Lists the letters of this group. */
   group: text(),
