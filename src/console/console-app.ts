@@ -20,6 +20,7 @@ import { auditRoutes } from "./routes/audit-routes.ts";
 import { bulkRoutes } from "./routes/bulk-routes.ts";
 import { clusterRoutes } from "./routes/cluster-routes.ts";
 import { connectRoutes } from "./routes/connect-routes.ts";
+import { deadLetterRoutes } from "./routes/dead-letter-routes.ts";
 import { groupRoutes } from "./routes/group-routes.ts";
 import { messageRoutes } from "./routes/message-routes.ts";
 import { nodeRoutes } from "./routes/node-routes.ts";
@@ -117,6 +118,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   noteRoutes(app, state);
   messageRoutes(app, state);
   groupRoutes(app, state);
+  deadLetterRoutes(app, state);
   streamRoutes(app, state);
   backupRoutes(app, state);
   bulkRoutes(app, state);

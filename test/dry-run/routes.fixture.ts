@@ -1,6 +1,7 @@
 /** Every route that is not a GET is in this table. A function prepares the rows after it. */
 import { requestBackup } from "../../src/client/admin/backup.ts";
 import { BackupAction } from "../../src/protocol/backup-request.ts";
+import { letter, markTopic } from "../client/dead-letters.fixture.ts";
 import type { Features } from "../console/pairs/features.fixture.ts";
 
 export type RouteStep = readonly [route: string, body?: object] | ((features: Features) => unknown);
@@ -45,6 +46,16 @@ export const ROUTES: readonly RouteStep[] = [
   ["PATCH /api/groups/a/config", { changes: { "share.auto.offset.reset": "earliest" } }],
   ["DELETE /api/groups/a"],
   ["POST /api/bulk", { action: "delete-groups", names: ["b"] }],
+  async ({ kafka }) => {
+    await kafka.admin.createTopic({ name: "dead" });
+    await kafka.producer().sendAll("dead", [letter({ offset: 1 }), letter({ offset: 2 })]);
+    await markTopic(kafka, { group: "billing", topic: "dead" });
+  },
+  [
+    "POST /api/groups/billing/dead-letters/rerun",
+    { record: { topic: "orders", partition: 0, offset: 1 } },
+  ],
+  ["POST /api/groups/billing/dead-letters/discard", { all: true }],
   ["PATCH /api/brokers/1/config", { changes: { "max.connections": "999" } }],
   ["POST /api/acls", { create: [acl], delete: [] }],
   ["POST /api/users", { user: "joe", set: ["SCRAM-SHA-256"], delete: [], password: "p" }],

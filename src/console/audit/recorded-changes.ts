@@ -33,6 +33,8 @@ function change(
   };
 }
 
+const LETTER_FIELDS = ["all", "cause", "record", "topic"];
+
 const CHANGES: readonly RecordedChange[] = [
   change("POST /api/topics", "create topic", ["partitions", "replicationFactor", "config"], "name"),
   change("DELETE /api/topics/:name", "delete topic"),
@@ -46,6 +48,8 @@ const CHANGES: readonly RecordedChange[] = [
   change("DELETE /api/groups/:name", "delete group"),
   change("POST /api/groups/:name/offsets", "reset offsets", ["topics", "to"]),
   change("PATCH /api/groups/:name/config", "set group configuration", ["changes"]),
+  change("POST /api/groups/:name/dead-letters/rerun", "rerun dead letters", LETTER_FIELDS),
+  change("POST /api/groups/:name/dead-letters/discard", "discard dead letters", LETTER_FIELDS),
   change("POST /api/bulk", "bulk action", ["names"], "action"),
   change("PATCH /api/brokers/:id/config", "set broker configuration", ["changes"]),
   change("DELETE /api/nodes/:id", "unregister node"),

@@ -208,7 +208,14 @@ function progressOf(
   row: GroupRow | undefined,
 ): Pick<
   GroupRow,
-  "lagTrend" | "isStuck" | "isStalled" | "isRestarting" | "oldestMs" | "isLate" | "program"
+  | "lagTrend"
+  | "isStuck"
+  | "isStalled"
+  | "isRestarting"
+  | "oldestMs"
+  | "isLate"
+  | "failure"
+  | "program"
 > {
   return {
     lagTrend: row?.lagTrend ?? 0,
@@ -217,6 +224,7 @@ function progressOf(
     isRestarting: row?.isRestarting ?? false,
     ...(row?.oldestMs === undefined ? {} : { oldestMs: row.oldestMs }),
     isLate: row?.isLate ?? false,
+    ...(row?.failure && { failure: row.failure }),
     ...(row?.program && { program: row.program }),
   };
 }

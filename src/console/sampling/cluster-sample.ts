@@ -1,5 +1,5 @@
 import type { RecordCounts } from "../../client/admin/counting/record-counts.ts";
-import type { GroupRow } from "../shared/group-api.ts";
+import type { GroupFailure, GroupRow } from "../shared/group-api.ts";
 import type { StreamHealth } from "../../client/admin/stream-programs/program-types.ts";
 import type { ClientAddress } from "./broker-insight.ts";
 
@@ -47,6 +47,7 @@ export interface GroupSample {
   readonly shareLags?: ReadonlyMap<string, ReadonlyMap<number, number>>;
   /** The group's dead letter topics. It skips most of their records, so they add nothing to its lag. */
   readonly deadLetterTopics?: readonly string[];
+  readonly failure?: GroupFailure;
   /** Why the offsets are missing: the coordinator has not told them yet, or not for this user. */
   readonly missing?: "unknown" | "not allowed";
 }

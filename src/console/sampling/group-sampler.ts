@@ -5,6 +5,7 @@ import type { AnyGroupDescription } from "../../client/admin/describe-groups.ts"
 import { AuthorizationError } from "../../client/errors.ts";
 import { groupOffsetsOf, type GroupPosition } from "../groups/group-positions.ts";
 import type { GroupListing } from "../../client/admin/groups.ts";
+import type { GroupFailure } from "../shared/group-api.ts";
 import type { GroupSample } from "./cluster-sample.ts";
 import type { RecentChanges } from "./recent-changes.ts";
 
@@ -28,6 +29,7 @@ interface Known {
   committed: GroupSample["committed"];
   shareLags: GroupSample["committed"];
   deadLetterTopics: readonly string[];
+  failure: GroupFailure | undefined;
   missing: GroupSample["missing"];
   starts: number;
   /** The epoch of an empty group. It grows with members that come and go between two samples. */
@@ -75,6 +77,7 @@ export class GroupSampler {
           committed: NO_OFFSETS,
           shareLags: NO_OFFSETS,
           deadLetterTopics: [],
+          failure: undefined,
           missing: "unknown",
           starts: 0,
           emptyEpoch: undefined,
@@ -214,7 +217,9 @@ function learnPositions(
     shareLag === undefined ? [] : [{ topic, partition, offset: shareLag }],
   );
   const deadLetterTopics = deadLetterTopicsOf(positions);
+  const failure = oldestFailureOf(positions);
   const isKnown =
+    JSON.stringify(known.failure) === JSON.stringify(failure) &&
     isSame(known.committed, positions) &&
     isSame(known.shareLags, lags) &&
     known.deadLetterTopics.join() === deadLetterTopics.join();
@@ -222,8 +227,17 @@ function learnPositions(
   known.committed = byTopic(positions);
   known.shareLags = byTopic(lags);
   known.deadLetterTopics = deadLetterTopics;
+  known.failure = failure;
   known.missing = missing;
   known.sample = undefined;
+}
+
+function oldestFailureOf(positions: readonly GroupPosition[]): GroupFailure | undefined {
+  const failing = positions.flatMap(({ topic, partition, failure }) =>
+    failure === undefined ? [] : [{ topic, partition, ...failure }],
+  );
+  const [oldest] = failing.sort((a, b) => a.sinceMs - b.sinceMs);
+  return oldest && { ...oldest, partitions: failing.length };
 }
 
 function isSame(known: GroupSample["committed"], found: readonly GroupPosition[]): boolean {
@@ -259,6 +273,7 @@ function sampleOf(name: string, known: Known): GroupSample {
     starts,
     ...(shareLags.size === 0 ? {} : { shareLags }),
     ...(deadLetterTopics.length === 0 ? {} : { deadLetterTopics }),
+    ...(known.failure && { failure: known.failure }),
     ...(missing === undefined ? {} : { missing }),
   };
 }

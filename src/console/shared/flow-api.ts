@@ -3,12 +3,14 @@ import type { Counted } from "./upper-bounds.ts";
 /** The flow page: producers → topics → groups. */
 export interface FlowSample {
   readonly atMs: number;
-  /** Counts of all. The lists below have only the busiest. */
+  /** Counts of all. The lists below have only the busiest, and the groups in trouble with their topics. */
   readonly totals: {
     readonly producers: number;
     readonly topics: number;
     readonly groups: number;
   };
+  /** Groups in trouble beyond the limit of the lists. */
+  readonly omittedInTrouble?: number;
   readonly producers: readonly FlowClient[];
   readonly topics: readonly FlowTopic[];
   readonly groups: readonly FlowGroup[];
@@ -46,5 +48,7 @@ export interface FlowGroup extends Counted {
   readonly name: string;
   readonly state: string;
   readonly members?: number;
+  /** A record fails, or the lag has grown and the group has not recovered. */
+  readonly isInTrouble?: true;
   readonly lag?: number;
 }

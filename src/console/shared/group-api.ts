@@ -1,5 +1,6 @@
 /** Types of the console's API for groups, their members and their offsets. */
 
+import type { FailureNote } from "../../client/failures/commit-note.ts";
 import type { MessageRow } from "./message-api.ts";
 import type { Counted } from "./upper-bounds.ts";
 import type { StreamHealth } from "../../client/admin/stream-programs/program-types.ts";
@@ -31,8 +32,16 @@ export interface GroupRow extends Counted {
   readonly oldestMs?: number;
   /** That record is older than the limit for the group. */
   readonly isLate: boolean;
+  /** The record that has been failing longest, as the group's commits report it. Only Moldau's client reports one. */
+  readonly failure?: GroupFailure;
   /** Present if this is the group of a program of `moldau/streams`. */
   readonly program?: StreamHealth;
+}
+export interface GroupFailure extends FailureNote {
+  readonly topic: string;
+  readonly partition: number;
+  /** The number of the group's partitions that have a failing record. */
+  readonly partitions: number;
 }
 export interface GroupRows {
   readonly atMs: number;

@@ -1,4 +1,5 @@
 import { topicPartitionName } from "../../core/topic-partition.ts";
+import { HIDDEN_ERROR } from "../messages/masks.ts";
 import type { ListedNote, ListedNotes } from "../notes/topic-notes.ts";
 import type {
   ClusterSample,
@@ -101,11 +102,14 @@ export class ClusterView {
   #facts: SlowFacts = NO_FACTS;
   #usedFacts: SlowFacts = NO_FACTS;
   readonly #limits: LagLimits;
+  readonly #hiddenError: { readonly message?: string };
   readonly #lags = new LagTable();
   #next: Lags["next"] = new Map();
 
-  constructor(limits = new LagLimits()) {
+  /** With `hidesErrors`, the rows have no message of an error, because it can quote a hidden field. */
+  constructor(limits = new LagLimits(), hidesErrors = false) {
     this.#limits = limits;
+    this.#hiddenError = hidesErrors ? { message: HIDDEN_ERROR } : {};
   }
 
   get sample(): ClusterSample {
@@ -321,6 +325,7 @@ export class ClusterView {
         continue;
       }
       const row = before?.row;
+      const isSameFailure = before?.sample.failure === group.failure;
       const next = nextGroup(group, before, {
         lag,
         isLagUpperBound,
@@ -332,6 +337,10 @@ export class ClusterView {
         beforeMs,
       });
       if (program !== undefined) next.row = { ...next.row, program };
+      if (group.failure !== undefined) {
+        const kept = isSameFailure ? row?.failure : undefined;
+        next.row = { ...next.row, failure: kept ?? { ...group.failure, ...this.#hiddenError } };
+      }
       states.set(group.name, next);
       if (row === undefined || !sameRow(row, next.row)) changed.push(next.row);
     }

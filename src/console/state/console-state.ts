@@ -99,7 +99,7 @@ export class ConsoleState {
     this.insight = insight;
     this.observed = insight?.observe();
     this.sinceMs = clock.nowMs();
-    this.view = new ClusterView(options.lagLimits);
+    this.view = new ClusterView(options.lagLimits, options.masks !== undefined);
     this.figures = new ClusterFigures(this.view, insight, this.observed);
     this.counter = new RecordCounter(kafka.cluster);
     this.mayDescribeQuotas = options.mayDescribeQuotas !== false;

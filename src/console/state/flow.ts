@@ -1,4 +1,5 @@
 import type { FlowClient, FlowGroup, FlowSample, FlowTopic } from "../shared/flow-api.ts";
+import type { GroupRow } from "../shared/group-api.ts";
 import { upperBounds as markUpperBounds } from "../shared/upper-bounds.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import { RATE_WINDOW_MS, type ClusterView } from "./cluster-view.ts";
@@ -10,6 +11,8 @@ import { averageRecordBytes } from "./topic-row.ts";
 
 /** Producers, topics and groups in a sample: the busiest of each. */
 const BOXES_MAX = 40;
+/** Groups in trouble that a sample has besides the busiest, and likewise their topics. */
+const IN_TROUBLE_MAX = 200;
 /** A box replaces another only if it is this many times as busy, so that the picture stays calm. */
 const REPLACEMENT_FACTOR = 2;
 /** A producer that has sent nothing for this long is left out. */
@@ -64,6 +67,7 @@ export class Flow {
   readonly #rates = new EdgeRates();
   readonly #producerGroups = new ProducerGroups();
   #shown: ReadonlySet<string> = new Set();
+  #inTrouble: ReadonlySet<string> = new Set();
 
   next(
     view: ClusterView,
@@ -91,24 +95,24 @@ export class Flow {
         .sort((a, b) => rateOf(b) - rateOf(a) || (a.name < b.name ? -1 : 1))
         .slice(0, BOXES_MAX);
     const allTopics = topicsOf(view, rates);
-    const allGroups = view.groupRows.map(
-      ({ name, state, members, lag, upperBounds }): FlowGroup => ({
-        id: `group:${name}`,
-        name,
-        state,
-        ...(members === undefined ? {} : { members }),
-        ...(lag === undefined ? {} : { lag }),
-        ...(upperBounds && { upperBounds }),
-      }),
-    );
+    const inTrouble = this.#findTrouble(view.groupRows);
+    const allGroups = view.groupRows.map((row) => groupOf(row, this.#inTrouble.has(row.name)));
+    const kept = inTrouble.slice(0, IN_TROUBLE_MAX);
+    const theirTopics = [...new Set(kept.flatMap((row) => row.topics))].slice(0, IN_TROUBLE_MAX);
     const producers = busiest([...clients.values()].map((box) => ({ ...box, name: box.clientId })));
-    const topics = busiest(allTopics);
-    const groups = busiest(allGroups);
+    const topics = withNamed(busiest(allTopics), allTopics, theirTopics);
+    const groups = withNamed(
+      busiest(allGroups),
+      allGroups,
+      kept.map(({ name }) => name),
+    );
+    const omittedInTrouble = inTrouble.length - groups.filter((box) => box.isInTrouble).length;
     const shown = new Set([...producers, ...topics, ...groups].map(({ id }) => id));
     this.#shown = shown;
     return {
       atMs: sample.atMs,
       totals: { producers: clients.size, topics: allTopics.length, groups: allGroups.length },
+      ...(omittedInTrouble > 0 && { omittedInTrouble }),
       producers: this.#producerGroups.assign(
         producers.map(({ name: _name, ...box }) => box),
         sample.groups,
@@ -117,6 +121,30 @@ export class Flow {
       groups,
       edges: edges.filter(({ from, to }) => shown.has(from) && shown.has(to)),
     };
+  }
+
+  /**
+   * The groups that must be shown although they may have no traffic: failing ones first, then by lag. Records may arrive
+   * rarely, so a group whose lag has grown counts until it recovers.
+   */
+  #findTrouble(rows: readonly GroupRow[]): GroupRow[] {
+    const found = rows.filter((row) => {
+      const {
+        name,
+        lag = 0,
+        lagTrend,
+        members,
+        isStuck,
+        isStalled,
+        isFallingBehind,
+        failure,
+      } = row;
+      const isUnwell = lag > 0 && (members === 0 || isStuck || isStalled || isFallingBehind);
+      return failure !== undefined || (isUnwell && (lagTrend > 0 || this.#inTrouble.has(name)));
+    });
+    this.#inTrouble = new Set(found.map(({ name }) => name));
+    const isFailing = ({ failure }: GroupRow): number => Number(failure !== undefined);
+    return found.sort((a, b) => isFailing(b) - isFailing(a) || (b.lag ?? 0) - (a.lag ?? 0));
   }
 
   /** Edges from producers to topics. Adds the producers to `clients`. */
@@ -183,6 +211,31 @@ export class Flow {
     }
     return edges;
   }
+}
+
+function groupOf(
+  { name, state, members, lag, upperBounds }: GroupRow,
+  isInTrouble: boolean,
+): FlowGroup {
+  return {
+    id: `group:${name}`,
+    name,
+    state,
+    ...(members === undefined ? {} : { members }),
+    ...(lag === undefined ? {} : { lag }),
+    ...(upperBounds && { upperBounds }),
+    ...(isInTrouble && { isInTrouble }),
+  };
+}
+
+/** The chosen boxes, and those of `all` that have one of the names. */
+function withNamed<T extends { readonly name: string }>(
+  chosen: readonly T[],
+  all: readonly T[],
+  names: readonly string[],
+): T[] {
+  const wanted = new Set(names);
+  return [...new Set([...chosen, ...all.filter(({ name }) => wanted.has(name))])];
 }
 
 function rounded({ records, bytes }: { records: number; bytes: number }): {

@@ -2,6 +2,7 @@ import { isDown } from "../../client/admin/health/broker-health.ts";
 import type { ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
 import { healthOf } from "../../client/admin/health/cluster-health.ts";
 import { named } from "../../client/admin/health/health-check.ts";
+import { failureText } from "../../client/failures/failure-text.ts";
 import type { GroupRow } from "../shared/group-api.ts";
 import type { HealthInfo, Warning } from "../shared/health-api.ts";
 import type { ClusterView } from "./cluster-view.ts";
@@ -74,9 +75,12 @@ function takesGroupAdvice({ program, members, isStuck }: KnownGroup): boolean {
   );
 }
 
-/** Groups that make no progress, then late ones, then those that fall behind, then those without members. */
+/** Groups that fail at a record, then those that make no progress, then late ones, then those that fall behind, then those without members. */
 export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
-  const groupRows = all.filter(isKnown).filter(takesGroupAdvice);
+  const groupRows = all
+    .filter(isKnown)
+    .filter(takesGroupAdvice)
+    .filter(({ failure }) => failure === undefined);
   const byLag = (a: KnownGroup, b: KnownGroup): number => b.lag - a.lag;
   const isUsed = ({ members, isRestarting }: KnownGroup): boolean => members > 0 || isRestarting;
   const active = groupRows.filter(isUsed);
@@ -89,6 +93,7 @@ export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
     .sort(byLag);
   const unused = groupRows.filter((row) => !isUsed(row) && row.isStuck && !row.isLate).sort(byLag);
   return [
+    ...failureWarnings(all, sample.atMs),
     ...stuck.slice(0, NAMED_MAX).map((row) => ({
       severity: "warning" as const,
       title: `Group ${row.name} makes no progress`,
@@ -112,6 +117,39 @@ export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
       link: linkTo(row),
     })),
     ...withoutMembers(unused),
+  ];
+}
+
+/** The groups that report a failing record: those with members first, and of these the oldest failure. */
+function failureWarnings(rows: readonly GroupRow[], nowMs: number): Warning[] {
+  const failing = rows
+    .flatMap((row) =>
+      row.failure === undefined
+        ? []
+        : [{ row, failure: row.failure, isStopped: row.members === 0 }],
+    )
+    .sort(
+      (a, b) => Number(a.isStopped) - Number(b.isStopped) || a.failure.sinceMs - b.failure.sinceMs,
+    );
+  const warnings = failing.slice(0, NAMED_MAX).map(({ row, failure, isStopped }): Warning => {
+    const lag = isKnown(row) ? ` The group's lag is ${lagText(row)}.` : "";
+    return {
+      severity: "warning",
+      title: `Group ${row.name} fails ${failure.partitions === 1 ? "at a record" : `in ${failure.partitions} partitions`}`,
+      why: failureText(failure, nowMs) + lag,
+      remedy: isStopped
+        ? "It has no members. Fix the cause, and start a consumer of the group."
+        : "Its page shows the record.",
+      link: linkTo(row),
+    };
+  });
+  const rest = failing.slice(NAMED_MAX).map(({ row }) => row.name);
+  if (rest.length === 0) return warnings;
+  const title = `Records fail in ${counted(rest.length, "more group")}`;
+  const remedy = "The page of each group shows the reason.";
+  return [
+    ...warnings,
+    { severity: "warning", title, why: `Look at ${named(rest)}.`, remedy, link: "#/groups" },
   ];
 }
 
@@ -172,6 +210,6 @@ function withoutMembers(unused: readonly KnownGroup[]): Warning[] {
   ];
 }
 
-function linkTo({ name }: KnownGroup): string {
+function linkTo({ name }: GroupRow): string {
   return `#/groups/${encodeURIComponent(name)}`;
 }

@@ -7,6 +7,7 @@ import type { Locator, Page } from "playwright-core";
 import { rolldown } from "rolldown";
 import { transformSync } from "rolldown/utils";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
+import { actionsIn, letter, markTopic } from "../../client/dead-letters.fixture.ts";
 import type { ConsoleClient } from "../../console/console-client.fixture.ts";
 import { WITH_AUTHORIZER } from "../../console/console.fixture.ts";
 import { startRegistry, type ConsoleRegistry } from "../../console/registry.fixture.ts";
@@ -108,7 +109,7 @@ async function shown(within: Page | Locator = page): Promise<Shown> {
 /** Runs commands in a shell, with --yes for those that need confirmation. */
 function runCommands(cli: string, until?: RegExp): Promise<string> {
   const needsYes =
-    /^(moldau (?:(?:topic|group|acl|user|schema) delete|group reset(?!.*--dry-run)|replay).*)$/gm;
+    /^(moldau (?:(?:topic|group|acl|user|schema) delete|group (?:reset|rerun|discard)(?!.*--dry-run)|replay).*)$/gm;
   return runIn(scratch.path, ["sh", "-ec", cli.replaceAll(needsYes, "$1 --yes")], until);
 }
 
@@ -284,6 +285,46 @@ test("code of the dialogs for several topics and groups", async () => {
   assert.ok((await admin.listTopics()).every(({ name }) => !name.startsWith("many")));
   await runProgram((await codeOf("#/groups?q=many", "Delete groups")).typescript);
   assert.ok((await admin.listGroups()).every(({ group }) => !group.startsWith("many")));
+});
+
+test("code of dead letters lists them, runs one cause again and discards the rest", async () => {
+  const { kafka } = cluster;
+  await kafka.admin.createTopic({ name: "dead" });
+  await markTopic(kafka, { group: ODD_GROUP, topic: "dead" });
+  const card = page.locator("section.card", { has: page.getByRole("list", { name: "Causes" }) });
+  const codeOf = async (button: Locator): Promise<Shown> => {
+    await button.click();
+    const code = await shown(page.getByRole("dialog").first());
+    await page.keyboard.press("Escape");
+    return code;
+  };
+  for (const [offset, way] of [
+    [1, "cli"],
+    [3, "typescript"],
+  ] as const) {
+    const run = (code: Shown) =>
+      way === "cli" ? runCommands(code.cli) : runProgram(code.typescript);
+    const letters = [{ offset }, { offset: offset + 1, name: "Other" }];
+    await kafka.producer().sendAll(
+      "dead",
+      letters.map((one) => letter({ ...one, group: ODD_GROUP })),
+    );
+    for (const hash of [
+      "#/topics/dead/dead-letters",
+      `#/groups/${encodeURIComponent(ODD_GROUP)}`,
+    ]) {
+      await openLive(hash);
+      assert.match(await run(await shown(card)), /Declined/);
+    }
+    const rerun = await codeOf(card.locator("li", { hasText: "Declined:" }).getByText("Run again"));
+    const discard = await codeOf(card.getByText("Discard all"));
+    await run(rerun);
+    await run(discard);
+  }
+  const actions = (await actionsIn(kafka, "dead")).map((action) =>
+    action.replace(` ${ODD_GROUP}`, ""),
+  );
+  assert.deepEqual(actions, ["rerun 1", "discard 2", "rerun 3", "discard 4"]);
 });
 
 test("code of the settings dialog changes a setting", async () => {

@@ -1,6 +1,9 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import type { FlowSample } from "../../shared/flow-api.ts";
+import { failureText } from "../../../client/failures/failure-text.ts";
+import type { Warning } from "../../shared/health-api.ts";
+import { Warnings } from "../parts/common/warnings.tsx";
 import { AsCode } from "../parts/code/code.tsx";
 import { GettingStarted } from "../parts/topics/getting-started.tsx";
 import { Card, Page, Waiting } from "../parts/common/page.tsx";
@@ -9,8 +12,11 @@ import { BoxDetails } from "../parts/flow/box-details.tsx";
 import { activeIds, buildGraph, subgraph } from "../parts/flow/flow-graph.ts";
 import { FlowPicture } from "../parts/flow/flow-picture.tsx";
 import * as format from "../state/format.ts";
-import { cluster, flow, followFlow } from "../state/live.ts";
-import { route, setQuery } from "../state/router.ts";
+import { cluster, flow, followFlow, groups } from "../state/live.ts";
+import { linkTo, route, setQuery } from "../state/router.ts";
+
+/** Failures below the picture, where they do not move it. The details of a selected group show its failure too. */
+const FAILURES_MAX = 3;
 
 /** Services and topics, with the traffic between them. */
 export function Flow(): JSX.Element {
@@ -48,6 +54,20 @@ export function Flow(): JSX.Element {
       ) : null}
     </Page>
   );
+}
+
+function failureWarnings({ groups: shown, atMs }: FlowSample): Warning[] {
+  return shown
+    .flatMap(({ name }): Warning[] => {
+      const failure = groups.value.get(name)?.failure;
+      if (failure === undefined) return [];
+      const link = linkTo(["groups", name]);
+      return [
+        { severity: "warning", title: name, why: failureText(failure, atMs), remedy: "", link },
+      ];
+    })
+    .sort((a, b) => (a.title < b.title ? -1 : 1))
+    .slice(0, FAILURES_MAX);
 }
 
 function Traffic({
@@ -94,10 +114,20 @@ function Traffic({
         />
         {omitted.length === 0 ? null : (
           <p class="card-foot muted small">
-            Only the busiest are shown. Left out with their traffic: {omitted.join(", ")}.
+            Only the busiest and those in trouble are shown. Left out with their traffic:{" "}
+            {omitted.join(", ")}.
+            {sample.omittedInTrouble === undefined ? null : (
+              <>
+                {" "}
+                <a href="#/groups?by=lag&desc=1">
+                  Of these groups, {format.count(sample.omittedInTrouble)} fail or fall behind.
+                </a>
+              </>
+            )}
           </p>
         )}
       </Card>
+      <Warnings of={failureWarnings(sample)} />
       {selected === undefined ? null : (
         <div class="flow-details">
           <BoxDetails graph={graph} box={selected} />

@@ -9,6 +9,7 @@ import type {
 } from "../../shared/group-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { Dialog } from "../parts/common/dialog.tsx";
+import { DeadLetters } from "../parts/dead-letters/cause-list.tsx";
 import { LagChart } from "../parts/groups/lag-chart.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { PayloadView } from "../parts/messages/payload.tsx";
@@ -107,6 +108,7 @@ export function Group({ name }: { name: string }): JSX.Element {
           ) : (
             <HealthNotice of={live.program} />
           )}
+          <OwnDeadLetters detail={value} />
           <Card title="Lag over time">
             <LagChart history={history.state.value.value} />
           </Card>
@@ -137,10 +139,11 @@ const TREND_MIN = 0.05;
 /** A lag below this is normal for a group that keeps up. */
 const LAG_OF_NOTE = 100;
 
-function trendNote({ lag, lagTrend: trend, isStuck }: GroupRow): string {
+function trendNote({ lag, lagTrend: trend, isStuck, failure }: GroupRow): string {
   if (lag === undefined) return "";
   if (lag === 0) return "at the end of the log";
-  if (!isStuck && lag < LAG_OF_NOTE && Math.abs(trend) < LAG_OF_NOTE / 10) return "keeps up";
+  if (!isStuck && failure === undefined && lag < LAG_OF_NOTE && Math.abs(trend) < LAG_OF_NOTE / 10)
+    return "keeps up";
   const speed = `${format.rate(Math.abs(trend))}/s`;
   if (trend < -TREND_MIN) {
     return `−${speed}: caught up in ${format.duration((lag / -trend) * 1000)}`;
@@ -157,6 +160,9 @@ function rebalancesIn(history: GroupHistory | undefined, spanMs: number): number
   const sinceMs = Date.now() - spanMs;
   return events.filter(({ kind, atMs }) => kind === "rebalance" && atMs >= sinceMs).length;
 }
+
+/** In an outage, a record fails in every partition. */
+const REASONS_MAX = 8;
 
 const fine: ReadonlySet<Verdict["kind"]> = new Set(["well", "catching-up", "unknown"]);
 
@@ -193,12 +199,12 @@ function Stuck({
             </span>
           </li>
         ) : null}
-        {[...reasons].map(([key, rows]) => {
+        {[...reasons.values()].slice(0, REASONS_MAX).map((rows) => {
           const [first] = rows;
           if (first === undefined) return null;
           const { verdict } = first;
           return (
-            <li key={key} class="notice warning">
+            <li key={`${first.topic} ${first.partition}`} class="notice warning">
               <strong>{verdict.text}</strong>
               <span class="muted">
                 {rows
@@ -230,9 +236,20 @@ function Stuck({
             </li>
           );
         })}
+        {reasons.size > REASONS_MAX ? (
+          <li class="muted">The table of partitions shows the other problems.</li>
+        ) : null}
       </ul>
     </Card>
   );
+}
+
+/** A new letter moves the end of the dead letter topic, and a finished request moves the group's offset there. */
+function OwnDeadLetters({ detail }: { detail: GroupDetail }): JSX.Element | null {
+  const rows = detail.partitionRows.filter(({ isDeadLetterTopic }) => isDeadLetterTopic);
+  if (rows.length === 0) return null;
+  const version = rows.map((row) => `${row.startOffset} ${row.committed} ${row.endOffset}`).join();
+  return <DeadLetters of="group" name={detail.name} version={version} />;
 }
 
 function Members({ detail }: { detail: GroupDetail }): JSX.Element {
@@ -377,10 +394,16 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
                   <Figure of={row.endOffset} as={format.count} />
                 </td>
                 <td class="num">
-                  <RecordFigure row={row} name="lag" as={format.count} />
+                  {row.isDeadLetterTopic ? (
+                    "–"
+                  ) : (
+                    <RecordFigure row={row} name="lag" as={format.count} />
+                  )}
                 </td>
                 <td class="num time hide-narrow">
-                  {format.behind(row.lag, row.nextRecordMs, overview.value?.atMs ?? nowMs)}
+                  {row.isDeadLetterTopic
+                    ? "–"
+                    : format.behind(row.lag, row.nextRecordMs, overview.value?.atMs ?? nowMs)}
                 </td>
                 <td class="hide-narrow reader" title={row.clientId}>
                   {(row.readers ?? 0) > 1
@@ -398,7 +421,7 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
                 )}
                 <td>
                   <span class={`badge ${verdictColors[row.verdict.kind]}`} title={row.verdict.text}>
-                    {verdictName(row.verdict.kind)}
+                    {verdictName(row)}
                   </span>
                 </td>
               </tr>
@@ -410,7 +433,8 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
   );
 }
 
-function verdictName(kind: Verdict["kind"]): string {
+function verdictName({ verdict: { kind }, isDeadLetterTopic }: GroupPartition): string {
+  if (isDeadLetterTopic && fine.has(kind)) return "dead letters";
   if (kind === "well") return "at the end";
   return kind === "catching-up" ? "reading" : kind.replaceAll("-", " ");
 }

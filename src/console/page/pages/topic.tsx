@@ -11,6 +11,7 @@ import { ConfirmName } from "../parts/common/confirm-name.tsx";
 import { ConfigComparison } from "../parts/topics/config-comparison.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { DeleteRecordsDialog } from "../parts/topics/delete-records-dialog.tsx";
+import { DeadLetters } from "../parts/dead-letters/cause-list.tsx";
 import { Dialog } from "../parts/common/dialog.tsx";
 import { Icon } from "../parts/common/icons.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
@@ -47,6 +48,7 @@ const tabs = [
   ["partitions", "Partitions"],
   ["config", "Configuration"],
   ["groups", "Groups"],
+  ["dead-letters", "Dead letters"],
 ] as const;
 
 export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element {
@@ -198,6 +200,8 @@ function TabContent(props: TabContentProps): JSX.Element {
       );
     case "config":
       return <ConfigTab name={name} />;
+    case "dead-letters":
+      return <DeadLetters of="topic" name={name} version={String(written)} />;
     case "groups":
       return detail === undefined ? <Waiting what="the topic" /> : <GroupsTab detail={detail} />;
     default:

@@ -1,6 +1,8 @@
 import type { Problem } from "../../shared/api.ts";
 import { refusal } from "./api.ts";
 
+type TakeEvent = (kind: string, data: unknown) => void;
+
 /**
  * Sends a request that is answered with events, and passes each event to `take`. Throws an `ApiError` if the server
  * refuses it. Aborting `signal` stops the operation on the server.
@@ -9,7 +11,7 @@ export async function postForEvents(
   path: string,
   body: unknown,
   signal: AbortSignal,
-  take: (kind: string, data: unknown) => void,
+  take: TakeEvent,
 ): Promise<void> {
   const response = await fetch(path, {
     method: "POST",
@@ -17,6 +19,15 @@ export async function postForEvents(
     body: JSON.stringify(body),
     signal,
   });
+  await readEvents(response, take);
+}
+
+/** Like {@link postForEvents}, for a long request that changes nothing. */
+export async function getEvents(path: string, signal: AbortSignal, take: TakeEvent): Promise<void> {
+  await readEvents(await fetch(path, { headers: { accept: "text/event-stream" }, signal }), take);
+}
+
+async function readEvents(response: Response, take: TakeEvent): Promise<void> {
   if (!response.ok || response.body === null) {
     throw refusal((await response.json()) as Problem, response.status);
   }

@@ -244,7 +244,10 @@ function targetsProgram(
     );
     return `const offsets = [\n${lines.join("")}];`;
   }
-  const only = topic === undefined ? "" : `.filter(({ topic }) => topic === ${literal(topic)})`;
+  const only =
+    topic === undefined
+      ? '.filter((one) => !("isDeadLetterTopic" in one))'
+      : `.filter(({ topic }) => topic === ${literal(topic)})`;
   const committed = `const committed = ${current}${only};`;
   if (typeof to === "object" && "shift" in to) {
     return `${committed}

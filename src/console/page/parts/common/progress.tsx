@@ -8,16 +8,23 @@ export function Progress({ copied, total }: { copied: number; total: number }): 
   return (
     <>
       <p class="num">{text}</p>
-      <div
-        class="meter"
-        role="progressbar"
-        aria-label={text}
-        aria-valuenow={Math.round(share * 100)}
-        aria-valuemin={0}
-        aria-valuemax={100}
-      >
-        <span style={{ width: `${share * 100}%` }} />
-      </div>
+      <Meter share={share} label={text} />
     </>
+  );
+}
+
+/** A bar for a share from 0 to 1. */
+export function Meter({ share, label }: { share: number; label: string }): JSX.Element {
+  return (
+    <div
+      class="meter"
+      role="progressbar"
+      aria-label={label}
+      aria-valuenow={Math.round(share * 100)}
+      aria-valuemin={0}
+      aria-valuemax={100}
+    >
+      <span style={{ width: `${share * 100}%` }} />
+    </div>
   );
 }

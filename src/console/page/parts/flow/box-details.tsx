@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
+import { failureText } from "../../../../client/failures/failure-text.ts";
 import * as format from "../../state/format.ts";
-import { groups, topicList } from "../../state/live.ts";
+import { groups, overview, topicList } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
 import { Figure, RecordFigure } from "../common/figure.tsx";
 import { Card } from "../common/page.tsx";
@@ -69,7 +70,7 @@ export function BoxDetails({ graph, box }: { graph: FlowGraph; box: Box }): JSX.
 
 /** The clients and the internal topics that the box of a service stands for. */
 function ServiceParts({ box: { kind, name, producers } }: { box: Box }): JSX.Element {
-  const members = kind === "group" ? groups.value.get(name)?.members : undefined;
+  const { members, failure } = (kind === "group" ? groups.value.get(name) : undefined) ?? {};
   const internal = topicList.value.filter(
     (topic) =>
       kind === "group" && (topic.program === name || isKafkaStreamsTopic(topic.name, name)),
@@ -84,6 +85,12 @@ function ServiceParts({ box: { kind, name, producers } }: { box: Box }): JSX.Ele
         <div>
           <dt>Members</dt>
           <dd>{format.count(members)}</dd>
+        </div>
+      )}
+      {failure === undefined ? null : (
+        <div>
+          <dt>Failure</dt>
+          <dd>{failureText(failure, overview.value?.atMs ?? Date.now())}</dd>
         </div>
       )}
       {clients.length === 0 ? null : (

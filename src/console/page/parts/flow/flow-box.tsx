@@ -54,9 +54,11 @@ export function FlowBox({
   highlight: Highlight | undefined;
 }): JSX.Element {
   const group = box.kind === "group" ? groups.value.get(box.name) : undefined;
-  const isStuck = group?.isStuck === true && (group.members !== 0 || group.isRestarting);
+  const isFailing = group?.failure !== undefined && group.members !== 0;
+  const isStuck =
+    isFailing || (group?.isStuck === true && (group.members !== 0 || group.isRestarting));
   const program = group?.program;
-  const warning = isStuck ? "stuck" : box.warning;
+  const warning = isFailing ? "failing" : isStuck ? "stuck" : box.warning;
   const isSelected = highlight?.id === box.id;
   const isDimmed = highlight?.connected.has(box.id) === false;
   const [namespace, rest] = splitName(box.name);

@@ -73,12 +73,23 @@ test("the graph does not depend on the order of the sample", () => {
 
 test("traffic, a selection and the parts of a graph follow its lines", () => {
   const chain = new Set(["producer:web", "orders", "group:pay", "paid"]);
-  assert.deepEqual(activeIds(sample, graph), chain);
+  assert.deepEqual(activeIds(sample, graph), new Set([...chain, "group:old"]));
   assert.deepEqual(connectedIds(graph, "group:pay"), chain);
   assert.deepEqual(
     splitGraph(graph).map(({ boxes, lines }) => `${boxes.length} ${lines.length}`),
     ["6 5", "1 0"],
   );
+});
+
+test("a stopped group on a quiet topic is idle, unless it is in trouble", () => {
+  const stopped = { id: "group:old", name: "old", state: "Empty", members: 0, lag: 160 };
+  const idsWith = (group: FlowSample["groups"][number]): string[] => {
+    const edges = [{ from: "paid", to: group.id, records: 0 }];
+    const quiet = { ...sample, groups: [group], edges };
+    return [...activeIds(quiet, buildGraph(quiet))].sort();
+  };
+  assert.deepEqual(idsWith(stopped), ["orders"]);
+  assert.deepEqual(idsWith({ ...stopped, isInTrouble: true }), ["group:old", "orders", "paid"]);
 });
 
 test("a selection within a cycle has everything upstream of the cycle", () => {

@@ -109,18 +109,15 @@ function sumLines(lines: readonly Line[]): Line[] {
   return [...sums].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, line]) => line);
 }
 
-/** The boxes with traffic or lag, and the running services of topics with traffic. */
+/** The boxes with traffic or lag, the groups in trouble, and all groups of topics with traffic, even stopped ones. */
 export function activeIds({ topics, groups }: FlowSample, { lines }: FlowGraph): Set<string> {
   const busy = new Set<string>();
   for (const { id, inRecords } of topics) if (inRecords > 0) busy.add(id);
-  for (const { id, lag = 0, members = 0 } of groups) if (lag > 0 && members > 0) busy.add(id);
-  const stopped = new Set(groups.filter(({ members }) => members === 0).map(({ id }) => id));
+  for (const { id, lag = 0, members = 0, isInTrouble } of groups)
+    if (isInTrouble || (lag > 0 && members > 0)) busy.add(id);
   const active = new Set(busy);
-  for (const { from, to, records } of lines) {
-    if (records > 0 || busy.has(to) || (busy.has(from) && !stopped.has(to))) {
-      active.add(from).add(to);
-    }
-  }
+  for (const { from, to, records } of lines)
+    if (records > 0 || busy.has(to) || busy.has(from)) active.add(from).add(to);
   return active;
 }
 

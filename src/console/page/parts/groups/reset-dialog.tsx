@@ -29,7 +29,9 @@ export function ResetDialog({
   const [shift, setShift] = useState(-10);
   const [own, setOwn] = useState<Readonly<Record<string, number>>>({});
   const [plan, setPlan] = useState<OffsetsPlan | undefined>(undefined);
-  const rows = detail.partitionRows.filter((row) => topic === "" || row.topic === topic);
+  const rows = detail.partitionRows.filter((row) =>
+    topic === "" ? !row.isDeadLetterTopic : row.topic === topic,
+  );
   const topics = [...new Set(detail.partitionRows.map((row) => row.topic))];
 
   const reset = (dryRun: boolean): OffsetsReset => ({

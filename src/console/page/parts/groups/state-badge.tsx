@@ -21,16 +21,26 @@ export function StateBadge({ name, state }: Pick<GroupRow, "name" | "state">): J
   return <span class={`badge ${kinds[state] ?? ""}`}>{state === "" ? "unknown" : state}</span>;
 }
 
-/** Like {@link StateBadge}, but a group that has lag and makes no progress, or is too far behind, shows that instead. */
+/** Like {@link StateBadge}, but a group that fails at a record, has lag and makes no progress, or is too far behind, shows that instead. */
 export function GroupBadge({
   group,
 }: {
   group: Pick<
     GroupRow,
-    "name" | "state" | "members" | "isStuck" | "isStalled" | "isRestarting" | "isLate" | "program"
+    | "name"
+    | "state"
+    | "members"
+    | "isStuck"
+    | "isStalled"
+    | "isRestarting"
+    | "isLate"
+    | "failure"
+    | "program"
   >;
 }): JSX.Element {
   if (group.program !== undefined) return <HealthBadge of={group.program} />;
+  if (group.failure !== undefined && group.members !== 0)
+    return <span class="badge bad">failing</span>;
   if (!group.isStuck && group.isLate) return <span class="badge warn">late</span>;
   if (!group.isStuck && group.isStalled) {
     return (
@@ -52,5 +62,5 @@ export function UnusualStateBadge({ group }: { group: GroupRow }): JSX.Element |
   if (group.program !== undefined)
     return group.program.state === "running" ? null : <HealthBadge of={group.program} />;
   const isHealthy = group.state === "Stable" && !group.isStuck && !group.isStalled && !group.isLate;
-  return isHealthy ? null : <GroupBadge group={group} />;
+  return isHealthy && group.failure === undefined ? null : <GroupBadge group={group} />;
 }

@@ -8,6 +8,7 @@ import {
   type DownloadProgress,
   type Wanted,
 } from "../../state/message-pages.ts";
+import { saveFile } from "../../state/save-file.ts";
 import { showProblem } from "../common/toast.tsx";
 
 const types: Readonly<Record<DownloadFormat, string>> = {
@@ -67,7 +68,8 @@ function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): 
     running.current = abort;
     setProgress({ scanned: 0, found: 0 });
     try {
-      save(topic, file, await readMatches(topic, wanted, file, abort.signal, setProgress));
+      const lines = await readMatches(topic, wanted, file, abort.signal, setProgress);
+      saveFile(`${topic}.${file}`, types[file], lines);
     } catch (thrown) {
       if (!abort.signal.aborted) showProblem(thrown);
     }
@@ -95,12 +97,4 @@ function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): 
       Stop download ({format.count(progress.found)} of {format.count(progress.scanned)})
     </button>
   );
-}
-
-function save(topic: string, file: DownloadFormat, lines: string[]): void {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob(lines, { type: types[file] }));
-  link.download = `${topic}.${file}`;
-  link.click();
-  URL.revokeObjectURL(link.href);
 }

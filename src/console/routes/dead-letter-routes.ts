@@ -1,0 +1,99 @@
+import type { Context, Hono } from "hono";
+import type { RerunOptions, RerunResult } from "../../client/admin/dead-letters/act-on-letters.ts";
+import { afterChanges, continuing } from "../audit/change-outcome.ts";
+import { listCauses, readChoice } from "../groups/dead-letters.ts";
+import { isDryRun, planned } from "../http/dry-run.ts";
+import type { EventStream } from "../http/event-stream.ts";
+import { problemOf } from "../http/problem.ts";
+import { readBody } from "../http/request.ts";
+import type { LetterProgress, ListProgress } from "../shared/dead-letter-api.ts";
+import type { ConsoleState } from "../state/console-state.ts";
+
+const PROGRESS_EVERY_MS = 250;
+
+export function deadLetterRoutes(app: Hono, state: ConsoleState): void {
+  const { admin } = state.kafka;
+
+  app.get("/api/groups/:name/dead-letters", (context) =>
+    list(context, state, { group: context.req.param("name") }),
+  );
+  app.get("/api/topics/:name/dead-letters", (context) =>
+    list(context, state, { topic: context.req.param("name") }),
+  );
+  app.post("/api/groups/:name/dead-letters/rerun", (context) =>
+    act(context, state, (options) => admin.rerunDeadLetters(context.req.param("name"), options)),
+  );
+  app.post("/api/groups/:name/dead-letters/discard", (context) =>
+    act(context, state, (options) => admin.discardDeadLetters(context.req.param("name"), options)),
+  );
+}
+
+/** A list reads whole topics, so it stops when its client leaves. */
+async function list(
+  context: Context,
+  state: ConsoleState,
+  source: { readonly group: string } | { readonly topic: string },
+): Promise<Response> {
+  if (context.req.query("progress") !== "true")
+    return context.json(await listCauses(state, { ...source, signal: context.req.raw.signal }));
+  const out = state.streams.open();
+  const report = progressReporter<ListProgress>(state, out);
+  return out.events(async () => {
+    const onProgress = (share: number): void => report({ share });
+    const last = await listCauses(state, { ...source, signal: out.signal, onProgress }).then(
+      (found): ListProgress => ({ share: 1, list: found }),
+      (thrown: unknown): ListProgress => ({ share: 1, problem: problemOf(thrown).body }),
+    );
+    await out.send("progress", last);
+  });
+}
+
+/** Runs letters again or discards them. If the client leaves, the change stops between two transactions. */
+async function act(
+  context: Context,
+  state: ConsoleState,
+  change: (options: RerunOptions) => Promise<RerunResult>,
+): Promise<Response> {
+  const choice = readChoice(await readBody<Record<string, unknown>>(context));
+  if (isDryRun(context)) {
+    const { signal } = context.req.raw;
+    return planned(context, await change({ ...choice, dryRun: true, signal }));
+  }
+  const out = state.streams.open();
+  const { signal } = out;
+  const report = progressReporter<LetterProgress>(state, out);
+  let progress: LetterProgress = { letters: 0, shortened: 0, tooLarge: 0, share: 0, done: false };
+  const run = async (): Promise<void> => {
+    try {
+      const { ends: _, ...counts } = await change({
+        ...choice,
+        signal,
+        onProgress: (now) => report((progress = { ...now, done: false })),
+      });
+      progress = { ...counts, share: 1, done: true };
+    } catch (thrown) {
+      if (!signal.aborted) throw afterChanges(progress.letters, thrown);
+    }
+  };
+  return out.events(async () => {
+    try {
+      await continuing(context, signal, run());
+    } catch (thrown) {
+      progress = { ...progress, done: true, problem: problemOf(thrown).body };
+    }
+    await out.send("progress", progress);
+  });
+}
+
+/** Sends progress at a bounded rate. It drops reports while the client has not taken the last one. */
+function progressReporter<T>({ kafka }: ConsoleState, out: EventStream): (progress: T) => void {
+  const { clock } = kafka.cluster.platform;
+  let nextMs = 0;
+  return (progress) => {
+    if (clock.monotonicMs() < nextMs) return;
+    nextMs = Infinity;
+    void out.send("progress", progress).then(() => {
+      nextMs = clock.monotonicMs() + PROGRESS_EVERY_MS;
+    });
+  };
+}
