@@ -24,6 +24,10 @@ async function bundleBroker(): Promise<void> {
 if (process.argv[2] === "client") {
   const { compareClients } = await import("./client/compare.ts");
   await compareClients(process.argv.slice(3));
+} else if (process.argv[2] === "retries") {
+  await bundleBroker();
+  const { measureRetries } = await import("./client/retries.ts");
+  await measureRetries(process.argv.slice(3));
 } else if (process.argv[2] === "kafkajs") {
   await bundleBroker();
   const { compareWithKafkajs } = await import("./kafkajs/compare.ts");

@@ -1,4 +1,4 @@
-/** The recipes of docs/develop/client.md, with the names that they leave to the reader. */
+/** The recipes of docs/develop/client.md and failures.md, with the names that they leave to the reader. */
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { DatabaseSync } from "node:sqlite";
@@ -52,26 +52,37 @@ test("the recipe for a database counts a record once that is read twice", async 
   assert.equal(database.prepare("SELECT total FROM revenue").get()?.["total"], 6);
 });
 
-test("the recipe for a record that always fails sets it aside, but not during an outage", async () => {
+test("the recipe for retries sets an invalid order aside at once, and retries others", async () => {
   await using shop = await openShop(1, -2, 3);
-  await shop.kafka.admin.createTopic({ name: "orders-dead", partitions: 1 });
   await shop.kafka.producer().send("orders", { value: "{" });
   class InvalidOrder extends Error {}
-  const billed: number[] = [];
+  const tries: number[] = [];
   const bill = ({ total }: Order): void => {
+    if (tries.push(total) === 1) throw new Error("the database is unavailable");
     if (total < 0) throw new InvalidOrder("negative");
-    billed.push(total);
   };
-  const away = (): Promise<void> => Promise.reject(new Error("the database is away"));
-  await assert.rejects(shop.run("always-fails", { InvalidOrder, bill: away }), /is away/);
-  await shop.run("always-fails", { InvalidOrder, bill });
-  const letters = await shop.scene.broker.topic("orders-dead").records();
+  const working = shop.run("retries", { InvalidOrder, bill });
+  await shop.scene.pause(10_000);
+  await shop.kafka.close();
+  await working;
+  const letters = await shop.scene.broker.topic("billing-dead").records();
+  assert.deepEqual(tries, [1, 1, -2, 3]);
+  assert.deepEqual(letters.map((one) => String(one.value)).sort(), ["{", '{"total":-2}']);
+});
+
+test("the recipe for a transaction with retries writes one invoice for each valid order", async () => {
+  await using shop = await openShop(1, -2, 3);
+  await shop.kafka.admin.ensure([topic("invoices", { partitions: 1 }), topic("billing-dead")]);
+  const invoice = ({ total }: Order): string => (total < 0 ? assert.fail() : `${total}`);
+  const working = shop.run("retried-transaction", { invoice });
+  await shop.scene.pause(30_000);
+  await shop.kafka.close();
+  await working;
+  const valuesOf = async (name: string): Promise<string> =>
+    (await shop.scene.broker.topic(name).records()).map(({ value }) => String(value)).join();
   assert.deepEqual(
-    [billed, letters.map((one) => String(one.value))],
-    [
-      [1, 3],
-      ['{"total":-2}', "{"],
-    ],
+    [await valuesOf("invoices"), await valuesOf("billing-dead")],
+    ["1,3", '{"total":-2}'],
   );
 });
 

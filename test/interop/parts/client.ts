@@ -38,7 +38,10 @@ const withoutKafka: ReadonlySet<string> = new Set([
 const files = readdirSync(join(root, folder))
   .filter((file) => file.endsWith(".test.ts") && !elsewhere.has(file) && !withoutKafka.has(file))
   .map((file) => join(folder, file))
-  .concat(join("test", "registry", "registry.test.ts"));
+  .concat(
+    join(folder, "failures", "retries.ci.test.ts"),
+    join("test", "registry", "registry.test.ts"),
+  );
 
 /**
  * What the tests need to be quick: no waiting for more members, sessions that end soon. Their records of long ago are

@@ -209,7 +209,10 @@ export class JobRunner {
     else if (!job.isStale) partition.passOver(offset);
     job.index += count;
     this.offsets.end(partition, records[index]!.offset);
-    if (job.index < records.length) this.offsets.begin(partition, records[job.index]!.offset);
+    if (job.index === records.length) return;
+    this.offsets.begin(partition, records[job.index]!.offset);
+    // A batch takes much longer if its records are passed singly.
+    this.#core.membership?.polled();
   }
 
   /** Decides what becomes of the next records of a job after an error. `split` means that they are passed on singly. */
@@ -254,8 +257,6 @@ export class JobRunner {
       failed = { thrown };
     }
     this.calls.end(job.jobs.partition);
-    // The loop may wait for a slot behind many such attempts.
-    this.#core.membership?.polled();
     if (failed === undefined) return "succeeded";
     this.offsets.reopen(job.jobs.partition, job.records[job.index]!.offset);
     this.#releaseSlot(job);
@@ -327,6 +328,8 @@ export class JobRunner {
     const deadline = this.#core.cluster.deadline({ timeoutMs: Infinity, signal });
     while (await this.slots.take(signal)) {
       this.giveSlot(job);
+      // The loop may wait for its own slot behind many such jobs.
+      this.#core.membership?.polled();
       if (signal.aborted || this.#isCancelled(job)) return false;
       if (!partition.isPaused && !partition.isRenewing) return true;
       this.#releaseSlot(job);

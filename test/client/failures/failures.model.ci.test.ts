@@ -1,0 +1,3 @@
+import { testFailures } from "./failures.model.fixture.ts";
+
+testFailures([4, 5]);

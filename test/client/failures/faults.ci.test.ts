@@ -1,0 +1,279 @@
+/** Retries and dead letters with faults that only the test kit can cause. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { failureOfCommit } from "../../../src/client/failures/commit-note.ts";
+import { topic, type ConsumeOptions, type Kafka } from "../../../src/index.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
+import type { TestBrokerOptions } from "../../../src/testing/index.ts";
+import { KitScene } from "../kit-scene.fixture.ts";
+
+const orders = topic("orders", { value: "string", partitions: 1 });
+const dead = topic("dead", { partitions: 1, config: { "retention.ms": -1 } });
+const GROUP = { group: "billing", until: "end", deadLetter: dead } as const;
+
+/** A broker with a record for each letter of `values`. */
+async function open(values: string, options: TestBrokerOptions = {}) {
+  const scene = await KitScene.open(options);
+  const { broker } = scene;
+  await broker.topic(dead).create();
+  await (
+    await broker.topic(orders).create()
+  ).produce(...values.split("").map((value) => ({ value })));
+  const warnings: string[] = [];
+  const note = (message: string): void => void warnings.push(message);
+  const logger = { ...silentLogger, warn: note, error: note };
+  const connect = (username = "root"): Promise<Kafka> =>
+    scene.connect({
+      clientId: username,
+      logger,
+      ...(options.users && { sasl: { mechanism: "PLAIN", username, password: "secret" } }),
+    });
+  const kafka = await connect();
+  const commit = async () =>
+    (await kafka.admin.groupOffsets("billing")).find((one) => one.topic === orders.name);
+  return {
+    scene,
+    broker,
+    kafka,
+    warnings,
+    connect,
+    commit,
+    consume: (more: ConsumeOptions = {}) => kafka.consume(orders, { ...GROUP, ...more }),
+    letters: async () =>
+      (await broker.topic(dead).records()).map(({ value }) => String(value)).join(""),
+    failure: () =>
+      scene.until("the failure is reported", async () => {
+        const stored = await commit();
+        return stored && failureOfCommit(stored);
+      }),
+    [Symbol.asyncDispose]: () => scene[Symbol.asyncDispose](),
+  };
+}
+
+function failsForX({ value }: { readonly value: string }): void {
+  if (value === "X") throw new Error("declined");
+}
+
+test("if a letter is refused, its partition waits and only the write is retried", async () => {
+  await using shop = await open("Xa");
+  shop.broker.faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED", { times: Infinity });
+  let calls = "";
+  const running = shop.consume({ retry: { attempts: 1 } }).forEach((record) => {
+    calls += record.value;
+    failsForX(record);
+  });
+  await shop.scene.pause(60_000);
+  assert.deepEqual([calls, (await shop.failure()).heldBy], ["X", "deadLetter"]);
+  shop.broker.faults.heal();
+  await running;
+  assert.deepEqual([calls, await shop.letters()], ["Xa", "X"]);
+});
+
+test("a letter that hangs delays a rebalance only briefly, and its record stays unfinished", async () => {
+  await using shop = await open("X");
+  shop.broker.faults.answer("Produce", "NOT_ENOUGH_REPLICAS", { times: Infinity });
+  const options: ConsumeOptions = {
+    groupProtocol: "classic",
+    assignors: ["range"],
+    until: undefined,
+  };
+  const first = shop.consume({ ...options, retry: { attempts: 1 } });
+  const running = first.forEach(failsForX);
+  await shop.failure();
+  const beganMs = shop.broker.clock.nowMs();
+  await shop.consume(options).ready();
+  assert.ok(shop.broker.clock.nowMs() - beganMs < 10_000);
+  await first.close();
+  await running;
+  assert.equal((await shop.commit())?.offset, 0);
+});
+
+for (const [fault, attempts] of [
+  ["answerAfter", 1],
+  ["answer", 2],
+] as const) {
+  test(`after a commit with an unknown outcome (${fault}), the stable offset decides about a retry`, async () => {
+    await using shop = await open("a");
+    const results = await shop.broker.topic("results").create();
+    const consumer = shop.consume({ commit: "manual" });
+    shop.broker.faults[fault]("EndTxn", "UNKNOWN_SERVER_ERROR");
+    let calls = 0;
+    await consumer.forEach(({ value }) => {
+      calls++;
+      return shop.kafka.transaction("billing-1", async (transaction) => {
+        await transaction.send("results", { value });
+        await transaction.commitOffsets(consumer);
+      });
+    });
+    assert.deepEqual([calls, (await results.records()).length], [attempts, 1]);
+  });
+}
+
+test("a producer that another process has fenced ends the loop", async () => {
+  await using shop = await open("a");
+  const other = await shop.connect();
+  const running = shop.consume({ commit: "manual" }).forEach(() =>
+    shop.kafka.transaction("billing-1", async (transaction) => {
+      await transaction.send(orders, { value: "b" });
+      await other.transaction("billing-1", () => undefined);
+    }),
+  );
+  await assert.rejects(running, { code: "PRODUCER_FENCED" });
+});
+
+for (const concurrency of [1, "key"] as const) {
+  test(`a note that the broker refuses fails no commit (concurrency ${concurrency})`, async () => {
+    await using shop = await open("aXb", { settings: { "offset.metadata.max.bytes": 40 } });
+    await shop
+      .consume({ commit: concurrency === 1 ? "processed" : { everyMs: 60_000 } })
+      .forEach(failsForX, { concurrency });
+    assert.deepEqual([(await shop.commit())?.offset, await shop.letters()], [3, "X"]);
+    assert.equal(shop.warnings.filter((text) => text.includes("no longer report")).length, 1);
+  });
+
+  test(`a retried function can close its consumer without a wait (concurrency ${concurrency})`, async () => {
+    await using shop = await open("a");
+    const consumer = shop.consume();
+    let tookMs = Infinity;
+    const work = async ({ attempt }: { readonly attempt: number }): Promise<void> => {
+      assert.equal(attempt, 2);
+      const beganMs = shop.broker.clock.nowMs();
+      await consumer.close();
+      tookMs = shop.broker.clock.nowMs() - beganMs;
+    };
+    await consumer.forEach(work, { concurrency });
+    assert.ok(tookMs < 1_000, `${tookMs} ms`);
+  });
+}
+
+test("a long back-off costs neither the membership nor real time in the test kit", async () => {
+  await using shop = await open("a");
+  const kafka = await shop.broker.connect({ logger: "silent" });
+  const options = { ...GROUP, maxPollIntervalMs: 5_000, retry: { delayMs: 60_000 } };
+  const consumer = kafka.consume(orders, options);
+  await consumer.ready();
+  const { memberId, generationId } = consumer.groupMetadata();
+  const running = consumer.forEach(({ attempt }) => assert.equal(attempt, 2));
+  await shop.failure();
+  assert.equal(shop.broker.isProgramAtWork, false);
+  await running;
+  const after = consumer.groupMetadata();
+  assert.deepEqual([after.memberId, after.generationId], [memberId, generationId]);
+});
+
+test("a slow batch that is passed singly does not cost the membership", async () => {
+  await using shop = await open("abcdefgh");
+  const consumer = shop.consume({ maxPollIntervalMs: 5_000 });
+  let calls = "";
+  const members = new Set<string>();
+  await consumer.forEachBatch(async (records) => {
+    await shop.scene.pause(2_000);
+    assert.equal(records.length, 1);
+    calls += records[0]!.value;
+    members.add(`${consumer.groupMetadata().generationId} ${consumer.assignment.length}`);
+  });
+  assert.deepEqual([calls, members.size], ["abcdefgh", 1]);
+});
+
+test("each member gets a partition of the source topic, whatever the dead letter topic has", async () => {
+  await using shop = await open("");
+  for (const name of ["wide", "wide-dead"]) await shop.broker.topic(name).create({ partitions: 3 });
+  const options = { group: "wide", deadLetter: "wide-dead", groupProtocol: "consumer" } as const;
+  const members = [1, 2, 3].map(() => shop.kafka.consume("wide", options));
+  for (const member of members) void member.forEach(() => undefined).catch(() => undefined);
+  await shop.scene.pause(60_000);
+  const shares = members.map(
+    ({ assignment }) => assignment.filter((one) => one.topic === "wide").length,
+  );
+  assert.deepEqual(shares, [1, 1, 1]);
+});
+
+test("a seek of all partitions repeats no request, and a request of an unknown topic becomes a letter again", async () => {
+  await using shop = await open("X");
+  const retry = { attempts: 1 };
+  await shop.consume({ retry }).forEach(failsForX);
+  await shop.kafka.admin.rerunDeadLetters("billing", { all: true });
+  await shop.broker.topic("payments").create();
+  await shop.kafka
+    .consume("payments", { ...GROUP, onDecodeError: "skip" })
+    .forEach(() => assert.fail());
+  assert.equal(await shop.letters(), "XXX");
+  await using consumer = shop.consume();
+  await consumer.seekToBeginning();
+  const topics: string[] = [];
+  await consumer.forEach((record) => topics.push(record.topic));
+  assert.deepEqual(topics, ["orders"]);
+});
+
+test("the permissions of the manual suffice, and each missing one shows", async () => {
+  const user = (...operations: ("read" | "write" | "describeConfigs")[]) => ({
+    password: "secret",
+    acls: [
+      { resourceType: "group", resourceName: "*", operation: "read" },
+      { resourceType: "topic", resourceName: "orders", operation: "read" },
+      ...operations.map(
+        (operation) => ({ resourceType: "topic", resourceName: "dead", operation }) as const,
+      ),
+    ] as const,
+  });
+  const users = {
+    root: "secret",
+    complete: user("read", "write", "describeConfigs"),
+    blind: user("read", "write"),
+    writer: user("write", "describeConfigs"),
+    stranger: user(),
+  };
+  await using shop = await open("X", { users });
+  const run = async (name: string): Promise<string> => {
+    shop.warnings.length = 0;
+    const kafka = await shop.connect(name);
+    const options = { ...GROUP, group: name, retry: { attempts: 1 } };
+    await kafka.consume(orders, options).forEach(failsForX);
+    return shop.warnings.join("; ");
+  };
+  assert.equal(await run("complete"), "a record went to the dead letter topic");
+  assert.match(await run("blind"), /not known whether the dead letter topic keeps/);
+  await assert.rejects(run("writer"), { code: "TOPIC_AUTHORIZATION_FAILED" });
+  await assert.rejects(run("stranger"), { code: "TOPIC_AUTHORIZATION_FAILED" });
+});
+
+test("without the options, a failure causes no request and no note", async () => {
+  await using shop = await open("aX");
+  await shop
+    .consume({ deadLetter: undefined })
+    .forEach(({ offset }) => assert.equal(offset, 0))
+    .catch(() => undefined);
+  await shop.scene.pause(5_000);
+  const commits = await shop.kafka.admin.groupOffsets("billing");
+  assert.deepEqual(
+    commits.map((one) => [one.topic, one.offset, one.metadata]),
+    [["orders", 1, ""]],
+  );
+  assert.deepEqual([shop.warnings, await shop.letters()], [[], ""]);
+});
+
+test("a share group takes a declared topic, and a limit for each error", async () => {
+  await using shop = await open("XY");
+  const attempts = (error: unknown): number => (error instanceof TypeError ? 1 : 3);
+  const options = {
+    group: "mail",
+    from: "earliest",
+    deadLetter: dead,
+    retry: { attempts },
+  } as const;
+  const share = shop.kafka.share(orders, { ...options, onDecodeError: { deadLetter: dead } });
+  const running = share.forEach(({ value }) =>
+    Promise.reject(value === "X" ? new TypeError() : new RangeError()),
+  );
+  await shop.scene.untilDone(shop.kafka, "mail");
+  await share.close();
+  await running;
+  const letters = await shop.broker.topic(dead).records();
+  const facts = letters.map(({ headers }) =>
+    ["attempts", "error.name"].map((name) => headers.text(`moldau.deadletter.${name}`)),
+  );
+  assert.deepEqual(facts, [
+    ["1", "TypeError"],
+    ["3", "RangeError"],
+  ]);
+});
