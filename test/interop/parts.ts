@@ -24,6 +24,7 @@ import { differentialPart } from "./parts/differential.ts";
 import { dropInPart } from "./parts/drop-in.ts";
 import { examplesPart } from "./parts/examples.ts";
 import { controllerToolsPart } from "./parts/controller-tools.ts";
+import { failuresPart } from "./parts/failures.ts";
 import { flinkPart } from "./parts/flink.ts";
 import { javaToolsPart } from "./parts/java-tools.ts";
 import { kcatPart } from "./parts/kcat.ts";
@@ -116,6 +117,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   sendfilePart,
   streamsPart,
   ...streamKillsParts,
+  failuresPart,
   springPart,
   flinkPart,
   connectPart,
