@@ -132,6 +132,14 @@ test("a letter that is shortened, or too large for its request, stays dead and s
   assert.equal((await kafka.admin.discardDeadLetters(group, { all: true })).letters, 2);
 });
 
+test("a letter that was too large to name its group is listed for each group", async (t) => {
+  const headers = { "moldau.deadletter.topic": "orders" };
+  const { kafka } = await open(t, [{ value: "large", headers }]);
+  const [cause] = (await kafka.admin.deadLetters({ group })).causes;
+  assert.deepEqual([cause?.group, cause?.dead, cause?.shortened], [null, 1, 1]);
+  assert.equal((await kafka.admin.rerunDeadLetters(group, { all: true })).letters, 0);
+});
+
 const MANY = numbers(1_200).map((offset) => letter({ offset, partition: offset % 2 }));
 
 async function assertQueuedOnce(kafka: Kafka): Promise<void> {

@@ -70,6 +70,27 @@ test("the recipe for retries sets an invalid order aside at once, and retries ot
   assert.deepEqual(letters.map((one) => String(one.value)).sort(), ["{", '{"total":-2}']);
 });
 
+test("the recipe for reruns discards an invalid order, and runs the others again", async () => {
+  await using shop = await openShop(1, -2);
+  class InvalidOrder extends Error {}
+  const billed: number[] = [];
+  let isBroken = true;
+  const bill = ({ total }: Order): void => {
+    if (total < 0) throw new InvalidOrder("negative");
+    if (isBroken) throw new Error("a bug");
+    billed.push(total);
+  };
+  const working = shop.run("retries", { InvalidOrder, bill });
+  await shop.scene.pause(30_000);
+  isBroken = false;
+  await shop.run("rerun", {});
+  await shop.scene.pause(5_000);
+  const { causes } = await shop.kafka.admin.deadLetters({ group: "billing" });
+  await shop.kafka.close();
+  await working;
+  assert.deepEqual([billed, causes], [[1], []]);
+});
+
 test("the recipe for a transaction with retries writes one invoice for each valid order", async () => {
   await using shop = await openShop(1, -2, 3);
   await shop.kafka.admin.ensure([topic("invoices", { partitions: 1 }), topic("billing-dead")]);

@@ -64,7 +64,9 @@ export const failureShape = shape(
     lastAt: optional(integer("time of the newest letter")),
     dead: optional(integer("letters that are neither queued nor discarded")),
     queued: optional(nullable(integer("letters that wait to run again; null without a group"))),
-    shortened: optional(integer("dead letters that lack their record, and cannot run again")),
+    shortened: optional(
+      integer("dead letters that lack their record or origin, and cannot run again"),
+    ),
     writer: optional(text("moldau, broker, connect, kafka-streams or spring")),
     letter: optional(text("position of the newest letter in the dead letter topic")),
     example: optional(text("whole message of the newest letter's error")),

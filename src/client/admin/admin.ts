@@ -16,13 +16,8 @@ import * as Letters from "./dead-letters/list-letters.ts";
 import * as Tokens from "./delegation-tokens.ts";
 import * as GroupInfo from "./describe-groups.ts";
 import * as TopicInfo from "./describe-topics.ts";
-import {
-  ensureOptions,
-  ensureTopic,
-  ensureTopics,
-  type EnsureOptions,
-  type EnsuredTopic,
-} from "./ensure.ts";
+import { ensureOptions, ensureTopic, ensureTopics } from "./ensure.ts";
+import type { EnsuredTopic, EnsureOptions } from "./ensure.ts";
 import * as Features from "./features.ts";
 import * as GroupOffsets from "./group-offsets.ts";
 import * as Groups from "./groups.ts";
@@ -181,9 +176,7 @@ export class Admin implements AsyncDisposable {
     return only(await Offsets.topicOffsetsOf(this.#cluster, [topic], options));
   }
 
-  /**
-   * Finds the first and the next offset of each partition of several topics; returns one outcome for each topic.
-   */
+  /** Finds the first and the next offset of each partition of several topics; returns one outcome for each topic. */
   async topicOffsetsOf(
     topics: readonly string[],
     options: Offsets.ListOffsetsOptions = {},
@@ -279,10 +272,7 @@ export class Admin implements AsyncDisposable {
     return await Groups.listGroups(this.#cluster, options);
   }
 
-  /**
-   * Describes groups of any type; returns one outcome for each. A group that does not exist has the
-   * error `GROUP_ID_NOT_FOUND`.
-   */
+  /** Describes groups of any type; returns one outcome for each. A group that does not exist has the error `GROUP_ID_NOT_FOUND`. */
   async describeGroups(
     groups: readonly GroupInfo.GroupSelector[],
     options: GroupInfo.DescribeGroupsOptions = {},
@@ -499,10 +489,7 @@ export class Admin implements AsyncDisposable {
     return await Transactions.describeTransactions(this.#cluster, transactionalIds, options);
   }
 
-  /**
-   * Describes the producers that the leaders of partitions remember (KIP-664); returns one outcome for each
-   * partition.
-   */
+  /** Describes the producers that the leaders of partitions remember (KIP-664); returns one outcome for each partition. */
   async describeProducers(
     partitions: readonly TopicPartition[],
     options: Transactions.DescribeProducersOptions = {},
@@ -713,9 +700,7 @@ export class Admin implements AsyncDisposable {
     return await Acls.createAcls(this.#cluster, acls, options);
   }
 
-  /**
-   * Deletes the ACLs that match filters; returns one outcome for each filter, with the result for each ACL.
-   */
+  /** Deletes the ACLs that match filters; returns one outcome for each filter, with the result for each ACL. */
   async deleteAcls(
     filters: readonly Acls.AclFilter[],
     options: CallOptions = {},
@@ -724,9 +709,7 @@ export class Admin implements AsyncDisposable {
     return await Acls.deleteAcls(this.#cluster, filters, options);
   }
 
-  /**
-   * Describes the SCRAM credentials of users (KIP-554), by default of all users; returns one outcome for each.
-   */
+  /** Describes the SCRAM credentials of users (KIP-554), by default of all users; returns one outcome for each. */
   async describeUserScramCredentials(
     users: readonly string[] | null = null,
     options: CallOptions = {},

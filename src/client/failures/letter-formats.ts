@@ -35,6 +35,9 @@ interface LetterFormat {
 export const STEP_HEADER = `${DEAD_LETTER_PREFIX}step`;
 export const STORED_HEADER = `${DEAD_LETTER_PREFIX}stored`;
 
+/** Stands for the error of a letter that has no header but its topic. */
+const ONLY_TOPIC = "the letter was too large to name its group, origin and error";
+
 function positionHeaders(prefix: string): Pick<LetterFormat, "topic" | "partition" | "offset"> {
   return { topic: `${prefix}topic`, partition: `${prefix}partition`, offset: `${prefix}offset` };
 }
@@ -173,6 +176,11 @@ export function readDeadLetter(record: LetterRecord): DeadLetter | undefined {
   };
 }
 
+/** Whether Moldau wrote a letter in the form that keeps the record, but names only its topic. It may belong to any group. */
+export function isAnonymous(letter: DeadLetter | undefined): boolean {
+  return letter?.writer === "moldau" && letter.group === undefined && letter.offset === undefined;
+}
+
 function readOwnLetter(headers: readonly LetterHeader[]): DeadLetter | undefined {
   const { block } = splitLetterHeaders(headers);
   const entry = readLetterEntry(block);
@@ -187,7 +195,7 @@ function readOwnLetter(headers: readonly LetterHeader[]): DeadLetter | undefined
     group,
     step: block.find(({ key }) => key === STEP_HEADER)?.value?.toString(),
     name: entry.errorName ?? "",
-    message: entry.error ?? "",
+    message: entry.error ?? (origin === undefined ? ONLY_TOPIC : ""),
     isShortened: entry.isTruncated || block.some(({ key }) => key === STORED_HEADER),
     identity: origin && group !== undefined ? letterIdentity(group, origin) : undefined,
   };

@@ -140,10 +140,7 @@ function warningsOf({ causes, unlisted, unrecognized }: DeadLetterList): string[
       unlisted,
       `The list is limited to ${causes.length} causes, and leaves out ${countText(unlisted, "letter")}.`,
     ],
-    [
-      shortened,
-      `${countText(shortened, "letter")} cannot run again, because the record's content is missing.`,
-    ],
+    [shortened, `Shortened letters cannot run again, and the list has ${shortened}.`],
     [
       unrecognized,
       `The list leaves out ${countText(unrecognized, "record")} without the headers of a dead letter. Connect adds them with errors.deadletterqueue.context.headers.enable=true.`,

@@ -2,7 +2,7 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { Consumer } from "../../consumer/consumer.ts";
-import { readDeadLetter, type DeadLetter } from "../../failures/letter-formats.ts";
+import { isAnonymous, readDeadLetter, type DeadLetter } from "../../failures/letter-formats.ts";
 import { MIB } from "../../options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../options/topic-limits.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
@@ -28,7 +28,7 @@ export interface OpenEntry {
 }
 
 export interface ScanOptions {
-  /** Only the entries of this group are returned. */
+  /** Only the entries of this group are returned, and the letters that may be its own. */
   readonly group: string | undefined;
   /** The timeout applies to each fetch. */
   readonly call: CallOptions;
@@ -101,7 +101,7 @@ export class LetterScan {
       for (const record of records) {
         const letter = readDeadLetter(record);
         reached = record.offset;
-        if (group !== undefined && letter?.group !== group) continue;
+        if (group !== undefined && letter?.group !== group && !isAnonymous(letter)) continue;
         const { kind = "letter", identity } = letter ?? {};
         const isOpen = kind === "letter" || (kind === "rerun" && reached >= range.queuedFrom);
         if (identity !== undefined) window.add(identity, reached, isOpen);

@@ -3,7 +3,11 @@ import type { Cluster } from "../../cluster/cluster.ts";
 import { callFields } from "../../cluster/cluster-options.ts";
 import { identifyCause } from "../../failures/cause-id.ts";
 import type { FailureNote } from "../../failures/commit-note.ts";
-import type { DeadLetter, DeadLetterWriter } from "../../failures/letter-formats.ts";
+import {
+  isAnonymous,
+  type DeadLetter,
+  type DeadLetterWriter,
+} from "../../failures/letter-formats.ts";
 import type { Named, TypeOf } from "../../options/kind.ts";
 import { callback, text } from "../../options/kinds.ts";
 import { declareOptions, invalidArgument } from "../../options/options.ts";
@@ -64,7 +68,7 @@ export interface DeadLetterCause {
   readonly sourceTopics: readonly string[];
   /** The letters that are neither queued nor discarded. */
   readonly dead: number;
-  /** The dead letters that lack their record, and cannot run again. */
+  /** The dead letters that lack their record or their origin, and cannot run again. */
   readonly shortened: number;
   /** The letters that wait to run again; null in a list without `group`. */
   readonly queued: number | null;
@@ -158,7 +162,7 @@ function count(
   }
   if (letter.kind === "letter") tally.dead++;
   else tally.queued = (tally.queued ?? 0) + 1;
-  if (letter.isShortened) tally.shortened++;
+  if (letter.isShortened || isAnonymous(letter)) tally.shortened++;
   tally.firstMs = Math.min(tally.firstMs, timestamp);
   if (timestamp >= tally.lastMs) {
     tally.lastMs = timestamp;
