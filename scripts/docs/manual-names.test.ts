@@ -20,7 +20,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   esbuild: "--banner",
   Jest: "useFakeTimers doNotFake nextTick queueMicrotask",
   "Kafka Connect":
-    "plugin.path key.converter offset.flush.interval.ms offset.storage.file.filename config.storage.replication.factor offset.storage.replication.factor",
+    "errors.deadletterqueue.context.headers.enable plugin.path key.converter offset.flush.interval.ms offset.storage.file.filename config.storage.replication.factor offset.storage.replication.factor",
   kafkajs: "resolveOffset fromBeginning",
   MirrorMaker: "config.properties.exclude replication.policy.class offset.lag.max",
   Node: "--jitless --max-old-space-size --max-semi-space-size createRequire process.exit",
