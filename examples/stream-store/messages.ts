@@ -7,6 +7,8 @@ export type Action =
   | { readonly kind: "add-payments" }
   | { readonly kind: "remove-payments" }
   | { readonly kind: "slow-gateway"; readonly isOn: boolean }
+  | { readonly kind: "gateway-outage"; readonly isOn: boolean }
+  | { readonly kind: "register-vouchers" }
   | { readonly kind: "black-friday"; readonly isOn: boolean }
   | { readonly kind: "traffic"; readonly perSecond: number }
   | { readonly kind: "replay" }
@@ -15,7 +17,7 @@ export type Action =
 
 /** From the supervisor to services. */
 export type ToService =
-  | { readonly kind: "gateway"; readonly delayMs: number }
+  | { readonly kind: "gateway"; readonly state: GatewayState }
   | { readonly kind: "traffic"; readonly perSecond: number }
   | { readonly kind: "stage"; readonly stage: Stage };
 
@@ -24,11 +26,22 @@ export type FromService =
   | { readonly kind: "ready"; readonly address?: string }
   | { readonly kind: "action"; readonly action: Action };
 
+/** How the payment gateway behaves. */
+export interface GatewayState {
+  /** Time that a payment takes. */
+  readonly delayMs: number;
+  /** Until this time every payment fails. */
+  readonly downUntilMs: number;
+  /** The gateway knows the vouchers of the orders that were placed up to this time. */
+  readonly vouchersUntilMs: number;
+}
+
 /** State of the demo. */
 export interface Stage {
   readonly services: readonly { readonly name: string; readonly pid: number }[];
   readonly payments: number;
   readonly isGatewaySlow: boolean;
+  readonly gatewayDownUntilMs: number;
   readonly isBlackFriday: boolean;
   readonly perSecond: number;
   /** The cluster of the shop, or another one. */

@@ -84,8 +84,8 @@ export class OrderDesk {
     return new OrderDesk(kafka, database, placed, last);
   }
 
-  /** Stores an order in the database. */
-  place(region: Region, item: string, quantity: number): Order {
+  /** Stores an order in the database. A poison order is paid with a voucher that the gateway does not know yet. */
+  place(region: Region, item: string, quantity: number, isPoison = false): Order {
     const number = this.#next++;
     const order: Order = {
       id: orderId(number),
@@ -94,6 +94,7 @@ export class OrderDesk {
       quantity,
       amount: (priceOf(item) ?? 0) * quantity,
       placedMs: Date.now(),
+      ...(isPoison && { voucher: `GIFT-${number}` }),
     };
     this.#insert.run(number, JSON.stringify(order), traceparent());
     this.#waitingCount++;

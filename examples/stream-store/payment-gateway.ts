@@ -5,11 +5,18 @@
 import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { openDatabase } from "./database.ts";
+import type { GatewayState } from "./messages.ts";
 import { pause } from "./service.ts";
+import type { Order } from "./topics.ts";
+
+/** The gateway is down. The same call will succeed later. */
+export class GatewayUnavailable extends Error {}
+
+/** The gateway refuses this one order. Retries do not help until somebody has fixed the cause. */
+export class UnknownVoucher extends Error {}
 
 export class PaymentGateway {
-  /** Time that a payment takes. */
-  delayMs = 100;
+  state: GatewayState = { delayMs: 100, downUntilMs: 0, vouchersUntilMs: 0 };
   readonly #database: DatabaseSync;
   readonly #insert: StatementSync;
   readonly #find: StatementSync;
@@ -24,8 +31,12 @@ export class PaymentGateway {
   }
 
   /** Charges an order and returns the time of its payment. */
-  async charge(orderId: string, amount: number): Promise<number> {
-    await pause(this.delayMs);
+  async charge({ id: orderId, amount, voucher, placedMs }: Order): Promise<number> {
+    await pause(this.state.delayMs);
+    if (Date.now() < this.state.downUntilMs)
+      throw new GatewayUnavailable("the gateway does not answer");
+    if (voucher !== undefined && placedMs > this.state.vouchersUntilMs)
+      throw new UnknownVoucher(`the voucher ${voucher} is not registered`);
     this.#insert.run(orderId, amount, Date.now());
     return Number(this.#find.get(orderId)?.["paid_ms"]);
   }

@@ -31,6 +31,7 @@ const BLACK_FRIDAY = 100;
 /** Time that the payment gateway takes: normally, and if it is slow. */
 const GATEWAY_MS = 100;
 const SLOW_GATEWAY_MS = 5000;
+const OUTAGE_MS = 60_000;
 /** Delay before a failed service is restarted. */
 const RESTART_MS = 1000;
 const TRAFFIC_MAX = 1000;
@@ -56,6 +57,8 @@ const cluster =
     : undefined;
 let isStopping = false;
 let isGatewaySlow = false;
+let gatewayDownUntilMs = 0;
+let vouchersUntilMs = 0;
 let isBlackFriday = false;
 let perSecond = Number(values["orders-per-second"]);
 let replays = 0;
@@ -136,9 +139,15 @@ function paymentsRunning(): string[] {
 
 /** Sends the current state to a service that has just started. */
 function sendState(name: string): void {
-  send(name, { kind: "gateway", delayMs: isGatewaySlow ? SLOW_GATEWAY_MS : GATEWAY_MS });
+  sendGateway();
   if (name === "shop") sendTraffic();
   sendStage();
+}
+
+function sendGateway(): void {
+  const delayMs = isGatewaySlow ? SLOW_GATEWAY_MS : GATEWAY_MS;
+  const state = { delayMs, downUntilMs: gatewayDownUntilMs, vouchersUntilMs };
+  for (const name of paymentsRunning()) send(name, { kind: "gateway", state });
 }
 
 function sendTraffic(): void {
@@ -150,6 +159,7 @@ function sendStage(): void {
     services: [...running].map(([name, child]) => ({ name, pid: child.pid ?? 0 })),
     payments: paymentsRunning().length,
     isGatewaySlow,
+    gatewayDownUntilMs,
     isBlackFriday,
     perSecond,
     broker: cluster === undefined ? "elsewhere" : cluster.isUp ? "up" : "down",
@@ -183,9 +193,15 @@ async function act(action: Action): Promise<void> {
     }
     case "slow-gateway":
       isGatewaySlow = action.isOn;
-      for (const name of paymentsRunning()) {
-        send(name, { kind: "gateway", delayMs: isGatewaySlow ? SLOW_GATEWAY_MS : GATEWAY_MS });
-      }
+      sendGateway();
+      break;
+    case "gateway-outage":
+      gatewayDownUntilMs = action.isOn ? Date.now() + OUTAGE_MS : 0;
+      sendGateway();
+      break;
+    case "register-vouchers":
+      vouchersUntilMs = Date.now();
+      sendGateway();
       break;
     case "black-friday":
       isBlackFriday = action.isOn;

@@ -16,6 +16,8 @@ export interface ShopServerOptions {
   readonly window: ShopWindow;
   /** Called for each action on the page. */
   readonly onAction: (action: Action) => void;
+  /** Queues the dead letters of `payments`, and resolves with their number. */
+  readonly rerun: () => Promise<number>;
 }
 
 export function shopServer(options: ShopServerOptions): Server {
@@ -29,7 +31,7 @@ export function shopServer(options: ShopServerOptions): Server {
 }
 
 async function answer(
-  { desk, window, onAction }: ShopServerOptions,
+  { desk, window, onAction, rerun }: ShopServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -44,6 +46,11 @@ async function answer(
       const { region, item, quantity } = orderOf(body);
       return reply(response, 202, desk.place(region, item, quantity));
     }
+    if (pathname === "/api/poison-orders") {
+      const { region, item, quantity } = orderOf(body);
+      return reply(response, 202, desk.place(region, item, quantity, true));
+    }
+    if (pathname === "/api/rerun") return reply(response, 202, { letters: await rerun() });
     if (pathname === "/api/actions") {
       onAction(actionOf(body));
       return reply(response, 202, {});
@@ -82,6 +89,7 @@ const switches: ReadonlySet<string> = new Set([
   "start-payments",
   "add-payments",
   "remove-payments",
+  "register-vouchers",
   "replay",
   "kill-brokers",
 ]);
@@ -89,9 +97,8 @@ const switches: ReadonlySet<string> = new Set([
 function actionOf(body: object): Action {
   const { kind, isOn, perSecond, id } = body as Readonly<Record<string, unknown>>;
   if (typeof kind === "string" && switches.has(kind)) return { kind } as Action;
-  if ((kind === "slow-gateway" || kind === "black-friday") && typeof isOn === "boolean") {
-    return { kind, isOn };
-  }
+  const isToggle = kind === "slow-gateway" || kind === "gateway-outage" || kind === "black-friday";
+  if (isToggle && typeof isOn === "boolean") return { kind, isOn };
   if (kind === "kill-broker" && Number.isInteger(id)) return { kind, id: Number(id) };
   if (kind === "traffic" && Number.isFinite(perSecond)) {
     return { kind, perSecond: Number(perSecond) };

@@ -1,5 +1,5 @@
 /** Data for the page: figures from the topics, and the lag of each group. */
-import type { Kafka, TopicDescription } from "moldau/client";
+import type { DeadLetterList, Kafka, TopicDescription } from "moldau/client";
 import type { WindowResult } from "moldau/streams";
 import type { Stage } from "./messages.ts";
 import { OrderSet } from "./order-set.ts";
@@ -8,6 +8,7 @@ import {
   allTopics,
   dailyRevenue,
   driverLocations,
+  failedOrders,
   fraudAlerts,
   inventory,
   notifications,
@@ -31,6 +32,7 @@ const ALERTS_MAX = 6;
 const LAG_EVERY_MS = 500;
 const LAG_SAMPLES_MAX = 240;
 const BROKERS_EVERY_MS = 500;
+const FAILURES_EVERY_MS = 1000;
 const CALL_MAX_MS = 2000;
 
 const groups = ["payments", "inventory", "notifications", "fraud", "live-analytics", "unpaid"].map(
@@ -75,6 +77,10 @@ export interface View {
   readonly notified: number;
   /** Events that did not match their schema. */
   readonly unreadable: number;
+  /** The orders that `payments` retries, and its dead letters by cause. */
+  readonly failures: Pick<DeadLetterList, "failing" | "causes">;
+  /** Dead letters that were discarded. Their orders are never paid. */
+  readonly discarded: number;
   readonly groups: readonly GroupView[];
   readonly brokers: readonly BrokerView[];
   readonly lagHistory: readonly {
@@ -102,6 +108,8 @@ export class ShopWindow {
   readonly #shipped = new OrderSet();
   #notified = 0;
   #unreadable = 0;
+  #failures: View["failures"] = { failing: [], causes: [] };
+  #discarded = 0;
   #groups: readonly GroupView[] = [];
   #brokers: readonly BrokerView[] = [];
   readonly #lagHistory: View["lagHistory"][number][] = [];
@@ -125,6 +133,7 @@ export class ShopWindow {
       this.#followEvents(),
       this.#followDrivers(),
       this.#followLag(),
+      this.#followFailures(),
       this.#followBrokers(),
     ]);
   }
@@ -143,6 +152,8 @@ export class ShopWindow {
       },
       notified: this.#notified,
       unreadable: this.#unreadable,
+      failures: this.#failures,
+      discarded: this.#discarded,
       groups: this.#groups,
       brokers:
         this.stage?.broker === "down"
@@ -175,6 +186,7 @@ export class ShopWindow {
         unpaidOrders,
         unreadableOrders.name,
         unreadablePayments.name,
+        failedOrders.name,
         sales,
         dailyRevenue,
       ],
@@ -216,6 +228,9 @@ export class ShopWindow {
           this.#unreadable++;
           this.#addToFeed(record, "stored an event that does not match its schema");
           break;
+        case "shop.orders-failed":
+          if (record.headers.text("moldau.deadletter.action") === "discard") this.#discarded++;
+          break;
         case "shop.daily-revenue":
           this.#days.set(record.value.start, record.value);
           break;
@@ -254,7 +269,10 @@ export class ShopWindow {
           lag: value?.lag ?? 0,
           members: (value?.description?.members ?? []).map(({ clientId, assignment }) => ({
             client: clientId,
-            partitions: assignment.map(({ partition }) => partition).sort((a, b) => a - b),
+            partitions: assignment
+              .filter(({ topic }) => topic !== failedOrders.name)
+              .map(({ partition }) => partition)
+              .sort((a, b) => a - b),
           })),
         }));
         const lags = Object.fromEntries(this.#groups.map(({ group, lag }) => [group, lag]));
@@ -264,6 +282,20 @@ export class ShopWindow {
         // The broker is down, which the page already shows.
       }
       await pause(LAG_EVERY_MS);
+    }
+  }
+
+  async #followFailures(): Promise<void> {
+    const { admin } = this.#kafka;
+    const options = { group: `${PREFIX}payments`, timeoutMs: CALL_MAX_MS, signal: this.#stopping };
+    while (!this.#stopping.aborted) {
+      try {
+        const { failing, causes } = await admin.deadLetters(options);
+        this.#failures = { failing, causes };
+      } catch {
+        // The broker is down, or the group has not started yet.
+      }
+      await pause(FAILURES_EVERY_MS);
     }
   }
 

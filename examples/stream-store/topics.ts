@@ -25,6 +25,8 @@ const order = z.object({
   /** In cents. */
   amount,
   placedMs: z.number(),
+  /** The code of the voucher that pays for the order. */
+  voucher: z.string().optional(),
 });
 /** An order from a customer. */
 export type Order = z.infer<typeof order>;
@@ -103,6 +105,12 @@ export const unpaidOrders = topic("shop.orders-unpaid", {
 export const unreadableOrders = topic("shop.orders-unreadable", { partitions: 1 });
 export const unreadablePayments = topic("shop.payments-unreadable", { partitions: 1 });
 
+/** The orders that `payments` has given up. It runs them again from this topic, so no other service sees them twice. */
+export const failedOrders = topic("shop.orders-failed", {
+  partitions: 1,
+  config: { "retention.ms": -1 },
+});
+
 /** Sales figures of one analysis. */
 export interface Sales {
   readonly orders: number;
@@ -163,6 +171,7 @@ export const allTopics = [
   unpaidOrders,
   unreadableOrders,
   unreadablePayments,
+  failedOrders,
   sales,
   dailyRevenue,
   driverLocations,

@@ -72,6 +72,7 @@ try {
   await page.goto(address);
   if (!values["console-only"]) await busyDay(page);
   await traffic(page, 30);
+  await deadLetterPictures(page, watching);
   const kafka = await connect(bootstrap, { clientId: "mailer" });
   const failing = failAtOneRecord(kafka).catch(() => undefined);
   await stuckPicture(watching);
@@ -167,6 +168,19 @@ async function failAtOneRecord(kafka: Kafka): Promise<void> {
     consumer.seek({ topic, partition }, POISON);
     await new Promise((resolve) => setTimeout(resolve, 300));
   }
+}
+
+/** A poison order in the shop and in the console, and then its rerun. */
+async function deadLetterPictures(page: Page, watching: Page): Promise<void> {
+  await click(page, "Send a poison order");
+  await page.getByText("1 dead letter UnknownVoucher").waitFor();
+  await page.evaluate("scrollTo(0, 0)");
+  if (!values["console-only"]) await take(page, "stream-store-dead-letter");
+  await show(watching, "#/groups/shop.payments");
+  await watching.getByRole("list", { name: "Causes" }).waitFor();
+  await take(watching, "console-dead-letters");
+  await click(page, "Register the vouchers");
+  await click(page, "Run the dead letters again");
 }
 
 /** Kills all brokers, waits until they are back and nothing is lost, then replays all events. */

@@ -22,10 +22,28 @@ interface Sales {
   readonly alerts: number;
   readonly isSameAsLive?: boolean;
 }
+interface Failures {
+  readonly failing: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly offset: number;
+    readonly attempts: number;
+    readonly sinceMs: number;
+    readonly name: string;
+    readonly message?: string;
+  }[];
+  readonly causes: readonly {
+    readonly name: string;
+    readonly message: string;
+    readonly dead: number;
+  }[];
+}
 interface View {
+  readonly atMs: number;
   readonly stage?: {
     readonly payments: number;
     readonly isGatewaySlow: boolean;
+    readonly gatewayDownUntilMs: number;
     readonly isBlackFriday: boolean;
     readonly perSecond: number;
     readonly broker: "up" | "down" | "elsewhere";
@@ -33,6 +51,8 @@ interface View {
   };
   readonly check: Readonly<Record<"placed" | "paid" | "shipped" | "counted", number>>;
   readonly unreadable: number;
+  readonly failures: Failures;
+  readonly discarded: number;
   readonly groups: readonly GroupView[];
   readonly brokers: readonly BrokerView[];
   readonly lagHistory: readonly {
@@ -162,6 +182,38 @@ byId("slow-gateway").onclick = () => {
       : "The gateway is fast again.",
   );
 };
+byId("gateway-outage").onclick = () => {
+  const isOn = last === undefined || outageSeconds(last) === 0;
+  act(
+    { kind: "gateway-outage", isOn },
+    isOn
+      ? "Every payment fails. Payments retry the first order of each partition, and give up none. Afterwards they catch up."
+      : "The gateway is back. The next retry succeeds, and payments catch up.",
+  );
+};
+byId("poison-order").onclick = () => {
+  post("/api/poison-orders", chosenOrder()).then(
+    (placed) =>
+      showStory(
+        `${(placed as { id: string }).id} has a voucher that the gateway does not know. It becomes a dead letter, and the orders behind it are paid.`,
+      ),
+    (thrown: Error) => showStory(thrown.message),
+  );
+};
+byId("register-vouchers").onclick = () =>
+  act(
+    { kind: "register-vouchers" },
+    "The cause is fixed: the gateway knows the vouchers now. Run the dead letters again, here or in the console.",
+  );
+byId("rerun").onclick = () => {
+  post("/api/rerun", {}).then(
+    (result) =>
+      showStory(
+        `${plural((result as { letters: number }).letters, "letter")} queued, for payments and no other service. A letter whose voucher is still unknown comes back.`,
+      ),
+    (thrown: Error) => showStory(thrown.message),
+  );
+};
 byId("replay").onclick = () => {
   byId("replays").replaceChildren();
   act(
@@ -188,13 +240,8 @@ byId<HTMLInputElement>("traffic").onchange = (event) => {
 };
 byId("order").onsubmit = (event) => {
   event.preventDefault();
-  const order = {
-    region: byId<HTMLSelectElement>("region").value,
-    item: byId<HTMLSelectElement>("item").value,
-    quantity: Number(byId<HTMLInputElement>("quantity").value),
-  };
   const result = byId("placed-order");
-  post("/api/orders", order).then(
+  post("/api/orders", chosenOrder()).then(
     (placed) => {
       result.textContent = `${(placed as { id: string }).id} is accepted`;
     },
@@ -203,6 +250,14 @@ byId("order").onsubmit = (event) => {
     },
   );
 };
+
+function chosenOrder(): object {
+  return {
+    region: byId<HTMLSelectElement>("region").value,
+    item: byId<HTMLSelectElement>("item").value,
+    quantity: Number(byId<HTMLInputElement>("quantity").value),
+  };
+}
 
 // Figures
 
@@ -216,9 +271,8 @@ function show(view: View): void {
   const isEven = placed === paid && paid === shipped && shipped === counted;
   const verdict = byId("verdict");
   verdict.className = isEven ? "even" : "";
-  verdict.textContent = isEven
-    ? "placed = paid = shipped = counted"
-    : `${whole.format(placed - Math.min(paid, shipped, counted))} in progress`;
+  verdict.textContent = isEven ? "placed = paid = shipped = counted" : missingText(view);
+  showFailures(view);
   const unreadable = byId("unreadable");
   unreadable.hidden = view.unreadable === 0;
   unreadable.textContent = `${plural(view.unreadable, "event")} did not match the schema and went to shop.orders-unreadable or shop.payments-unreadable.`;
@@ -248,6 +302,49 @@ function show(view: View): void {
   );
 }
 
+/** Says where the orders are that some service has not processed. */
+function missingText({
+  check: { placed, paid, shipped, counted },
+  failures,
+  discarded,
+}: View): string {
+  const dead = failures.causes.reduce((sum, cause) => sum + cause.dead, 0);
+  const inProgress = Math.max(0, placed - Math.min(paid, shipped, counted) - dead - discarded);
+  return [
+    ...(inProgress > 0 ? [`${whole.format(inProgress)} in progress`] : []),
+    ...(dead > 0 ? [plural(dead, "dead letter")] : []),
+    ...(discarded > 0 ? [`${whole.format(discarded)} discarded`] : []),
+  ].join(", ");
+}
+
+function outageSeconds({ stage, atMs }: View): number {
+  return Math.max(0, Math.ceil(((stage?.gatewayDownUntilMs ?? 0) - atMs) / 1000));
+}
+
+function showFailures(view: View): void {
+  const seconds = outageSeconds(view);
+  const outage = byId("gateway-outage");
+  outage.setAttribute("aria-pressed", String(seconds > 0));
+  outage.textContent =
+    seconds > 0 ? `Gateway is down for ${seconds} s` : "Gateway fails for a minute";
+  const { failing, causes } = view.failures;
+  const [oldest] = [...failing].sort((a, b) => a.sinceMs - b.sinceMs);
+  byId("failing").hidden = oldest === undefined;
+  if (oldest !== undefined) {
+    const { topic, partition, offset, attempts, sinceMs, name, message = "" } = oldest;
+    byId("failing").textContent =
+      `Payments retry ${plural(failing.length, "order")}. ${topic}-${partition}@${offset} has failed ${plural(attempts, "time")} ` +
+      `since ${new Date(sinceMs).toLocaleTimeString()}: ${name}: ${message}.`;
+  }
+  const open = causes.filter(({ dead }) => dead > 0);
+  byId("dead-letters").hidden = open.length === 0;
+  byId("causes").replaceChildren(
+    ...open.map(({ name, message, dead }) =>
+      element("li", "", element("b", "", plural(dead, "dead letter")), ` ${name}: ${message}`),
+    ),
+  );
+}
+
 function showStage(stage: NonNullable<View["stage"]>): void {
   byId("payments-switch").textContent = stage.payments > 0 ? "Stop payments" : "Start payments";
   byId("black-friday").setAttribute("aria-pressed", String(stage.isBlackFriday));
@@ -259,6 +356,10 @@ function showStage(stage: NonNullable<View["stage"]>): void {
   const link = byId<HTMLAnchorElement>("console");
   link.hidden = stage.console === undefined;
   if (stage.console !== undefined) link.href = stage.console;
+  const groupLink = byId<HTMLAnchorElement>("console-group");
+  groupLink.hidden = stage.console === undefined;
+  if (stage.console !== undefined)
+    groupLink.href = new URL("#/groups/shop.payments", stage.console).href;
   const broker = byId("broker");
   broker.className = stage.broker === "down" ? "badge down" : "badge";
   broker.textContent =

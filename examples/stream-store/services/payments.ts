@@ -5,34 +5,42 @@
  * Processes each order exactly once: the payments and the offsets of their orders are in one transaction. After a crash
  * the transaction is aborted, consumers of `payments` never see its events, and the orders are read again. The gateway
  * recognises the orders that it has charged.
+ *
+ * An order with an unknown voucher becomes a dead letter at once. Any other error counts as an outage, and is retried without a limit.
  */
-import { PaymentGateway } from "../payment-gateway.ts";
+import { PaymentGateway, UnknownVoucher } from "../payment-gateway.ts";
 import { headersFrom, runService } from "../service.ts";
-import { orders, payments, unreadableOrders } from "../topics.ts";
+import { failedOrders, orders, payments, unreadableOrders } from "../topics.ts";
 
 /** Orders in a transaction. The gateway charges them at the same time. */
 const BATCH_MAX = 50;
-const WAIT_MS = 1000;
+const RETRY_DELAY_MAX_MS = 5000;
 
 await runService("payments", async ({ kafka, name, stopping, folder, onMessage, send }) => {
   const gateway = new PaymentGateway(folder);
   onMessage((message) => {
-    if (message.kind === "gateway") gateway.delayMs = message.delayMs;
+    if (message.kind === "gateway") gateway.state = message.state;
   });
+  // Each instance has its own id. Its first use aborts a transaction that a crash has left open, for which the consumer would wait.
+  const transactionalId = `shop.${name}`;
+  await kafka.transaction(transactionalId, () => undefined);
   const consumer = kafka.consume(orders, {
     group: "shop.payments",
     commit: "manual",
+    retry: {
+      attempts: (error) => (error instanceof UnknownVoucher ? 1 : Infinity),
+      delayMaxMs: RETRY_DELAY_MAX_MS,
+    },
+    deadLetter: failedOrders,
     onDecodeError: { deadLetter: unreadableOrders.name },
+    signal: stopping,
   });
   send({ kind: "ready" });
-  while (!stopping.aborted) {
-    // Each instance has its own transactional id.
-    await kafka.transaction(`shop.${name}`, async (transaction) => {
-      const batch = await consumer.poll(WAIT_MS, { max: BATCH_MAX, signal: stopping });
-      if (batch.length === 0) return;
+  await consumer.forEachBatch(
+    async (batch) => {
       const paid = await Promise.all(
         batch.map(async ({ value: order, headers }) => {
-          const paidMs = await gateway.charge(order.id, order.amount);
+          const paidMs = await gateway.charge(order);
           const { id: orderId, region, item, quantity, amount } = order;
           return {
             key: orderId,
@@ -41,10 +49,13 @@ await runService("payments", async ({ kafka, name, stopping, folder, onMessage, 
           };
         }),
       );
-      await transaction.sendAll(payments, paid);
-      await transaction.commitOffsets(consumer);
-    });
-  }
+      await kafka.transaction(transactionalId, async (transaction) => {
+        await transaction.sendAll(payments, paid);
+        await transaction.commitOffsets(consumer);
+      });
+    },
+    { max: BATCH_MAX },
+  );
   await consumer.close();
   gateway.close();
 });

@@ -21,6 +21,7 @@ await runService("shop", async ({ kafka, stopping, folder, onMessage, send }) =>
     desk,
     window,
     onAction: (action) => send({ kind: "action", action }),
+    rerun: async () => (await kafka.admin.rerunDeadLetters("shop.payments", { all: true })).letters,
   });
   const wanted = Number(process.env["SHOP_PORT"] ?? PORT);
   await listen(server, wanted).catch((thrown: Error & { readonly code?: string }) => {

@@ -21,7 +21,7 @@ const firstDay = dates.format();
 const problems: string[] = [];
 
 /** Of all topics of the shop. */
-const PARTITIONS = 24;
+const PARTITIONS = 25;
 
 before(async () => {
   const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
@@ -64,6 +64,15 @@ function lagOf(group: string): Promise<number> {
     .locator(`.group[data-group="${group}"] strong`)
     .innerText()
     .then((text) => Number(text.replaceAll(",", "")));
+}
+
+async function openConsole(hash: string): Promise<Page> {
+  const opened = await browser.newPage();
+  opened.setDefaultTimeout(WAIT_MS);
+  await opened.goto(
+    new URL(hash, (await page.locator("#console").getAttribute("href")) ?? "").href,
+  );
+  return opened;
 }
 
 async function setTraffic(perSecond: number): Promise<void> {
@@ -145,6 +154,50 @@ test("a slow gateway holds up payments alone", async () => {
   await eventually(nodeClock, "payments catch up", async () => (await lagOf("payments")) < 30);
 });
 
+test("an outage of the gateway is retried and named, and makes no dead letter", async () => {
+  assert.deepEqual(problems, [], "nothing has failed so far");
+  await click("Gateway fails for a minute");
+  const failing = page.locator("#failing");
+  // The sixth attempt is beyond the default limit.
+  await failing.getByText(/has failed (?:[6-9]|\d\d) times since .*GatewayUnavailable/).waitFor();
+  const overview = await openConsole("#/");
+  await overview
+    .getByText(/shop\.orders-\d@\d+ has failed \d+ times .*GatewayUnavailable/)
+    .waitFor();
+  await overview.close();
+  if ((await page.locator("#gateway-outage").getAttribute("aria-pressed")) === "true")
+    await page.locator("#gateway-outage").click();
+  await failing.waitFor({ state: "hidden" });
+  await eventually(nodeClock, "payments catch up", async () => (await lagOf("payments")) < 30);
+  assert.equal(await page.locator("#dead-letters").isHidden(), true);
+});
+
+test("poison orders become dead letters, and the counts agree after their rerun in the console", async () => {
+  await setTraffic(0);
+  await click("Send a poison order");
+  await click("Send a poison order");
+  const verdict = page.locator("#verdict");
+  await verdict.getByText(/^2 dead letters$/).waitFor();
+  const group = await openConsole("#/groups/shop.payments");
+  const cause = group
+    .getByRole("listitem")
+    .filter({ hasText: "UnknownVoucher: the voucher … is not registered" });
+  const times = cause.getByText(/^from shop\.orders/);
+  const firstTimes = await times.innerText();
+  // The cause is not fixed yet, so the letters come back with new times.
+  await click("Run the dead letters again");
+  await page.getByText("2 letters queued").waitFor();
+  await times.filter({ hasNotText: firstTimes }).waitFor();
+  await cause.getByText("2 dead").waitFor();
+  await click("Register the vouchers");
+  await cause.getByRole("button", { name: "Run again" }).click();
+  await group.getByRole("button", { name: "Run 2 letters again" }).click();
+  await verdict.getByText("placed = paid").waitFor();
+  await group.getByText("There are no dead letters.").waitFor();
+  await group.close();
+  await setTraffic(20);
+});
+
 test("when one of three brokers is killed, others lead and everything goes on", async () => {
   const broker = page.locator(".broker").nth(1);
   await eventually(
@@ -205,5 +258,10 @@ test("placed = paid = shipped = counted, and a replay comes to the same", async 
   await replay.waitFor();
   assert.equal(Number(await replay.getAttribute("data-orders")), sums[0]);
   assert.equal(Number(await replay.getAttribute("data-revenue")) / 100, revenue);
-  assert.deepEqual(problems, []);
+  // The client has warned of the failures that these tests caused.
+  const lines = problems.flatMap((text) => text.split("\n"));
+  assert.deepEqual(
+    lines.filter((line) => line !== "" && !/^moldau: \S+ warn /.test(line)),
+    [],
+  );
 });
