@@ -1,5 +1,14 @@
 // Checks the arguments of a consumer's methods. Programs without types pass numbers as strings, and the reverse.
 
+import { KafkaError } from "../../client/errors.ts";
+import {
+  checkDeadLetter,
+  groupRetryOptions,
+  retryPolicyOf,
+  type RetryOptions,
+} from "../../client/failures/retry-policy.ts";
+import { text as textKind } from "../../client/options/kinds.ts";
+import { checkArgument, declareOptions } from "../../client/options/options.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import { numberOr } from "../number-option.ts";
 import type {
@@ -31,6 +40,7 @@ export function readConfig(config: Partial<ConsumerConfig>) {
   return {
     groupId: String(groupId),
     createsTopics: Boolean(allowAutoTopicCreation),
+    failures: readFailures(config.failures),
     readCommitted: !config.readUncommitted,
     sessionTimeoutMs,
     heartbeatIntervalMs,
@@ -41,6 +51,25 @@ export function readConfig(config: Partial<ConsumerConfig>) {
     fetchMaxBytes: Math.max(1, wholeOr(config.maxBytes, 10 * MIB)),
     fetchPartitionMaxBytes: Math.max(1, wholeOr(config.maxBytesPerPartition, MIB)),
   };
+}
+
+const failureOptions = declareOptions({ retry: groupRetryOptions, deadLetter: textKind() });
+
+/** Unlike the options of kafkajs, this one is checked strictly, because a misspelt name could cost records. */
+function readFailures(
+  given: ConsumerConfig["failures"] | null,
+): { readonly retry: RetryOptions; readonly deadLetter: string | undefined } | undefined {
+  if (given === undefined || given === null) return undefined;
+  try {
+    checkArgument(failureOptions, given, "failures");
+    const failures = { retry: given.retry ?? {}, deadLetter: given.deadLetter };
+    retryPolicyOf(failures);
+    checkDeadLetter(failures.deadLetter, undefined);
+    return failures;
+  } catch (thrown) {
+    if (!(thrown instanceof KafkaError)) throw thrown;
+    throw invalid(`Invalid option failures: ${thrown.message}. ${thrown.remedy ?? ""}`.trim());
+  }
 }
 
 /** {@link ConsumerRunConfig} with its defaults. */

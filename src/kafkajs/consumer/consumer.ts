@@ -1,5 +1,6 @@
 import { OffsetSpec } from "../../client/consumer/positions/list-offsets.ts";
 import { ReadHistory } from "../../client/consumer/state/read-history.ts";
+import { DeadLetterTopic } from "../../client/failures/dead-letter-topic.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { ClientContext } from "../connection/client-context.ts";
@@ -103,6 +104,7 @@ class ConsumerLife {
   #ignoreSentOffsets: (() => void) | undefined;
   /** Counts the calls of `run`, `stop` and `disconnect`. Each of them cancels a restart. */
   #commands = 0;
+  #isDeadLetterChecked = false;
 
   constructor(context: ClientContext, config: Partial<ConsumerConfig>) {
     const {
@@ -140,15 +142,36 @@ class ConsumerLife {
       throw new KafkaJSNonRetriableError("Cannot subscribe to topic while consumer is running");
     }
     const wanted = readSubscription(subscription);
+    const deadLetter = this.settings.failures?.deadLetter;
+    if (deadLetter !== undefined && wanted.includes(deadLetter)) {
+      throw new KafkaJSNonRetriableError(
+        `Cannot subscribe to the dead letter topic ${deadLetter} of this consumer, because failed records would come back forever`,
+      );
+    }
     const hasPattern = wanted.some((topic) => typeof topic !== "string");
     const existing = hasPattern ? (await this.cluster.metadata()).topicMetadata : [];
     const names = wanted.flatMap((one) =>
       typeof one === "string"
         ? one
-        : existing.map(({ topic }) => topic).filter((name) => name.search(one) >= 0),
+        : existing
+            .map(({ topic }) => topic)
+            .filter((name) => name.search(one) >= 0 && name !== deadLetter),
     );
     for (const name of names) this.#topics.set(name, Boolean(subscription.fromBeginning));
     await this.cluster.addMultipleTargetTopics(names);
+    // `run` only logs its errors, so a service would start and then consume nothing.
+    if (deadLetter !== undefined) await this.#checkDeadLetter(deadLetter);
+  }
+
+  /** Rejects if the dead letter topic cannot keep letters. */
+  async #checkDeadLetter(name: string): Promise<void> {
+    if (this.#isDeadLetterChecked) return;
+    await this.owner.call(async ({ cluster }, bounds) => {
+      const topic = new DeadLetterTopic(cluster, name);
+      await topic.checkExists(bounds);
+      await topic.checkKeepsLetters(bounds);
+    });
+    this.#isDeadLetterChecked = true;
   }
 
   async run(config: ConsumerRunConfig): Promise<void> {
@@ -192,6 +215,8 @@ class ConsumerLife {
       prepare: async () => {
         await this.#subscribing;
         await this.cluster.refreshMetadataIfNecessary();
+        const deadLetter = this.settings.failures?.deadLetter;
+        if (deadLetter !== undefined) await this.#checkDeadLetter(deadLetter);
       },
       onCrash: (error) => this.#crash(error, settings),
     });

@@ -37,6 +37,29 @@ export interface ConsumerConfig {
   retry?: RetryOptions;
   /** Not needed: a consumer has one Fetch for each broker and one commit in flight. */
   maxInFlightRequests?: number;
+  /** Retries and dead letters for a handler that throws, which then no longer crashes the consumer. kafkajs lacks this option. */
+  failures?: ConsumerFailures;
+}
+
+/** What happens to a record whose handler throws. Only its partition waits for a retry. */
+export interface ConsumerFailures {
+  retry?: {
+    /**
+     * How often a record is tried before it goes to `deadLetter`, or a function that returns this limit for the last error.
+     * Default: 5 with `deadLetter`, and no limit without it.
+     */
+    attempts?: number | ((error: unknown) => number);
+    /** The delay before the second attempt. It doubles with each one. Default 1,000. */
+    delayMs?: number;
+    /** The longest delay. Default: 60,000, or `delayMs` if that is longer. */
+    delayMaxMs?: number;
+    /** After this many dead letters without a success, a partition retries without a limit until a record succeeds. Default 3. */
+    giveUpMax?: number;
+    /** Whether commits report the last error's message, without numbers, ids and quoted strings. Default true. */
+    reportMessage?: boolean;
+  };
+  /** An existing topic for records that have failed in all attempts. The group also reads it, for reruns. */
+  deadLetter?: string;
 }
 
 interface MessageFields {

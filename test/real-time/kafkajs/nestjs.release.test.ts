@@ -69,5 +69,5 @@ test("the test of examples/nestjs passes", async (t) => {
   const args = [...FROM_SOURCE, "--test-reporter=tap", "dist/orders.test.js"];
   const { code, output } = await run(process.execPath, args, { cwd });
   assert.equal(code, 0, output);
-  assert.match(output, /^# pass 1$/m);
+  assert.match(output, /^# pass 2$/m);
 });

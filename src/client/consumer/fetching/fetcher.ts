@@ -29,6 +29,8 @@ import { WakeTimer } from "../../reading/wake-timer.ts";
 const FULL_WAIT_MS = 20;
 /** How long a broker may hold a Fetch that leaves out partitions with full buffers. */
 const PARTIAL_FETCH_WAIT_MS = 50;
+/** The same in a round that leaves out partitions whose records wait for a retry, which can take hours. */
+const BLOCKED_FETCH_WAIT_MS = 500;
 /** Timeout of the request that ends a session. */
 const CLOSE_SESSION_MS = 500;
 
@@ -243,7 +245,13 @@ export class Fetcher {
     // A partition that gets its position or becomes idle meanwhile cannot be added while the broker holds the Fetch.
     const isPartial =
       isUnderWay || [...partitions.values()].some((partition) => partition.wanted !== undefined);
-    const maxWaitMs = Math.min(options.fetchWaitMs, isPartial ? PARTIAL_FETCH_WAIT_MS : Infinity);
+    const isBlocked = [...partitions.values()].some((partition) => partition.isBlocked);
+    const limitMs = isPartial
+      ? PARTIAL_FETCH_WAIT_MS
+      : isBlocked
+        ? BLOCKED_FETCH_WAIT_MS
+        : Infinity;
+    const maxWaitMs = Math.min(options.fetchWaitMs, limitMs);
     return { broker, wanted, maxBytes, maxWaitMs };
   }
 

@@ -5,6 +5,8 @@ import { sleep } from "../../../platform/waiting.ts";
 import { isWorthRetrying, randomPauseMs } from "../../connection/retry.ts";
 import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from "../../errors/errors.ts";
 import { HandlerCall } from "./handler-calls.ts";
+import { needsRejoin } from "./handler-errors.ts";
+import { HandlerTurn } from "./handler-turn.ts";
 import type { OffsetLedger } from "./offset-ledger.ts";
 import type { RunContext } from "./run-context.ts";
 
@@ -12,14 +14,6 @@ import type { RunContext } from "./run-context.ts";
 const SLOW_HANDLER_MS = 300_000;
 /** How long `stop` waits for handlers before it logs that. */
 const SLOW_STOP_MS = 10_000;
-
-/** The `type` of the errors after which kafkajs joins its group again, instead of counting a failure. */
-const rejoinTypes: ReadonlySet<unknown> = new Set([
-  "REBALANCE_IN_PROGRESS",
-  "ILLEGAL_GENERATION",
-  "UNKNOWN_MEMBER_ID",
-  "NOT_COORDINATOR_FOR_GROUP",
-]);
 
 /** Starts handlers for the partitions that have records, applies seeks and pauses between them, and retries. */
 export class Dispatcher {
@@ -30,6 +24,8 @@ export class Dispatcher {
    * again is another object, and must not get a second handler.
    */
   readonly #busy = new Map<string, AssignedPartition>();
+  /** With the option `failures`, the turns of those with a handler. */
+  readonly #turns = new Map<string, HandlerTurn>();
   /** When each of them began, or was last logged as slow. */
   readonly #busySinceMs = new Map<string, number>();
   /** The partitions that the client has reset, until the ledger knows of it. */
@@ -44,10 +40,25 @@ export class Dispatcher {
   constructor(run: RunContext, ledger: OffsetLedger) {
     this.#run = run;
     this.#ledger = ledger;
+    if (run.retries === undefined) return;
+    // The notes of commits must know which of the fetched records are unfinished.
+    run.core.loop = {
+      firstUndone: (partition) => ledger.firstUndone(partition),
+      isAtWorkOn: ({ name }) => this.#hasSlot(name),
+      isConcurrent: true,
+      isAtWork: false,
+      bodyLocation: "",
+      abandon: () => undefined,
+    };
   }
 
   get isIdle(): boolean {
     return this.#busy.size === 0;
+  }
+
+  /** Whether a handler or lookup is running. A record that waits for a retry does not count. */
+  get isAtWork(): boolean {
+    return this.#slotsUsed > 0;
   }
 
   /** Resolves after {@link stop}. Rejects with the error with which the consumer crashes. */
@@ -68,6 +79,7 @@ export class Dispatcher {
   async stop(): Promise<void> {
     const { core, logger, member } = this.#run;
     this.#stopping.abort();
+    this.endWaits();
     core.wakeLoop();
     const timer = core.cluster.platform.clock.setTimer(SLOW_STOP_MS, () =>
       logger.error(
@@ -77,6 +89,11 @@ export class Dispatcher {
     );
     while (!this.isIdle) await core.waitForChange();
     timer.cancel();
+  }
+
+  /** Leaves waiting records unfinished if their partitions must be given up. **So a back-off delays no rebalance and no stop.** */
+  endWaits(): void {
+    for (const turn of this.#turns.values()) turn.endIfDue();
   }
 
   /** Resolves when the handlers of these partitions have ended, or the group has continued without this member. */
@@ -95,6 +112,7 @@ export class Dispatcher {
     for (const [partition, sinceMs] of this.#busySinceMs) {
       if (nowMs - sinceMs < SLOW_HANDLER_MS) continue;
       this.#busySinceMs.set(partition, nowMs);
+      if (!this.#hasSlot(partition)) continue;
       logger.warn(
         "A handler has not finished its batch for five minutes, and its partition waits for it",
         { groupId: member.metadata.group, partition },
@@ -116,6 +134,9 @@ export class Dispatcher {
   update(partition: AssignedPartition): void {
     const { core, controls } = this.#run;
     const { name } = partition;
+    this.#turns.get(name)?.endIfDue();
+    // A record may wait for the end of a pause.
+    if (this.#turns.size > 0) core.wakeLoop();
     if (this.#busy.has(name) || partition.isRevoked) return;
     if (this.#reset.delete(partition)) this.#ledger.reset(partition);
     const isPaused = controls.pauses.has(partition);
@@ -134,11 +155,13 @@ export class Dispatcher {
     if (!controls.isRunning) return;
     const brokerOf = (partition: AssignedPartition): unknown =>
       leaderOf(core.cluster, partition)?.leaderId;
-    const busyBrokers = new Set([...this.#busy.values()].map(brokerOf));
+    const busyBrokers = new Set(
+      [...this.#busy.values()].filter(({ name }) => this.#hasSlot(name)).map(brokerOf),
+    );
     for (const [name, offset] of controls.seeks) {
       const partition = core.partitions.get(name);
-      if (partition === undefined || partition.isRevoked || busyBrokers.has(brokerOf(partition)))
-        continue;
+      if (partition === undefined || partition.isRevoked || this.#turns.has(name)) continue;
+      if (busyBrokers.has(brokerOf(partition))) continue;
       if (offset < 0) this.#occupy(partition, () => this.#seekToEnd(partition, offset));
       else {
         this.#seek(partition, offset);
@@ -172,15 +195,48 @@ export class Dispatcher {
 
   #startHandlers(): void {
     const { core, settings, controls } = this.#run;
-    while (controls.isRunning && this.#busy.size < settings.concurrency) {
+    let used = this.#slotsUsed;
+    // Retries come first, so that busy partitions cannot starve them.
+    for (const turn of this.#turns.values()) {
+      if (turn.hasSlot || used >= settings.concurrency) continue;
+      if (turn.offerSlot()) used++;
+    }
+    while (controls.isRunning && this.#slotsUsed < settings.concurrency) {
       const partition = core.buffer.nextPartition();
       if (partition === undefined) return;
       if (this.#busy.has(partition.name)) core.hold(partition);
-      else
-        this.#occupy(partition, () =>
-          new HandlerCall(this.#run, this.#ledger, partition).process(),
-        );
+      else this.#occupy(partition, () => this.#handle(partition));
     }
+  }
+
+  #handle(partition: AssignedPartition): Promise<void> {
+    const run = this.#run;
+    if (run.retries === undefined) return new HandlerCall(run, this.#ledger, partition).process();
+    const turn = new HandlerTurn(run, partition, {
+      mustEnd: () => this.#mustEnd(partition),
+      // The seeks of other partitions may have waited for this handler.
+      onReleased: () => this.#applySeeks(),
+      renewalEnded: () => this.#ledger.queue.settled(),
+    });
+    this.#turns.set(partition.name, turn);
+    return new HandlerCall(run, this.#ledger, partition, turn).process();
+  }
+
+  /** Whether a record of the partition must not wait or run again. */
+  #mustEnd(partition: AssignedPartition): boolean {
+    const { isRunning, seeks } = this.#run.controls;
+    if (!isRunning || partition.isRevoked || partition.isGone) return true;
+    return this.#failure !== undefined || seeks.has(partition.name) || this.#reset.has(partition);
+  }
+
+  #hasSlot(name: string): boolean {
+    return this.#busy.has(name) && this.#turns.get(name)?.hasSlot !== false;
+  }
+
+  get #slotsUsed(): number {
+    let used = this.#busy.size;
+    for (const { hasSlot } of this.#turns.values()) if (!hasSlot) used--;
+    return used;
   }
 
   #occupy(partition: AssignedPartition, work: () => Promise<void>): void {
@@ -193,6 +249,8 @@ export class Dispatcher {
       .then(() => {
         this.#busy.delete(partition.name);
         this.#busySinceMs.delete(partition.name);
+        this.#turns.delete(partition.name);
+        partition.isBlocked = false;
         const current = core.partitions.get(partition.name);
         if (current !== undefined) this.#release(current);
         else this.#applySeeks();
@@ -210,8 +268,9 @@ export class Dispatcher {
 
   #onFailure(partition: AssignedPartition, thrown: unknown): void {
     const error = errorOf(thrown);
-    if (!rejoinTypes.has(Reflect.get(error, "type"))) this.#failure ??= error;
+    if (!needsRejoin(error)) this.#failure ??= error;
     else if (!partition.isRevoked && !partition.isGone) this.#run.member.rejoin(error.message);
+    this.endWaits();
   }
 
   async #retry(error: Error): Promise<void> {

@@ -1,6 +1,7 @@
 import type { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import type { FetchedChunk } from "../../../client/consumer/state/fetched-chunk.ts";
+import { splitLetterHeaders } from "../../../client/failures/letter-headers.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import type { RecordBatchView } from "../../../records/record-batch.ts";
 import { contextOf, headersOf } from "../message-fields.ts";
@@ -14,6 +15,14 @@ const RECORD_OVERHEAD_BYTES = 100;
 
 type BatchContext = ReturnType<typeof contextOf>;
 
+/** What it takes to create a message again. A handler may have changed the first one. */
+export interface TakenRecord {
+  readonly record: ConsumerRecord;
+  readonly timestamp: number | bigint;
+  /** `undefined` in the formats before 2. */
+  readonly context: BatchContext | undefined;
+}
+
 /**
  * The records of one partition's oldest response, for one handler. They leave the buffer one at a time if possible:
  * thousands of live messages survive garbage collections, and V8 then grows its young generation by about 50 MB.
@@ -23,6 +32,8 @@ export class FetchedBatch {
   readonly from: number;
   /** The position after the records taken so far. After the last one it includes the markers behind it. */
   end: number;
+  /** With the option `failures`, the records of {@link takeAll}, or else the last one of {@link next}. */
+  readonly kept: TakenRecord[] | undefined;
   readonly #buffer: ConsumerCore["buffer"];
   readonly #partition: AssignedPartition;
   readonly #chunk: FetchedChunk;
@@ -39,6 +50,7 @@ export class FetchedBatch {
   #returned = 0;
 
   constructor({ buffer, options }: ConsumerCore, partition: AssignedPartition) {
+    this.kept = options.retryPolicy === undefined ? undefined : [];
     this.#buffer = buffer;
     this.#partition = partition;
     this.#chunk = partition.chunks[0]!;
@@ -51,14 +63,19 @@ export class FetchedBatch {
 
   /** The next message, or `undefined` at the end of the batch. */
   next(): KafkaMessage | undefined {
-    return this.#taken === undefined ? this.#take() : this.#taken[this.#returned++];
+    return this.#taken === undefined ? this.#take(0) : this.#taken[this.#returned++];
+  }
+
+  /** With the option `failures`, the record of the message that {@link next} has just returned. */
+  get current(): TakenRecord {
+    return this.kept![Math.max(0, this.#returned - 1)]!;
   }
 
   /** Takes all records at once. Call it before {@link next}. */
   takeAll(): KafkaMessage[] {
     if (this.#taken !== undefined) return this.#taken;
     const taken: KafkaMessage[] = [];
-    for (let message = this.#take(); message !== undefined; message = this.#take())
+    for (let message = this.#take(0); message !== undefined; message = this.#take(taken.length))
       taken.push(message);
     this.#taken = taken;
     return taken;
@@ -91,7 +108,26 @@ export class FetchedBatch {
     return new ProgramBatch(this.summary(), messages, this.from);
   }
 
-  #take(): KafkaMessage | undefined {
+  /** The `batch` of `eachBatch` for one record. */
+  forProgramWith(taken: TakenRecord): Batch {
+    const { topic, partition, offset } = taken.record.origin;
+    // The end of the partition of a rerun is not known.
+    const highWatermark = topic === this.#partition.topic ? this.#highWatermark : offset + 1;
+    const offsetLag = String(highWatermark - 1 - offset);
+    const summary = {
+      topic,
+      partition,
+      highWatermark: String(highWatermark),
+      offsetLag,
+      offsetLagLow: offsetLag,
+      batchSize: 1,
+      firstOffset: String(offset),
+      lastOffset: String(offset),
+    };
+    return new ProgramBatch(summary, [messageAgain(taken)], offset);
+  }
+
+  #take(index: number): KafkaMessage | undefined {
     const partition = this.#partition;
     const chunk = this.#chunk;
     // The client drops the response if the partition is lost or its log was truncated.
@@ -108,10 +144,29 @@ export class FetchedBatch {
     if (this.#size++ === 0) this.#firstRecord = record.offset;
     const context = this.#context;
     this.#freeBytes -= RECORD_OVERHEAD_BYTES + (context === undefined ? record.sizeBytes : 0);
+    if (this.kept !== undefined) {
+      const timestamp = context === undefined ? record.timestamp : chunk.exactTimestamp;
+      this.kept[index] = { record, timestamp, context };
+    }
     return context === undefined
       ? legacyMessage(record)
       : messageOf(record, chunk.exactTimestamp, context);
   }
+}
+
+/** A new message for a record. That of a rerun is the one that the handler got in the source topic. */
+export function messageAgain({ record, timestamp, context }: TakenRecord): KafkaMessage {
+  const { origin } = record;
+  const message =
+    context === undefined ? legacyMessage(record) : messageOf(record, timestamp, context);
+  if (origin.topic === record.topic) return message;
+  return Object.assign(message, {
+    offset: String(origin.offset),
+    timestamp: String(origin.timestamp),
+    key: record.keyBytes,
+    value: record.valueBytes,
+    headers: headersOf(splitLetterHeaders(record.headers).own),
+  });
 }
 
 /** A plain object with own properties, because libraries copy messages by spreading. */

@@ -2,6 +2,7 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
 import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
 import type { ReadHistory } from "../../../client/consumer/state/read-history.ts";
+import { RecordRetries } from "../../../client/failures/record-retries.ts";
 import { ClassicMember } from "../../../client/group/classic/classic-member.ts";
 import type {
   JoinedGeneration,
@@ -73,7 +74,9 @@ export class GroupSession implements MembershipListener, RawAssignors {
     const { owner, logger, settings, consumer } = options;
     const { groupId: group, sessionTimeoutMs, heartbeatIntervalMs, rebalanceTimeoutMs } = consumer;
     this.#options = options;
-    this.#topics = [...options.topics.keys()];
+    const { deadLetter } = consumer.failures ?? {};
+    // It comes last, so that the round-robin assigner deals the other partitions as it does without it.
+    this.#topics = [...options.topics.keys(), ...(deadLetter === undefined ? [] : [deadLetter])];
     this.#fetchEvents = new FetchEvents(owner, cluster.platform.clock);
     this.#joinBeganMs = cluster.platform.clock.monotonicMs();
     const core = this.#createCore(cluster);
@@ -94,7 +97,9 @@ export class GroupSession implements MembershipListener, RawAssignors {
       this,
     );
     core.membership = member;
-    this.run = { owner, logger, settings, controls, core, member };
+    const { retryPolicy } = core.options;
+    const retries = retryPolicy && new RecordRetries(cluster, group, retryPolicy);
+    this.run = { owner, logger, settings, controls, core, member, topics: options.topics, retries };
     this.ledger = new OffsetLedger(this.run);
     this.dispatcher = new Dispatcher(this.run, this.ledger);
     this.outages = new OutageWatch(this.run, sessionTimeoutMs, options.connectRetry);
@@ -120,6 +125,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
         fetchMaxBytes,
         fetchPartitionMaxBytes,
         prefetchMaxBytes: Math.max(BUFFER_BYTES, fetchMaxBytes),
+        ...consumer.failures,
       },
       cluster.rack,
     );
@@ -167,6 +173,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
     this.ledger.close();
     this.#fetchEvents.close();
     await core.close();
+    await this.run.retries?.close().catch(() => undefined);
     core.cluster.metrics.remove(core.metrics);
   }
 
@@ -187,6 +194,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
     const { groupId } = this.#options.consumer;
     const going = [...core.partitions.values()];
     for (const partition of going) partition.isRevoked = true;
+    this.dispatcher.endWaits();
     if (reason === "rebalance") {
       await this.#lastCommit(async () => {
         // A handler may outlast the rebalance.
@@ -278,7 +286,10 @@ export class GroupSession implements MembershipListener, RawAssignors {
     this.#hasWarnedOfJoin = false;
     this.dispatcher.onJoined();
     this.#reportUnsubscribed(generation);
-    const assigned = partitionsByTopic(member.assignment);
+    // A program that seeks in all of its partitions would repeat or skip the requests in the dead letter topic.
+    const assigned = partitionsByTopic(member.assignment).filter(
+      ({ topic }) => topic !== core.deadLetter,
+    );
     const payload = {
       groupId,
       memberId,
@@ -302,10 +313,13 @@ export class GroupSession implements MembershipListener, RawAssignors {
     assigned,
   }: JoinedGeneration): void {
     const { owner, logger, topics } = this.#options;
-    const assignedTopics = [...new Set(assigned.map(({ topic }) => topic))];
+    const { deadLetter } = this.run.core;
+    const assignedTopics = [...new Set(assigned.map(({ topic }) => topic))].filter(
+      (topic) => topic !== deadLetter,
+    );
     const topicsNotSubscribed = assignedTopics.filter((topic) => !topics.has(topic));
     if (topicsNotSubscribed.length === 0) return;
-    const topicsSubscribed = [...this.#topics];
+    const topicsSubscribed = [...topics.keys()];
     const payload = {
       groupId,
       generationId,
@@ -331,7 +345,7 @@ export class GroupSession implements MembershipListener, RawAssignors {
 
   /** kafkajs sends no heartbeat while a handler runs, and the permission may be back afterwards. */
   toleratesRefusal(): boolean {
-    return !this.dispatcher.isIdle;
+    return this.dispatcher.isAtWork;
   }
 
   #nowMs(): number {

@@ -1,12 +1,15 @@
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { yieldToEventLoop } from "../../../platform/waiting.ts";
 import { KafkaJSError } from "../../errors/errors.ts";
 import { protocolError } from "../../errors/translate.ts";
 import { readOffset, readPosition } from "../arguments.ts";
 import { events } from "../events.ts";
-import type { EachBatchHandler, EachMessageHandler } from "../types.ts";
-import { FetchedBatch } from "./fetched-batch.ts";
+import type { Batch, EachBatchHandler, EachMessageHandler } from "../types.ts";
+import { CallRetries } from "./call-retries.ts";
+import { FetchedBatch, messageAgain, type TakenRecord } from "./fetched-batch.ts";
+import type { HandlerTurn } from "./handler-turn.ts";
 import type { OffsetLedger, Progress } from "./offset-ledger.ts";
 import type { RunContext } from "./run-context.ts";
 
@@ -20,6 +23,8 @@ export class HandlerCall {
   readonly #partition: AssignedPartition;
   readonly #batch: FetchedBatch;
   readonly #progress: Progress;
+  /** Set with the option `failures`. */
+  readonly #retries: CallRetries | undefined;
   /** Whether a helper has advised the handler to end. It may then return before the end of its batch. */
   #wasInterrupted = false;
   /** Whether the handler has returned. The program may have saved its functions. */
@@ -28,13 +33,25 @@ export class HandlerCall {
   #hasRecords = false;
   #turnBeganMs: number;
 
-  constructor(run: RunContext, ledger: OffsetLedger, partition: AssignedPartition) {
+  constructor(
+    run: RunContext,
+    ledger: OffsetLedger,
+    partition: AssignedPartition,
+    turn?: HandlerTurn,
+  ) {
     this.#run = run;
     this.#ledger = ledger;
     this.#partition = partition;
     this.#batch = new FetchedBatch(run.core, partition);
     this.#progress = ledger.begin(partition, this.#batch.from);
     this.#turnBeganMs = this.#nowMs();
+    const { retries } = run;
+    const failures = partition.handlerFailures;
+    if (turn === undefined || retries === undefined || failures === undefined) return;
+    const callWith = (taken: TakenRecord): Promise<void> => this.#callWith(taken);
+    const progress = this.#progress;
+    this.#retries = new CallRetries({ run, ledger, progress, turn, retries, failures, callWith });
+    partition.lastOffer = undefined;
   }
 
   /** Rejects with the error of the handler or of the commit. Records that were not resolved are fetched again. */
@@ -59,7 +76,9 @@ export class HandlerCall {
   }
 
   async #handle(): Promise<void> {
-    const { owner, settings } = this.#run;
+    const { owner, settings, core } = this.#run;
+    if (this.#retries !== undefined && this.#partition.topic === core.deadLetter)
+      return await this.#runRequests(this.#retries);
     const { eachMessage, eachBatch } = settings;
     const batch = this.#batch;
     const beganMs = this.#nowMs();
@@ -95,9 +114,11 @@ export class HandlerCall {
       const offset = Number(message.offset);
       try {
         await handler({ topic, partition, message, heartbeat, pause });
+        if (this.#retries !== undefined) this.#succeeded(offset);
       } catch (thrown) {
         this.#logFailure("eachMessage", offset, thrown);
-        throw thrown;
+        if (this.#retries === undefined) throw thrown;
+        if (!(await this.#retries.afterRecord(batch.current, thrown))) return;
       }
       ledger.resolve(this.#progress, offset + 1);
       const nowMs = this.#nowMs();
@@ -108,18 +129,44 @@ export class HandlerCall {
   }
 
   async #eachBatch(handler: EachBatchHandler): Promise<void> {
-    const { controls, settings } = this.#run;
-    const partition = this.#partition;
     const batch = this.#batch;
-    const ledger = this.#ledger;
     const progress = this.#progress;
+    const records = batch.kept ?? [];
+    try {
+      await this.#callBatch(handler, batch.forProgram(), this.#resolver());
+    } catch (thrown) {
+      if (this.#retries === undefined) throw thrown;
+      if (await this.#retries.afterBatch(records, thrown))
+        this.#ledger.resolve(progress, batch.end);
+      return;
+    }
+    if (this.#resolvesBatch) this.#ledger.resolve(progress, batch.end);
+    const last = records.findLast(({ record }) => record.offset < progress.resolved);
+    if (last !== undefined) this.#succeeded(last.record.offset);
+  }
+
+  /** A handler that was advised to end may have left records out, and resolving them would lose them. */
+  get #resolvesBatch(): boolean {
+    return this.#run.settings.autoResolve && !this.#wasInterrupted;
+  }
+
+  async #callBatch(
+    handler: EachBatchHandler,
+    batch: Batch,
+    resolveOffset: (offset: unknown) => void,
+  ): Promise<void> {
+    const { controls } = this.#run;
+    const partition = this.#partition;
+    const ledger = this.#ledger;
+    const source = { topic: batch.topic, partition: batch.partition };
+    const firstOffset = Number(batch.firstOffset());
     this.#hasRecords = true;
     try {
       await handler({
-        batch: batch.forProgram(),
+        batch,
         heartbeat: this.#heartbeat,
-        pause: this.#pause,
-        resolveOffset: this.#resolver(),
+        pause: () => this.#pauseAt(source),
+        resolveOffset,
         commitOffsetsIfNecessary: async (offsets) => {
           const given = offsets?.topics?.flatMap(({ topic, partitions }) =>
             partitions.map((one) => readPosition({ ...one, topic })),
@@ -134,11 +181,70 @@ export class HandlerCall {
           ),
       });
     } catch (thrown) {
-      this.#logFailure("eachBatch", Number(batch.summary().firstOffset), thrown);
+      this.#logFailure("eachBatch", firstOffset, thrown, source);
       throw thrown;
     }
-    // A handler that was advised to end may have left records out, and resolving them would lose them.
-    if (settings.autoResolve && !this.#wasInterrupted) ledger.resolve(progress, batch.end);
+  }
+
+  /** Reads the entries of the dead letter topic. They cause no events of batches, because the program does not know that topic. */
+  async #runRequests(retries: CallRetries): Promise<void> {
+    const { controls } = this.#run;
+    const partition = this.#partition;
+    const batch = this.#batch;
+    while (batch.next() !== undefined) {
+      if (!controls.isRunning || partition.isRevoked || partition.isGone) return;
+      if (!(await retries.runEntry(batch.current))) return;
+      if (this.#nowMs() - this.#turnBeganMs >= TURN_MS) await this.#endTurn();
+    }
+    this.#ledger.resolve(this.#progress, batch.end);
+  }
+
+  /** Gives the handler one record: again after a failure, or as a rerun at its first position. */
+  async #callWith(taken: TakenRecord): Promise<void> {
+    const { eachMessage, eachBatch } = this.#run.settings;
+    const { record } = taken;
+    const { origin, offset } = record;
+    const isRerun = origin.topic !== record.topic;
+    if (this.#nowMs() - this.#turnBeganMs >= TURN_MS) await this.#endTurn();
+    if (isRerun) this.#ledger.reruns.begin(this.#partition, record);
+    this.#partition.lastOffer = undefined;
+    this.#hasRecords = true;
+    if (eachMessage) await this.#callMessage(eachMessage, taken);
+    else if (eachBatch) {
+      const resolve = this.#resolver();
+      await this.#callBatch(eachBatch, this.#batch.forProgramWith(taken), (given) => {
+        if (!isRerun) resolve(given);
+        else if (readOffset(given) >= origin.offset && this.#progress.resolved <= offset)
+          resolve(offset);
+      });
+    }
+    if (!eachMessage && !(eachBatch && this.#resolvesBatch)) return;
+    this.#ledger.resolve(this.#progress, offset + 1);
+    this.#succeeded(offset);
+  }
+
+  async #callMessage(handler: EachMessageHandler, taken: TakenRecord): Promise<void> {
+    const { origin } = taken.record;
+    const { topic, partition } = origin;
+    const pause = (): (() => void) => this.#pauseAt(origin);
+    const message = messageAgain(taken);
+    try {
+      await handler({ topic, partition, message, heartbeat: this.#heartbeat, pause });
+    } catch (thrown) {
+      this.#logFailure("eachMessage", origin.offset, thrown, origin);
+      throw thrown;
+    }
+  }
+
+  /** Under the option `failures`, the handler has finished the records up to this one. */
+  #succeeded(offset: number): void {
+    const partition = this.#partition;
+    const failures = partition.handlerFailures;
+    partition.handledEnd = offset + 1;
+    partition.lastOffer = undefined;
+    if (failures?.isClean !== false) return;
+    failures.forgetBefore(offset);
+    failures.succeeded(offset);
   }
 
   /** Creates `resolveOffset`, once all records of the batch are taken. */
@@ -148,7 +254,8 @@ export class HandlerCall {
     const { name, topicId, positionEpoch } = this.#partition;
     const { seeks } = this.#progress;
     return (offset) => {
-      const next = Math.max(0, batch.offsetAfter(readOffset(offset)));
+      const given = readOffset(offset);
+      const next = Math.max(0, batch.offsetAfter(given));
       const partition = core.partitions.get(name);
       if (partition === undefined || partition.isOfOtherTopic(topicId)) return;
       // After a rebalance, a seek or a truncation, the offsets of this batch are delivered again.
@@ -158,6 +265,7 @@ export class HandlerCall {
         partition.epochAt(next) > positionEpoch;
       if (isStale && next > batch.from && next <= batch.end) return;
       this.#ledger.resolve(this.#ledger.progressOf(partition, partition.position), next);
+      partition.handledEnd = Math.max(partition.handledEnd, given + 1);
       // The call comes after the end of the handler.
       if (!partition.isHeld) core.seek(partition, next);
     };
@@ -175,22 +283,27 @@ export class HandlerCall {
     throw protocolError(ErrorCode.REBALANCE_IN_PROGRESS);
   };
 
-  readonly #pause = (): (() => void) => {
+  readonly #pause = (): (() => void) => this.#pauseAt(this.#partition);
+
+  #pauseAt({ topic, partition }: TopicPartition): () => void {
     const { controls } = this.#run;
-    const { topic, partition } = this.#partition;
     const choices = [{ topic, partitions: [partition] }];
     controls.pause(choices);
     return () => controls.resume(choices);
-  };
+  }
 
   async #endTurn(): Promise<void> {
     await yieldToEventLoop(this.#run.core.cluster.platform.clock);
     this.#turnBeganMs = this.#nowMs();
   }
 
-  #logFailure(handler: string, offset: number, error: unknown): void {
+  #logFailure(
+    handler: string,
+    offset: number,
+    error: unknown,
+    { topic, partition }: TopicPartition = this.#partition,
+  ): void {
     if (error instanceof KafkaJSError) return;
-    const { topic, partition } = this.#partition;
     const stack = error instanceof Error ? error.stack : undefined;
     const details = { topic, partition, offset: String(offset), stack, error };
     this.#run.logger.error(`The handler ${handler} threw an error`, details);

@@ -1,5 +1,6 @@
 import type { Deadline } from "../../../client/cluster/deadline.ts";
 import { CommitQueue, isTransient } from "../../../client/consumer/group/commit-queue.ts";
+import { TransactionOffsets } from "../../../client/consumer/group/transaction-offsets.ts";
 import { checkChosenOffset } from "../../../client/consumer/group/skipped-records.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { KafkaError } from "../../../client/errors.ts";
@@ -13,6 +14,7 @@ import type { Timer } from "../../../platform/clock.ts";
 import type { TopicOffsets } from "../../producer/types.ts";
 import type { Position } from "../arguments.ts";
 import { events } from "../events.ts";
+import { RerunOffsets } from "./rerun-offsets.ts";
 import type { RunContext } from "./run-context.ts";
 
 /** How long a consumer that is stopping waits for the coordinator, for each request. */
@@ -42,6 +44,7 @@ export interface Progress {
  */
 export class OffsetLedger {
   readonly queue: CommitQueue;
+  readonly reruns = new RerunOffsets();
   readonly #run: RunContext;
   readonly #progress = new WeakMap<AssignedPartition, Progress>();
   #lastCommitMs: number;
@@ -75,6 +78,32 @@ export class OffsetLedger {
 
   hasBegun(partition: AssignedPartition): boolean {
     return this.#progress.get(partition)?.hasBegun === true;
+  }
+
+  /** The first offset that is not processed, if a handler has had the partition. */
+  firstUndone(partition: AssignedPartition): number | undefined {
+    const resolved = this.#progress.get(partition)?.resolved;
+    return resolved === undefined ? undefined : Math.min(resolved, this.#waitingSeek(partition));
+  }
+
+  /**
+   * A handler has thrown, perhaps after its transaction was committed. Resolves the offset of such a transaction, because a retry
+   * would repeat its results. Returns false if the signal is aborted before the outcome is known.
+   */
+  async settleTransaction(partition: AssignedPartition, signal: AbortSignal): Promise<boolean> {
+    const progress = this.#progress.get(partition);
+    if (partition.lastOffer === undefined || progress === undefined) return true;
+    const transactions = new TransactionOffsets(this.#run.core, this.queue);
+    const committed = await transactions.committedByLastCall(partition, signal);
+    if (committed === undefined) return false;
+    partition.lastOffer = undefined;
+    if (committed > progress.resolved) {
+      this.resolve(progress, Math.min(committed, partition.position));
+      partition.handledEnd = progress.resolved;
+    }
+    // The offset of an aborted transaction has counted as committed.
+    this.#noteCommitted(partition, partition.committedOffset);
+    return true;
   }
 
   resolve(progress: Progress, wanted: number): void {
@@ -125,11 +154,13 @@ export class OffsetLedger {
   /** Completes the offsets for a transaction. Those of partitions that this consumer never had may be those of another one. */
   identify(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
     const { history } = this.#run.core;
-    return offsets.flatMap((offset) =>
-      history.find(topicPartitionName(offset.topic, offset.partition)) === undefined
-        ? offset
-        : this.queue.identify([offset]),
-    );
+    return this.reruns
+      .translate(offsets)
+      .flatMap((offset) =>
+        history.find(topicPartitionName(offset.topic, offset.partition)) === undefined
+          ? offset
+          : this.queue.identify([offset]),
+      );
   }
 
   /** The resolved offsets that are not committed. Partitions are strings at run time, as in kafkajs. */
@@ -163,7 +194,10 @@ export class OffsetLedger {
   async commit(given?: readonly Position[]): Promise<void> {
     const { owner } = this.#run;
     const named =
-      given && this.queue.identify(given.map((offset) => ({ ...offset, leaderEpoch: -1 })));
+      given &&
+      this.queue.identify(
+        this.reruns.translate(given).map((offset) => ({ ...offset, leaderEpoch: -1 })),
+      );
     try {
       await this.#enqueue(
         () => named ?? this.#news(),
@@ -195,6 +229,8 @@ export class OffsetLedger {
       if (seek < partition.position) this.progressOf(partition, partition.position).owed = seek;
     }
     await this.#commitOwed(settings.autoCommit);
+    if (this.#run.retries !== undefined)
+      await this.queue.updateNotes(partitions, () => this.#deadline(owner.requestTimeoutMs));
     if (!settings.autoCommit)
       await this.queue.handOver(partitions, () => this.#deadline(owner.requestTimeoutMs));
   }
@@ -213,9 +249,11 @@ export class OffsetLedger {
 
   /** As in kafkajs, the offsets of a transaction count as committed before it ends. The queue learns of them only at its commit. */
   sentInTransaction(offsets: readonly OffsetToCommit[]): void {
-    for (const { topic, partition, offset, topicId } of offsets) {
+    for (const sent of offsets) {
+      const { topic, partition, offset, topicId } = sent;
       const known = this.#run.core.find(topic, partition);
       if (known?.isOfOtherTopic(topicId) !== false) continue;
+      known.lastOffer = { offset: sent, beforeOffset: known.committedOffset, isCommitted: false };
       // A running handler may resolve its records before their transaction, so they do not count as done.
       checkChosenOffset(this.#run.core, known, {
         offset,

@@ -1,4 +1,5 @@
 import type { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
+import type { RecordRetries } from "../../../client/failures/record-retries.ts";
 import type { Membership } from "../../../client/group/membership.ts";
 import type { ClientOwner } from "../../connection/client-owner.ts";
 import type { Logger } from "../../logger.ts";
@@ -24,4 +25,8 @@ export interface RunContext {
   readonly controls: RunControls;
   readonly core: ConsumerCore;
   readonly member: Membership;
+  /** The topics that the program has subscribed to, each with `fromBeginning`. */
+  readonly topics: ReadonlyMap<string, boolean>;
+  /** Set with the option `failures`. */
+  readonly retries: RecordRetries | undefined;
 }
