@@ -61,7 +61,9 @@ export async function measureRetries(args: string[]): Promise<void> {
   try {
     for (const topic of ["source", "dead"]) await createTopic(broker.port, topic);
     const data = { valueBytes: 100, json: false, records: quick ? RECORDS / 40 : RECORDS };
-    const records = await fillTopic(broker.port, "source", data);
+    await fillTopic(broker.port, "source", data);
+    // The program counts in hundreds, so it needs some records to spare.
+    const records = data.records - 1_000;
     for (const concurrency of CONCURRENCIES) {
       const costs = new Map(variants.map((variant): [Variant, number[]] => [variant, []]));
       for (let round = 0; round < rounds; round++) {

@@ -4,7 +4,7 @@ import { job, SingleArrivals } from "./job.mjs";
 const { connect } = await import(job.module);
 const kafka = await connect(job.bootstrap);
 const arrivals = new SingleArrivals();
-const consumer = kafka.consume("source", { group: job.group, ...job.options });
+const consumer = kafka.consume("source", { group: job.group, until: "end", ...job.options });
 const working = consumer.forEach(async ({ value }) => arrivals.addRaw(value), {
   concurrency: job.concurrency,
 });
