@@ -146,12 +146,16 @@ export interface LetterRecord {
 
 /** Reads a dead letter. The record that failed may have been a dead letter itself, so the last writer's headers count. */
 export function readDeadLetter(record: LetterRecord): DeadLetter | undefined {
-  const headers = Array.from(record.headers, ({ key, value }): LetterHeader => ({
-    key: String(key),
-    value: value === null || Buffer.isBuffer(value) ? value : Buffer.from(value),
-  }));
-  const last = headers.findLast(({ key }) => FORMATS_BY_TOPIC_HEADER.has(key));
-  const format = last && FORMATS_BY_TOPIC_HEADER.get(last.key);
+  const headers: LetterHeader[] = [];
+  let format: LetterFormat | undefined;
+  for (const { key, value } of record.headers) {
+    const name = String(key);
+    format = FORMATS_BY_TOPIC_HEADER.get(name) ?? format;
+    headers.push({
+      key: name,
+      value: value === null || Buffer.isBuffer(value) ? value : Buffer.from(value),
+    });
+  }
   if (format === undefined) return undefined;
   if (format.writer === "moldau") return readOwnLetter(headers);
   const bytes = (name: string | undefined): Buffer | undefined =>
