@@ -149,7 +149,7 @@ class Shop {
     });
     const ends = await this.#kafka.admin.topicOffsets("orders");
     assert.equal(
-      ends.reduce((sum, { latest }) => sum + latest, 0),
+      ends.reduce((sum, { latest }) => sum + (latest ?? 0), 0),
       this.#orders.length,
     );
     return `${valid.length} valid orders, ${requests.length} letters ran again, ${repeats.join(" and ")} repeats after the kills`;
