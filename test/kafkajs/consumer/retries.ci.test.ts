@@ -111,8 +111,8 @@ test("a pause holds a retry back, and a seek ends the wait", async () => {
   assert.deepEqual([calls, await scene.committed()], [["0", "0", "2"], [3]]);
 });
 
-for (const autoCommit of [true, false]) {
-  test(`the results of transactions appear once, whenever the handler throws: autoCommit ${autoCommit}`, async () => {
+for (const style of ["message", "manual message", "batch"] as const) {
+  test(`the results of transactions appear once, whenever the handler throws: ${style}`, async () => {
     await using scene = await startRetryScene();
     await scene.broker.topic("out").create({ partitions: 1 });
     await scene.produce(4);
@@ -124,12 +124,13 @@ for (const autoCommit of [true, false]) {
     };
     await producer.connect();
     const aborts = new Map([
-      ["0", 1],
+      ["1", 1],
       ["3", 2],
     ]);
-    await scene.run(consumer, {
-      autoCommit,
-      async eachMessage({ topic, partition, message: { offset } }) {
+    const program = programOf(
+      style === "batch" ? style : "message",
+      consumer,
+      async ({ offset }, { topic, partition }) => {
         const transaction = await producer.transaction();
         await transaction.send({ topic: "out", messages: [{ value: offset }] });
         const partitions = [{ partition, offset: String(Number(offset) + 1) }];
@@ -137,9 +138,10 @@ for (const autoCommit of [true, false]) {
         const left = aborts.get(offset) ?? 0;
         aborts.set(offset, left - 1);
         await (left > 0 ? transaction.abort() : transaction.commit());
-        if (left > 0 || offset === "1") throw new Error("failed");
+        if (left > 0 || offset === "2") throw new Error("failed");
       },
-    });
+    );
+    await scene.run(consumer, { ...program, autoCommit: style !== "manual message" });
     await scene.until("all is committed", async () => (await scene.committed())[0] === 4);
     assert.deepEqual(await scene.letters(), ["0@3"]);
     await scene.pass(2_000);

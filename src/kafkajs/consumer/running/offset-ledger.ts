@@ -36,6 +36,8 @@ export interface Progress {
   hasBegun: boolean;
   /** Counts the seeks of the program. A handler from before a seek resolves nothing after it. */
   seeks: number;
+  /** The offset that the running call of a handler had committed before its last transaction, or -1. */
+  committedInCall: number;
 }
 
 /**
@@ -94,8 +96,9 @@ export class OffsetLedger {
     const progress = this.#progress.get(partition);
     if (partition.lastOffer === undefined || progress === undefined) return true;
     const transactions = new TransactionOffsets(this.#run.core, this.queue);
-    const committed = await transactions.committedByLastCall(partition, signal);
-    if (committed === undefined) return false;
+    const byLast = await transactions.committedByLastCall(partition, signal);
+    if (byLast === undefined) return false;
+    const committed = Math.max(byLast, progress.committedInCall);
     partition.lastOffer = undefined;
     if (committed > progress.resolved) {
       this.resolve(progress, Math.min(committed, partition.position));
@@ -253,7 +256,7 @@ export class OffsetLedger {
       const { topic, partition, offset, topicId } = sent;
       const known = this.#run.core.find(topic, partition);
       if (known?.isOfOtherTopic(topicId) !== false) continue;
-      known.lastOffer = { offset: sent, beforeOffset: known.committedOffset, isCommitted: false };
+      if (this.#run.retries !== undefined) this.#noteOffer(known, sent);
       // A running handler may resolve its records before their transaction, so they do not count as done.
       checkChosenOffset(this.#run.core, known, {
         offset,
@@ -261,6 +264,16 @@ export class OffsetLedger {
       });
       this.#noteCommitted(known, offset);
     }
+  }
+
+  /** Keeps what {@link settleTransaction} needs. One call of `eachBatch` may run several transactions. */
+  #noteOffer(partition: AssignedPartition, offset: OffsetToCommit): void {
+    const { lastOffer, committedOffset } = partition;
+    const progress = this.#progress.get(partition);
+    if (progress === undefined) return;
+    if (lastOffer === undefined) progress.committedInCall = -1;
+    else if (lastOffer.beforeOffset !== committedOffset) progress.committedInCall = committedOffset;
+    partition.lastOffer = { offset, beforeOffset: committedOffset, isCommitted: false };
   }
 
   #onStored(partition: AssignedPartition): void {
@@ -293,6 +306,7 @@ export class OffsetLedger {
       resolvedMax: Infinity,
       hasBegun: false,
       seeks: 0,
+      committedInCall: -1,
     };
     this.#progress.set(partition, progress);
     return progress;
