@@ -31,7 +31,12 @@ const pages: readonly Page[] = [
     name: "consumer",
     title: "Consumer",
     about: "`kafka.consume()` reads records, alone or as a member of a group.",
-    folders: ["src/client/consumer", "src/client/group", "src/client/reading"],
+    folders: [
+      "src/client/consumer",
+      "src/client/group",
+      "src/client/reading",
+      "src/client/failures",
+    ],
   },
   {
     name: "share",

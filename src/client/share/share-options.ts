@@ -81,8 +81,11 @@ const decodeErrorPolicy: Kind<ShareDecodeErrorPolicy> = anyOf(
   oneField({ deadLetter: deadLetterOption }),
 );
 
+/** The reference takes its table from the file of the interface. */
+export const shareRetryOptions = retryOptions;
+
 /** How a share consumer retries failed jobs. Times are in milliseconds. */
-export interface ShareRetryOptions extends TypeOf<typeof retryOptions>, Named {}
+export interface ShareRetryOptions extends TypeOf<typeof shareRetryOptions>, Named {}
 
 export const shareOptions = declareOptions({
   /** The share group to join. */
@@ -100,7 +103,7 @@ export const shareOptions = declareOptions({
    * then does not end the loop. The job stays locked meanwhile, and other jobs continue. Default: with `deadLetter`
    * `{}`; without it a released job is delivered again at once, and dropped at the group's delivery limit.
    */
-  retry: retryOptions,
+  retry: shareRetryOptions,
   /**
    * An existing topic for jobs that are rejected, have failed in all attempts of `retry`, or have reached the group's
    * delivery limit. Headers describe the origin and the error.
