@@ -25,7 +25,7 @@ async function open(...partitions: string[]) {
     values.split("").map((value) => ({ key: value, value, partition })),
   );
   await kafka.producer().sendAll(source, records);
-  const entries = () => Array.fromAsync(kafka.consume(dead, { until: "end" }));
+  const entries = () => readAll(kafka.consume(dead, { until: "end" }));
   const commitOf = async (name = source.name) =>
     (await kafka.admin.groupOffsets(group)).find(
       (one) => one.topic === name && one.partition === 0,
@@ -45,7 +45,7 @@ async function open(...partitions: string[]) {
         const failure = commit && failureOfCommit(commit);
         return (failure?.attempts ?? 0) >= attempts ? failure : undefined;
       }),
-    rerun: async () => kafka.producer().sendAll(dead, (await entries()).map(rerunRequestFor)),
+    rerun: async () => kafka.producer().sendAll(dead.name, (await entries()).map(rerunRequestFor)),
   };
 }
 
@@ -253,7 +253,7 @@ test("transactions write each result once, also after an abort and an error afte
     });
     if (records[0]?.value === "b") throw new Error("after the commit");
   });
-  const written = await Array.fromAsync(kafka.consume(output, { until: "end" }));
+  const written = await readAll(kafka.consume(output, { until: "end" }));
   assert.deepEqual(
     [
       written.map(({ value }) => value).join(""),
@@ -359,3 +359,9 @@ test("options and loops with which a record could be lost are refused", async ()
   assert.throws(() => consumer.readableStream(), refused);
   await assert.rejects(consumer.poll(0), refused);
 });
+
+async function readAll<T>(records: AsyncIterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const record of records) all.push(record);
+  return all;
+}
