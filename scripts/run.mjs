@@ -26,6 +26,7 @@ const commands = {
   typecheck: { file: "scripts/checks/check.ts", before: ["--only", "types"] },
   mutate: { file: "scripts/mutation/mutate.ts", startsBundle: true },
   "release-check": { file: "scripts/release/release-check.ts", startsBundle: true },
+  hunt: { file: "scripts/hunt/hunt.ts" },
   golden: { file: "scripts/checks/golden.ts" },
   interop: { file: "test/interop/run.ts", startsBundle: true },
   bench: { file: "bench/run.ts" },

@@ -1,6 +1,5 @@
 import { browserPath } from "../../test/real-time/browser/chromium.fixture.ts";
-import { importsOf, readSources } from "../checks/check-layers.ts";
-import { isAtOrBelow, suiteOf, testFiles } from "../test-runner/suites.ts";
+import { isAtOrBelow, suiteOf } from "../test-runner/suites.ts";
 
 /** Programs, or files by their absolute paths, each with the package that has it. */
 export type Packages = Readonly<Record<string, string>>;
@@ -12,15 +11,12 @@ export interface Part {
   readonly about: string;
   /** This command runs before the tests of all parts. */
   readonly preparation?: Command;
-  /** The commands run side by side. */
-  readonly commands?: (seed: number) => readonly Command[];
-  /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
+  /** The commands run side by side. Their seeds are fixed, so that the same code gives the same result. */
+  readonly commands?: readonly Command[];
+  /** Files and folders whose release tests this part runs. A file belongs to the part with the longest such path. */
   readonly tests?: readonly string[];
-  /**
-   * A part that depends on short timeouts runs `alone`, before the others. A part in the `background` begins at
-   * once, and uses only the CPU time that all others leave, so it must have no time limit.
-   */
-  readonly turn?: "alone" | "background";
+  /** A part that depends on short timeouts runs alone, before the others. */
+  readonly runsAlone?: true;
   /** Environment variables of the commands. */
   readonly env?: Readonly<Record<string, string>>;
   readonly debian?: Packages;
@@ -53,44 +49,38 @@ const CONTAINER_PROGRAMS = {
 
 const ALL_ON_THREADS = { MOLDAU_NETWORK_THREADS: "all" };
 
-function simulation(seed: number, nodes: number, count: number): string[] {
-  const steps = nodes === 1 ? [] : ["--steps", "150"];
-  return ["sim", "--seed", `${seed}`, "--seeds", `${count}`, "--nodes", `${nodes}`, ...steps];
-}
+const chaos = (flags: string): Command[] => [["chaos", "--nodes", "3", ...flags.split(" ")]];
 
-/** The test files of `.ci/run` that use fast-check, also through a fixture. No other file depends on the seed. */
-function propertyTests(): string[] {
-  const sources = readSources();
-  const imports = sources.flatMap((file) =>
-    importsOf(file).map(({ target }) => ({ user: file.path, target })),
+/** The part that runs a file, if that is a release test. */
+export function partOfTest(file: string): string | undefined {
+  if (suiteOf(file) !== "release") return undefined;
+  const owners = [...parts].flatMap(([name, { tests = [] }]) =>
+    tests.filter((path) => isAtOrBelow(file, path)).map((path) => ({ name, path })),
   );
-  const users = Map.groupBy(imports, ({ target }) => target);
-  const reached = new Set(
-    sources.filter(({ text }) => /from "fast-check";$/m.test(text)).map(({ path }) => path),
-  );
-  for (const used of reached) for (const { user } of users.get(used) ?? []) reached.add(user);
-  return testFiles().filter((file) => reached.has(file) && ["quick", "ci"].includes(suiteOf(file)));
-}
-
-function testsOfNoPart(): string[] {
-  const taken = [...parts.values()].flatMap((part) => part.tests ?? []);
-  return testFiles().filter(
-    (file) => suiteOf(file) === "release" && !taken.some((path) => isAtOrBelow(file, path)),
-  );
+  return owners.sort((a, b) => b.path.length - a.path.length)[0]?.name;
 }
 
 /** The parts begin in this order. The longest ones come first, so that none ends long after the others. */
 export const parts: ReadonlyMap<string, Part> = new Map(
   Object.entries<Part>({
-    interop: {
-      about:
-        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
-      commands: () => [["interop", "--rest", "--only", "together"]],
+    clients: {
+      about: "the interop suite with other clients, tools and frameworks",
+      commands: [["interop", "--clients", "--only", "together"]],
+      debian: CLIENT_PROGRAMS,
+    },
+    "apache-kafka": {
+      about: "the interop suite beside Apache Kafka's brokers, which confirms the recordings too",
+      commands: [["interop", "--brokers", "--only", "together"]],
       debian: CLIENT_PROGRAMS,
     },
     "long-tests": {
-      about: "the test files named NAME.release.test.ts that no other part runs",
-      commands: () => [["test", ...testsOfNoPart()]],
+      about: "the release tests on virtual time, with the fixed seeds of the simulator",
+      tests: [""],
+      debian: CLIENT_PROGRAMS,
+    },
+    "real-time": {
+      about: "the release tests with real processes that no other part runs",
+      tests: ["test/real-time"],
       debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
     },
     package: {
@@ -98,7 +88,7 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         "the packed packages on three versions of Node, under Bun and Deno, with bundlers and with package managers",
       // Packing replaces the console's page, which other parts use.
       preparation: ["package", "--pack-only"],
-      commands: () => [["package", "--only", "^(?!pack$)"]],
+      commands: [["package", "--only", "^(?!pack$)"]],
       debian: { kcat: "kcat" },
     },
     helm: {
@@ -114,14 +104,10 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         "kube-apiserver": "kubernetes-server",
       },
     },
-    properties: {
-      about: "the property tests of .ci/run with a new seed",
-      commands: (seed) => [["test", "--seed", `${seed}`, ...propertyTests()]],
-    },
     threads: {
       about:
         "the real-time tests and the core of interop, with every connection on a network thread",
-      commands: () => [
+      commands: [
         ["test", "test/real-time"],
         ["interop", "--core"],
       ],
@@ -134,63 +120,32 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       tests: ["test/real-time/connections"],
     },
     chaos: {
-      turn: "alone",
+      runsAlone: true,
       about: "kills of three nodes, with every connection on a network thread",
       // At the default rate the clients saturate two cores, and would decide how long a start takes.
-      commands: () => [
-        ["chaos", "--nodes", "3", "--cycles", "10", "--transactions", "--rate", "25"],
-      ],
+      commands: chaos("--cycles 10 --transactions --rate 25"),
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
+    crashes: {
+      runsAlone: true,
+      about: "kills of three nodes, and crashes of all nodes that lose one disk",
+      commands: chaos("--cycles 10 --crashes 3 --transactions --rate 25"),
+      debian: CLIENT_PROGRAMS,
+    },
     repairs: {
-      turn: "alone",
+      runsAlone: true,
       about: "damaged files of three nodes, with every connection on a network thread",
-      commands: (seed) => [["chaos", "--nodes", "3", "--damage", "15", "--seed", `${seed}`]],
+      commands: chaos("--damage 20"),
       env: ALL_ON_THREADS,
       debian: CLIENT_PROGRAMS,
     },
     load: {
-      turn: "alone",
+      runsAlone: true,
       about:
         "the parts of the interop suite that need the machine alone, such as the kills of stream programs",
-      commands: () => [["interop", "--only", "alone"]],
+      commands: [["interop", "--only", "alone"]],
       debian: CLIENT_PROGRAMS,
-    },
-    sql: {
-      turn: "background",
-      about: "new generated stream programs must give the results of SQL",
-      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "250"]],
-    },
-    seeds: {
-      turn: "background",
-      about:
-        "new seeds of the simulator, with 1, 3 and 5 nodes, a stream program, a bucket, and unclean elections",
-      commands: (seed) => [
-        simulation(seed, 1, 50),
-        simulation(seed, 3, 50),
-        simulation(seed, 5, 10),
-        [...simulation(seed, 3, 10), "--streams"],
-        [...simulation(seed, 3, 50), "--tiering"],
-        [...simulation(seed, 1, 20), "--tiering"],
-        ["sim", "--unclean", "--seed", `${seed}`, "--seeds", "15"],
-      ],
-    },
-    weeks: {
-      turn: "background",
-      about: "new generated weeks of an operator: the advised restores must undo each mistake",
-      commands: (seed) => [
-        ["week", "--seed", `${seed}`, "--seeds", "20"],
-        ["week", "--seed", `${seed}`, "--seeds", "8", "--nodes", "3"],
-      ],
-    },
-    moves: {
-      turn: "background",
-      about: "new generated sequences of interrupted commands that move replicas and change nodes",
-      commands: (seed) => [
-        ["moves", "--seed", `${seed}`, "--seeds", "20"],
-        ["moves", "--seed", `${seed + 20}`, "--seeds", "8", "--jobs", "10"],
-      ],
     },
     image: {
       about:

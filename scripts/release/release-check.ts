@@ -1,40 +1,35 @@
-/** `npm run release-check [-- PART…]`: everything that is too slow for `.ci/run`, and seeds that no run has had. */
+/** `npm run release-check [-- PART…]`: the gate of a release. It runs everything that is too slow for `.ci/run`. */
 import { spawn } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { constants, setPriority } from "node:os";
 import { delimiter, join } from "node:path";
-import {
-  pathInClone,
-  printResult,
-  readArguments,
-  refuseUsage,
-  root,
-  wholeNumberOf,
-} from "../lib.ts";
+import { pathInClone, printResult, readArguments, refuseUsage, root } from "../lib.ts";
+import { testFiles } from "../test-runner/suites.ts";
 import { inParallel } from "../test-runner/test-process.ts";
-import { CLIENT_PROGRAMS, parts, type Command, type Packages, type Part } from "./parts.ts";
 import {
-  hashWorkTree,
-  readProgress,
-  remainingParts,
+  CLIENT_PROGRAMS,
+  partOfTest,
+  parts,
+  type Command,
+  type Packages,
+  type Part,
+} from "./parts.ts";
+import {
+  appendAttempt,
+  hashCode,
+  hasPassed,
+  listWorkTree,
+  readAttempts,
   summarize,
-  writeProgress,
   type Attempt,
-  type Progress,
 } from "./progress.ts";
 
-/** The fixed seeds of the tests are far below. */
-const NEW_SEED_MIN = 100_000;
-const NEW_SEED_MAX = 1_000_000_000;
 const FOLDER = join(root, ".cache", "release-check");
-const PROGRESS_FILE = join(FOLDER, "progress.json");
+const ATTEMPTS_FILE = join(FOLDER, "attempts.jsonl");
 const FAILURE_LINES_SHOWN = 100;
 /** Most parts wait much of their time, so one alone would leave the cores idle. */
 const PARTS_AT_ONCE = 2;
-const SECONDS_MAX = 3600;
 
 type Named = readonly [name: string, part: Part];
 
@@ -43,36 +38,20 @@ const USAGE = `Run the checks that a release needs besides .ci/run
 Usage
   npm run release-check [-- [PART]… [options]]
 
-Parts (default: all)
-${[...parts].map(([name, { about }]) => `  ${name.padEnd(11)} ${about}`).join("\n")}
+Without PARTs it runs all parts that have not yet passed on this code.
+
+Parts
+${[...parts].map(([name, { about }]) => `  ${name.padEnd(13)} ${about}`).join("\n")}
 
 The name of a part of the interop suite runs that part alone; "npm run interop -- --list" prints them.
 
 Options
-      --seed N    repeat a run with its seed (default: a new one)
-      --continue  run the parts that the last whole run has not passed, with its seed
-  -h, --help      print this text`;
+      --status  run nothing, and print which parts have passed on this code
+  -h, --help    print this text`;
 
 const { positionals, values } = readArguments(USAGE, {
-  seed: { type: "string" },
-  continue: { type: "boolean", default: false },
+  status: { type: "boolean", default: false },
 });
-const isWhole = positionals.length === 0;
-
-function chooseRun(): Progress {
-  if (values.continue) {
-    if (!isWhole || values.seed !== undefined)
-      refuseUsage("--continue takes no parts and no seed", USAGE);
-    const last = readProgress(PROGRESS_FILE) ?? refuseUsage("there is no run to continue", USAGE);
-    return { ...last, parts: [...parts.keys()] };
-  }
-  const seed = values.seed ?? String(randomInt(NEW_SEED_MIN, NEW_SEED_MAX));
-  return {
-    seed: wholeNumberOf("--seed", seed, USAGE),
-    parts: [...new Set(isWhole ? parts.keys() : positionals)],
-    attempts: [],
-  };
-}
 
 async function partNamed(name: string): Promise<Part> {
   const own = parts.get(name);
@@ -81,10 +60,10 @@ async function partNamed(name: string): Promise<Part> {
   const { about } =
     interop.parts.find((part) => part.name === name) ??
     refuseUsage(`there is no part ${name}`, USAGE);
-  return { about, commands: () => [["interop", name]], debian: CLIENT_PROGRAMS };
+  return { about, commands: [["interop", name]], debian: CLIENT_PROGRAMS };
 }
 
-const logPathOf = (name: string): string => join(FOLDER, `${name}-${progress.seed}.log`);
+const logPathOf = (name: string): string => join(FOLDER, `${name}.log`);
 
 async function succeeds(
   [name, part]: Named,
@@ -94,8 +73,6 @@ async function succeeds(
   await using log = await open(logPathOf(name), "a");
   const env = { ...process.env, ...part.env };
   const child = spawn(file, args, { cwd: root, env, stdio: ["ignore", log.fd, log.fd] });
-  if (part.turn === "background" && child.pid !== undefined)
-    setPriority(child.pid, constants.priority.PRIORITY_LOW);
   await once(child, "exit");
   return child.exitCode === 0;
 }
@@ -106,9 +83,10 @@ function runScript(named: Named, command: Command): Promise<boolean> {
 
 /** Installs the programs of a part, and runs its preparation. */
 async function prepare(named: Named): Promise<boolean> {
-  const [, { debian, condaForge, preparation }] = named;
+  const [name, { debian, condaForge, preparation }] = named;
+  rmSync(logPathOf(name), { force: true });
   const needs = (packages: Packages | undefined, channel: string): string[] =>
-    Object.entries(packages ?? {}).map(([program, name]) => `${program}=${channel}${name}`);
+    Object.entries(packages ?? {}).map(([program, source]) => `${program}=${channel}${source}`);
   const programs = [...needs(debian, ""), ...needs(condaForge, "conda-forge::")];
   if (
     programs.length > 0 &&
@@ -119,17 +97,26 @@ async function prepare(named: Named): Promise<boolean> {
 }
 
 async function runCommands(named: Named): Promise<boolean> {
-  const [, part] = named;
-  const commands = [...(part.commands?.(progress.seed) ?? [])];
+  const [name, part] = named;
+  const commands = [...(part.commands ?? [])];
   if (part.tests !== undefined)
-    commands.push(["test", "--suite", "release", "--seed", `${progress.seed}`, ...part.tests]);
+    commands.push(["test", ...testFiles().filter((file) => partOfTest(file) === name)]);
   return (await Promise.all(commands.map((command) => runScript(named, command)))).every(Boolean);
 }
 
+/** The hash of all files that can change the result of each part: all but the release tests of other parts. */
+function codeOfParts(names: readonly string[]): Map<string, string> {
+  const files = listWorkTree(root);
+  const hashOf = (name: string): string =>
+    hashCode(files.filter(({ path }) => (partOfTest(path) ?? name) === name));
+  return new Map(names.map((name) => [name, hashOf(name)]));
+}
+
+const codeOf = (name: string): string => codeOfParts([name]).get(name) ?? "";
+
 function record(attempt: Attempt): void {
   const { part, isOk, seconds } = attempt;
-  progress.attempts.push(attempt);
-  if (isWhole) writeProgress(PROGRESS_FILE, progress);
+  appendAttempt(ATTEMPTS_FILE, attempt);
   console.log(`== ${part} ${isOk ? "passed" : "FAILED"} after ${seconds} s`);
   if (isOk) return;
   console.log(
@@ -141,9 +128,11 @@ async function runInOrder(queue: Iterable<Named>): Promise<void> {
   for (const named of queue) {
     const [name, { about }] = named;
     console.log(`== ${name}: ${about}\n   its output goes to ${pathInClone(logPathOf(name))}`);
-    const [tree, beganMs] = [hashWorkTree(root), performance.now()];
+    const [code, beganMs] = [codeOf(name), performance.now()];
     const isOk = await runCommands(named);
-    record({ part: name, isOk, seconds: Math.round((performance.now() - beganMs) / 1000), tree });
+    const seconds = Math.round((performance.now() - beganMs) / 1000);
+    // A part that has seen two versions of the code vouches for neither.
+    record({ part: name, isOk, seconds, code: codeOf(name) === code ? code : "changed" });
   }
 }
 
@@ -152,32 +141,26 @@ async function runAll(all: readonly Named[]): Promise<void> {
   const prepared: Named[] = [];
   for (const named of all) {
     if (await prepare(named)) prepared.push(named);
-    else record({ part: named[0], isOk: false, seconds: 0, tree: hashWorkTree(root) });
+    else record({ part: named[0], isOk: false, seconds: 0, code: codeOf(named[0]) });
   }
-  const withTurn = (wanted: Part["turn"]): Named[] =>
-    prepared.filter(([, { turn }]) => turn === wanted);
-  await Promise.all([
-    runInOrder(withTurn("alone")).then(() =>
-      inParallel(PARTS_AT_ONCE, withTurn(undefined), runInOrder),
-    ),
-    inParallel(PARTS_AT_ONCE, withTurn("background"), runInOrder),
-  ]);
+  await runInOrder(prepared.filter(([, { runsAlone }]) => runsAlone));
+  const others = prepared.filter(([, { runsAlone }]) => !runsAlone);
+  await inParallel(PARTS_AT_ONCE, others, runInOrder);
 }
 
-const progress = chooseRun();
-const chosen = await Promise.all(
-  remainingParts(progress).map(async (name) => [name, await partNamed(name)] as const),
-);
+const names = positionals.length > 0 ? [...new Set(positionals)] : [...parts.keys()];
+const chosen = await Promise.all(names.map(async (name) => [name, await partNamed(name)] as const));
+
+function remainingParts(): Named[] {
+  const [attempts, code] = [readAttempts(ATTEMPTS_FILE), codeOfParts(names)];
+  return chosen.filter(([name]) => !hasPassed(attempts, name, code.get(name)));
+}
+
 process.env.PATH = [process.env.PATH, join(root, ".cache", "programs", "bin")].join(delimiter);
 mkdirSync(FOLDER, { recursive: true });
-if (isWhole) writeProgress(PROGRESS_FILE, progress);
+if (!values.status) await runAll(positionals.length > 0 ? chosen : remainingParts());
 
-await runAll(chosen);
-
-const seconds = Math.round(performance.now() / 1000);
-console.log(`\n== the release check, with --seed ${progress.seed}: ${seconds} s`);
-console.log(summarize(progress, hashWorkTree(root)).join("\n"));
-if (seconds > SECONDS_MAX) console.log(`warning: the run took more than its ${SECONDS_MAX} s`);
-const failed = remainingParts(progress).length;
-if (failed > 0 && isWhole) console.log("After a fix, run: npm run release-check -- --continue");
-printResult(progress.parts.length - failed, failed);
+console.log(`\n== the release check, after ${Math.round(performance.now() / 1000)} s`);
+console.log(summarize(readAttempts(ATTEMPTS_FILE), codeOfParts(names)).join("\n"));
+const remaining = remainingParts().length;
+printResult(names.length - remaining, remaining);

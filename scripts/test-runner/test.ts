@@ -121,6 +121,8 @@ function printProblems(file: string, { failures, skipped }: FileResult): void {
     const place = line === undefined ? file : `${file}:${line}`;
     console.log(`✖ ${name} (${place})\n${reason.replace(/^/gm, "  ")}\n`);
   }
+  if (failures.length > 0 && seed !== FIXED_SEED)
+    console.log(`  repeat it: npm test -- --seed ${seed} ${file}\n`);
   for (const name of skipped) console.log(`✖ ${name} (${file})\n  no test may be skipped\n`);
 }
 

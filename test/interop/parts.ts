@@ -90,8 +90,8 @@ export const coreParts: readonly (Part | PartWithOwnBrokers)[] = [
   swapPart({ name: "swap", first: "moldau", second: "kafka" }, ["kill -9"]),
 ];
 
-/** The parts of the release check. */
-export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
+/** The parts of the release check in which other clients, tools and frameworks use Moldau. */
+export const clientParts: readonly (Part | PartWithOwnBrokers)[] = [
   examplesPart,
   ...[aiokafka, franzGo, kafkajs, platformatic].map(clientPart),
   dropInPart(kafkajs),
@@ -122,6 +122,10 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   debeziumPart,
   cliPart,
   applyPart,
+];
+
+/** The parts of the release check that compare Moldau with Apache Kafka's brokers, or mix the two. */
+export const brokerParts: readonly (Part | PartWithOwnBrokers)[] = [
   ownClientPart,
   clientSecurityPart,
   refusedLoginsPart,
@@ -149,4 +153,4 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
 ];
 
 /** The whole suite, in order. */
-export const parts = [...coreParts, ...restParts];
+export const parts = [...coreParts, ...clientParts, ...brokerParts];

@@ -6,7 +6,7 @@ import { answers, type Broker, type BrokerOptions, type Product } from "./broker
 import { startKafkaForTest } from "./kafka.ts";
 import { startMoldau } from "./moldau.ts";
 import type { Part, PartContext, PartWithOwnBrokers } from "./part.ts";
-import { coreParts, parts, restParts } from "./parts.ts";
+import { brokerParts, clientParts, coreParts, parts } from "./parts.ts";
 import { Report } from "./report.ts";
 
 // Groups of tests are small and many: they need not wait for further members at their first join.
@@ -34,7 +34,9 @@ Arguments
 
 Options
       --core         run the parts of .ci/run
-      --rest         run all other parts, as the release check does
+      --clients      run the other parts with clients, tools and frameworks
+      --brokers      run the other parts beside Apache Kafka's brokers
+      --rest         run both of these
       --only KIND    of the chosen parts, run those that need the machine "alone", or those that run "together"
       --list         print the chosen parts instead of running them
       --record       replace the recordings of the chosen parts with Apache Kafka's answers
@@ -49,6 +51,8 @@ Examples
 function parseOptions(): Options {
   const { values, positionals } = readArguments(USAGE, {
     core: { type: "boolean", default: false },
+    clients: { type: "boolean", default: false },
+    brokers: { type: "boolean", default: false },
     rest: { type: "boolean", default: false },
     only: { type: "string" },
     list: { type: "boolean", default: false },
@@ -66,7 +70,8 @@ function parseOptions(): Options {
     (part) =>
       positionals.includes(part.name) ||
       (values.core && coreParts.includes(part)) ||
-      (values.rest && restParts.includes(part)),
+      ((values.clients || values.rest) && clientParts.includes(part)) ||
+      ((values.brokers || values.rest) && brokerParts.includes(part)),
   );
   const chosen = (named.length === 0 ? parts : named).filter(
     (part) =>

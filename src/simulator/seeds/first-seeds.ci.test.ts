@@ -1,4 +1,4 @@
-/** A few seeds of each kind of run. The part `seeds` of the release check runs hundreds of new ones. */
+/** A few seeds of each kind of run. `npm run hunt` draws new ones. */
 import { testSeeds } from "./seed-tests.fixture.ts";
 
 testSeeds({ nodes: 1, first: 1, last: 5 });

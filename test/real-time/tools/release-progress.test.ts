@@ -4,44 +4,62 @@ import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { partOfTest, parts } from "../../../scripts/release/parts.ts";
 import {
-  hashWorkTree,
-  readProgress,
-  remainingParts,
+  appendAttempt,
+  hashCode,
+  hasPassed,
+  listWorkTree,
+  readAttempts,
   summarize,
-  writeProgress,
-  type Progress,
+  type Attempt,
 } from "../../../scripts/release/progress.ts";
+import { suiteOf, testFiles } from "../../../scripts/test-runner/suites.ts";
 
-const PROGRESS: Progress = {
-  seed: 7,
-  parts: ["early", "fixed", "flaky", "broken", "interrupted"],
-  attempts: [
-    { part: "early", isOk: true, seconds: 1, tree: "old" },
-    { part: "fixed", isOk: false, seconds: 2, tree: "old" },
-    { part: "fixed", isOk: true, seconds: 3, tree: "new" },
-    { part: "flaky", isOk: false, seconds: 4, tree: "new" },
-    { part: "flaky", isOk: true, seconds: 5, tree: "new" },
-    { part: "broken", isOk: false, seconds: 6, tree: "new" },
-  ],
-};
+const PARTS = ["early", "reverted", "fixed", "flaky", "relapsed", "slow", "interrupted"];
+const ATTEMPTS: readonly Attempt[] = [
+  { part: "early", isOk: true, seconds: 1, code: "old" },
+  { part: "reverted", isOk: true, seconds: 2, code: "new" },
+  { part: "reverted", isOk: false, seconds: 3, code: "other" },
+  { part: "fixed", isOk: false, seconds: 4, code: "old" },
+  { part: "fixed", isOk: true, seconds: 5, code: "new" },
+  { part: "flaky", isOk: false, seconds: 6, code: "new" },
+  { part: "flaky", isOk: true, seconds: 7, code: "new" },
+  { part: "relapsed", isOk: true, seconds: 8, code: "new" },
+  { part: "relapsed", isOk: false, seconds: 9, code: "new" },
+  { part: "slow", isOk: true, seconds: 1801, code: "new" },
+];
 
-test("a stored run continues with the parts that failed or did not end", () => {
+test("a later run repeats the parts whose last attempt on the same code has not passed", () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), "moldau-release-"));
-  const file = join(folder.path, "progress.json");
-  assert.equal(readProgress(file), undefined);
-  writeProgress(file, PROGRESS);
-  assert.deepEqual(remainingParts(readProgress(file)!), ["broken", "interrupted"]);
+  const file = join(folder.path, "attempts.jsonl");
+  assert.deepEqual(readAttempts(file), []);
+  for (const attempt of ATTEMPTS) appendAttempt(file, attempt);
+  assert.deepEqual(
+    PARTS.filter((part) => !hasPassed(readAttempts(file), part, "new")),
+    ["early", "relapsed", "interrupted"],
+  );
 });
 
 test("the summary hides neither a change of the code nor a failure that went away by itself", () => {
-  assert.deepEqual(summarize(PROGRESS, "new"), [
-    "ok         1 s  early; the code has changed since",
-    "ok         3 s  fixed",
-    "ok         5 s  flaky; it failed earlier on the same code",
-    "FAILED     6 s  broken",
+  assert.deepEqual(summarize(ATTEMPTS, new Map(PARTS.map((part) => [part, "new"]))), [
+    "not run         early; it passed on other code",
+    "ok          2 s reverted",
+    "ok          5 s fixed",
+    "ok          7 s flaky; it failed earlier on the same code",
+    "FAILED      9 s relapsed",
+    "ok       1801 s slow; split it, to stay below 1800 s",
     "not run         interrupted",
   ]);
+});
+
+test("every release test belongs to a part, and every part with tests has some", () => {
+  const owners = testFiles()
+    .filter((file) => suiteOf(file) === "release")
+    .map(partOfTest);
+  const withTests = [...parts].filter(([, { tests }]) => tests !== undefined);
+  assert.deepEqual(new Set(owners), new Set(withTests.map(([name]) => name)));
+  assert.equal(partOfTest("test/real-time/docker/image.fixture.ts"), undefined);
 });
 
 test("the hash of the code follows uncommitted files but not ignored ones, and stages nothing", () => {
@@ -50,10 +68,14 @@ test("the hash of the code follows uncommitted files but not ignored ones, and s
   execFileSync("git", ["init", "--quiet"], { cwd });
   const hashAfter = (name: string, text: string): string => {
     writeFileSync(join(cwd, name), text);
-    return hashWorkTree(cwd);
+    return hashCode(listWorkTree(cwd));
   };
   const first = hashAfter(".gitignore", "*.log");
   assert.equal(hashAfter("part.log", "output"), first);
-  assert.equal(new Set([first, hashAfter("a.ts", "1"), hashAfter("a.ts", "2")]).size, 3);
+  assert.equal(new Set([first, hashAfter("a b.ts", "1"), hashAfter("a b.ts", "2")]).size, 3);
+  assert.deepEqual(
+    listWorkTree(cwd).map(({ path }) => path),
+    [".gitignore", "a b.ts"],
+  );
   assert.equal(execFileSync("git", ["ls-files"], { cwd, encoding: "utf8" }), "");
 });
