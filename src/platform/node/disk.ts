@@ -16,6 +16,7 @@ import { DirectorySyncs } from "./directory-syncs.ts";
 import { readThreads, syncThreads } from "./disk-threads.ts";
 import { NodeFileRegions } from "./file-regions.ts";
 import { openFilesMax } from "./open-files.ts";
+import { spaceOf } from "./volume-space.ts";
 import { windowsDisk } from "./windows-disk.ts";
 
 const isWindows = process.platform === "win32";
@@ -325,10 +326,7 @@ const posixDisk: Disk = {
     const locks = loadLocks();
     return guarded("lock", path, () => lockFile(path, locks));
   },
-  space(path) {
-    const stats = guarded("statfs", path, () => fs.statfsSync(path));
-    return { freeBytes: stats.bavail * stats.bsize, totalBytes: stats.blocks * stats.bsize };
-  },
+  space: (path) => spaceOf(guarded("statfs", path, () => fs.statfsSync(path))),
   openFilesMax,
   bootId() {
     try {
