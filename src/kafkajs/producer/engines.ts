@@ -15,6 +15,8 @@ import type { ProducerConfig } from "./types.ts";
 
 /** Calls share a batch up to this size. Without idempotence a partition has only one batch in flight. */
 const BATCH_BYTES = 256 * 1024;
+/** Batches share a request up to this size, because Azure Event Hubs closes the connection above 1,046,528 bytes. A larger batch goes alone. */
+const REQUEST_BYTES_MAX = 1_000_000;
 
 type SharedOptions = Omit<ProducerOptions, "acks" | "idempotent" | "onError">;
 
@@ -24,6 +26,7 @@ export function sharedOptions(owner: ClientOwner, config: ProducerConfig): Share
   const inFlight = Math.ceil(numberOr(maxInFlightRequests, 0) || IN_FLIGHT_REQUESTS_MAX);
   return {
     batchBytes: BATCH_BYTES,
+    requestBytesMax: REQUEST_BYTES_MAX,
     blockTimeoutMs: owner.callTimeoutMs,
     deliveryTimeoutMs: owner.callTimeoutMs,
     retryBackoffMs: Math.max(Number(owner.retry.initialRetryTime), 1),

@@ -137,6 +137,22 @@ describe("send of the drop-in for kafkajs", () => {
     assert.deepEqual(await scene.values(), ["a", "a", "a"]);
   });
 
+  test("merges concurrent calls into requests that Event Hubs accepts, and sends a larger message alone", async () => {
+    await using scene = await producerScene();
+    await scene.broker.topic("wide").create({ partitions: 5 });
+    const producer = await scene.connect();
+    const send = (partition: number, bytes: number): Promise<unknown> =>
+      producer.send({ topic: "wide", messages: [{ partition, value: Buffer.alloc(bytes) }] });
+    await send(0, 1);
+    const sizes: number[] = [];
+    producer.on(producer.events.REQUEST, ({ payload }) => {
+      if (payload.apiName === "Produce") sizes.push(payload.size);
+    });
+    await Promise.all([0, 1, 2, 3, 4].map((partition) => send(partition, 209_500)));
+    assert.equal(sizes.length, 2, "together the calls have more than 1,046,528 bytes");
+    await send(0, 1_040_000);
+  });
+
   test("warns once of a duration with a unit, and of a codec that kafkajs would lack", async () => {
     await using scene = await producerScene();
     const producer = await scene.connect(
