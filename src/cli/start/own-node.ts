@@ -38,7 +38,7 @@ export interface OwnNode {
  * @throws Problem that says why the node cannot start
  */
 export async function startOwnNode(
-  { platform, env }: Terminal,
+  { platform, env }: Pick<Terminal, "platform" | "env">,
   options: OwnNodeOptions,
 ): Promise<OwnNode | undefined> {
   const address = monitorAddress(options.monitor, env);

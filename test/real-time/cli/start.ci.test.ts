@@ -88,13 +88,30 @@ test("a properties file configures a node, and flags take precedence", async () 
   assert.equal(jsonLines(missing.stderr)[0]?.["code"], "MLD1002");
 });
 
-test("dev deletes its data", async () => {
-  await using broker = await startBroker(["dev", "--port", "0"], { folder });
+test("dev deletes its data, and syncs only the folders that it does not delete", async () => {
+  const [tracer, trace, kept] = ["tracer.cjs", "syncs", "kept"].map((name) => join(folder, name));
+  fs.writeFileSync(
+    tracer!,
+    `const fs = require("node:fs");
+    for (const name of ["fsync", "fsyncSync", "fdatasync", "fdatasyncSync"]) {
+      const sync = fs[name];
+      fs[name] = (fd, done) => {
+        fs.appendFileSync(${JSON.stringify(trace)}, fs.readlinkSync("/proc/self/fd/" + fd) + "\\n");
+        return sync(fd, done);
+      };
+    }
+    require("node:module").syncBuiltinESMExports();`,
+  );
+  const args = ["dev", "--port", "0", "--set", `metadata.log.dir=${kept}`];
+  const env = { NODE_OPTIONS: `--require=${tracer}` };
+  await using broker = await startBroker(args, { folder, env });
   const [data = ""] = broker.ready.dataDirectories;
   assert.ok(fs.existsSync(data));
   broker.kill("SIGINT");
   assert.equal((await broker.ended).code, 0);
   assert.equal(fs.existsSync(data), false);
+  const synced = fs.readFileSync(trace!, "utf8");
+  assert.deepEqual([synced.includes(data), synced.includes(kept!)], [false, true]);
 });
 
 test("a lock addon that cannot be loaded is not blamed on permissions", async () => {

@@ -9,6 +9,7 @@ import { FiguresSource } from "../../../host/console/insight/figures-source.ts";
 import { addressesOfNode } from "../../../host/console/node-addresses.ts";
 import type { HostedNode } from "../../../host/hosted-node.ts";
 import type { Disk } from "../../../platform/disk.ts";
+import { withoutSyncs } from "../../../platform/unsynced-disk.ts";
 import type { Logger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { dev, start } from "../../specs/start.ts";
@@ -37,13 +38,23 @@ export function run(
   return startAndServe(terminal, args[0], options, undefined);
 }
 
+function devFolderPrefix(): string {
+  return join(tmpdir(), "moldau-dev-");
+}
+
+/** A node of `moldau dev` does not sync its temporary folder. Its settings may name other folders, which it does sync. */
+function platformOfNode({ platform }: Terminal, isDevelopment: boolean): Terminal["platform"] {
+  if (!isDevelopment) return platform;
+  return { ...platform, disk: withoutSyncs(platform.disk, devFolderPrefix()) };
+}
+
 /** `moldau dev`: starts a broker with a temporary data folder. */
 export async function runDev(
   terminal: Terminal,
   _args: readonly string[],
   options: Options<typeof dev>,
 ): Promise<ExitCode> {
-  const folder = fs.mkdtempSync(join(tmpdir(), "moldau-dev-"));
+  const folder = fs.mkdtempSync(devFolderPrefix());
   const remove = (): void => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   process.on("exit", remove);
   const input = options["stop-with-stdin"] ? terminal.stdin : undefined;
@@ -87,16 +98,20 @@ async function startAndServe(
   if (input !== undefined) ending.stopWith(input);
   const signal = ending.abort;
   const { monitor } = options;
-  const own = await startOwnNode(terminal, {
-    configuration,
-    logger,
-    monitor,
-    signal,
-    secured,
-    protectionOverride: protectionOverrideOf(terminal, options),
-    removesDisconnected: options.development,
-    declared,
-  });
+  const platform = platformOfNode(terminal, options.development);
+  const own = await startOwnNode(
+    { platform, env: terminal.env },
+    {
+      configuration,
+      logger,
+      monitor,
+      signal,
+      secured,
+      protectionOverride: protectionOverrideOf(terminal, options),
+      removesDisconnected: options.development,
+      declared,
+    },
+  );
   if (own === undefined) {
     logger.info("stopped before it was ready");
     return ExitCode.ok;
