@@ -91,6 +91,8 @@ function writeOtherClients(
     "sasl.mechanism": MECHANISM,
     "sasl.username": user,
     "sasl.password": password,
+    // By default librdkafka does not verify records, and would deliver damaged ones.
+    "check.crcs": "true",
   });
   write(
     `${user}.conf`,

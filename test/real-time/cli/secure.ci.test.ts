@@ -37,6 +37,7 @@ async function checkOtherClients({ ready }: BrokerProcess): Promise<void> {
   const conf = join(secure, "admin.conf");
   const { stdout } = await promisify(execFile)("kcat", ["-F", conf, "-X", "dump"]);
   assert.match(stdout, /^sasl\.mechanisms = SCRAM-SHA-512$/m);
+  assert.match(stdout, /^check\.crcs = true$/m);
   assert.equal((await moldauOnMachine(["topic", "list", "--command-config", conf])).code, 0);
   const schema = join(scratch.path, "order.avsc");
   writeFileSync(schema, '"string"');
