@@ -120,6 +120,17 @@ test("nothing is copied without leader epochs, permission, a running task or a c
   assert.deepEqual([await copy(), steps], [false, []]);
 });
 
+test("a segment whose records are deleted while it is verified is dropped without an error", async (t) => {
+  const { log, steps, copier, copy } = await setUp();
+  const scrub = log.checks.scrub.bind(log.checks);
+  t.mock.method(log.checks, "scrub").mock.mockImplementationOnce((segment) => {
+    log.advanceLogStartOffset(2);
+    return scrub(segment);
+  });
+  assert.deepEqual([await copy(), steps], [true, []]);
+  assert.deepEqual([await copy(), copier.awaitedOffset], [false, 4]);
+});
+
 test("a failed copy continues with the same id, and repeats no finished step", async () => {
   const { catalogue, calls, steps, hooks, copier, copy } = await setUp();
   calls.hold("put").fail();

@@ -141,6 +141,9 @@ export class SegmentCopier {
     const context = this.#context;
     const { journal, store, chunkBytes, counts, logger } = context;
     const content = await pin.load();
+    // DeleteRecords may have passed the segment meanwhile, and has then removed its leader epochs.
+    if (this.#attempt === undefined && firstUntieredOffset(this.#replica.log) >= pin.nextOffset)
+      return;
     const attempt = (this.#attempt ??= this.#createAttempt(pin, content));
     const { segment } = attempt;
     const { id, sizeBytes, startOffset, endOffset } = segment;
