@@ -6,7 +6,7 @@ import type { LogEnvironment, TruncatedLog } from "./log-environment.ts";
 import { loadIntoPageCache, type CachedLog } from "./page-cache.ts";
 import { KeptCopy } from "./regions/kept-copy.ts";
 import type { SentRegions } from "./regions/sent-regions.ts";
-import { CutRecords, type CutLog } from "./segments/cut-records.ts";
+import { CutRecords, type CutLog, type LeaderGaps } from "./segments/cut-records.ts";
 import type { LogListing } from "./inventory/log-listing.ts";
 
 const START = { offset: 0, position: 0 } as const;
@@ -63,11 +63,9 @@ export class LogTruncation {
    */
   async run(
     offset: number,
-    options: {
+    options: LeaderGaps & {
       readonly keepsCommitted: boolean;
       readonly dropsAll?: boolean;
-      /** For the log line: the leader has some of the records from `offset` on. */
-      readonly hasOtherGaps?: boolean;
       readonly isWanted: () => boolean;
     },
   ): Promise<boolean> {
@@ -80,8 +78,7 @@ export class LogTruncation {
     try {
       // Without this check each attempt on a full disk would leave another folder of kept records.
       this.#copyFor(offset)?.checkSpace();
-      const keep = (): Promise<boolean> =>
-        this.#cutRecords.keep(log, offset, goesOn, options.hasOtherGaps);
+      const keep = (): Promise<boolean> => this.#cutRecords.keep(log, offset, goesOn, options);
       if (options.keepsCommitted && !(await truncations.run(keep))) return false;
       if (options.dropsAll === true) return await this.#dropAll(offset, goesOn);
       // Below its local start a tiered log is emptied down to its start.

@@ -4,7 +4,7 @@ import { contentOf } from "../../src/broker/partition/replica-host.fixture.ts";
 import { ACKS_LEADER } from "../../src/broker/partition/waiting-appends.ts";
 import { anyBatchesIn } from "../../src/records/legacy.ts";
 import { marker } from "../../src/storage/storage.fixture.ts";
-import { assertOldValueReturns, set, unclean, write } from "./compaction.fixture.ts";
+import { assertOldValueReturns, set, unclean, valueOn, write } from "./compaction.fixture.ts";
 import { BROKERS, Orders } from "./orders.fixture.ts";
 
 /** Writes to one key for ten times `delete.retention.ms`, so that the log is compacted again and again. */
@@ -106,3 +106,36 @@ for (const crash of ["kill", "losePower"] as const) {
       await assertOldValueReturns(orders);
     }));
 }
+
+test("a replica whose last epoch was compacted away before its leader copied the log reports no loss", () =>
+  Orders.run({ set }, async (orders) => {
+    const { cluster } = orders;
+    const lead = async (id: number): Promise<void> => {
+      await orders.prefer(id);
+      await cluster.until(`broker ${id} leads`, () => orders.leader === orders.replicaOn(id));
+    };
+    write(orders, "first", "value");
+    await orders.areEqual();
+    await orders.leave(3);
+    await lead(2);
+    write(orders, "key", "old");
+    await cluster.until("it is committed", () => orders.replicaOn(2)!.highWatermark === 2);
+    // Broker 2 returns with this high watermark.
+    await cluster.pause(6000);
+    await orders.leave(2);
+    await cluster.until("broker 1 leads", () => orders.leader === orders.replicaOn(1));
+    // Compaction keeps the first batch of each epoch while a replica is out of sync.
+    await orders.reassign([1]);
+    await cluster.pause(1000);
+    write(orders, "key", "new");
+    await cluster.pause(200);
+    write(orders, "filler", "value");
+    await cluster.until("it is compacted", () => orders.leader!.log.listing.cleanedTo === 3);
+    await orders.reassign(BROKERS);
+    await orders.join(3);
+    await lead(3);
+    await orders.join(2);
+    assert.equal(valueOn(orders, 2), "new");
+    assert.deepEqual(cluster.errors, []);
+    assert.match(cluster.warnings.join(), /lacks the offsets 1 to 1, but has compacted/);
+  }));

@@ -15,6 +15,8 @@ export interface Mismatch {
   readonly leaderLog: string;
   /** The leader may lack any of the values, and not only the last records. */
   readonly hasOtherGaps?: boolean;
+  /** Below this offset, compaction on the leader explains why it lacks the leader epochs of the records. */
+  readonly compactedTo?: number;
 }
 
 export function needsBasisCheck({ isUnconfirmed, isBasisChecked, partition }: Followed): boolean {

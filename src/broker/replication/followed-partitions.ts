@@ -20,6 +20,8 @@ export class Followed implements PartitionWatcher {
   isUnconfirmed: boolean;
   /** The compaction basis of its log fits the log of this leader. */
   isBasisChecked = false;
+  /** How far this leader had compacted its log at that check. */
+  leaderCompactedTo = -1;
   readonly #active: Map<string, Followed>;
 
   constructor(partition: Partition, active: Map<string, Followed>) {

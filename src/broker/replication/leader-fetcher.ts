@@ -406,6 +406,7 @@ export class LeaderFetcher {
       // A damaged leader learns from the fetch whether this replica can take over.
       if (answer?.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) continue;
       if (answer?.errorCode === ErrorCode.NONE) {
+        followed.leaderCompactedTo = answer.compactedTo;
         const mismatch = findMismatch(log, answer);
         if (mismatch === undefined) followed.isBasisChecked = true;
         else this.#truncate(followed, mismatch);
@@ -580,19 +581,22 @@ export class LeaderFetcher {
     // Without a common epoch the logs may part among the deleted records, and the truncation removes the evidence for that.
     if (followed.isUnconfirmed && epoch < (log.epochOf(log.logStartOffset) ?? epoch))
       offset = Math.min(offset, Math.max(0, logStartOffset));
+    // A log that was copied after compaction lacks the epochs without surviving records. The epoch before them seems to include them.
+    const compactedTo = Math.min(endOffset, followed.leaderCompactedTo);
+    const leaderLog = `ends epoch ${epoch} at offset ${endOffset}`;
     if (isEmptied && offset >= log.logEndOffset) followed.isUnconfirmed = false;
-    else
-      this.#truncate(followed, { offset, leaderLog: `ends epoch ${epoch} at offset ${endOffset}` });
+    else this.#truncate(followed, { offset, leaderLog, compactedTo });
   }
 
   /** Begins a truncation. The other partitions are fetched meanwhile. */
-  #truncate(followed: Followed, { offset, leaderLog, hasOtherGaps = false }: Mismatch): void {
+  #truncate(followed: Followed, mismatch: Mismatch): void {
+    const { offset, leaderLog, hasOtherGaps = false, compactedTo = -1 } = mismatch;
     const { partition, key } = followed;
     const { truncation, listing, logEndOffset } = partition.log;
     const isWanted = (): boolean => this.#followed.get(key) === followed;
     // Compaction may have removed older values because of the records that are lost now, and only the leader still has them.
     const dropsAll = hasOtherGaps || (offset < listing.basis.endOffset && !partition.isInSync);
-    const options = { keepsCommitted: true, dropsAll, hasOtherGaps, isWanted };
+    const options = { keepsCommitted: true, dropsAll, hasOtherGaps, compactedTo, isWanted };
     this.#truncations++;
     void truncation.run(offset, options).then((isDone) => {
       if (isDone) followed.retryAtMs = 0;

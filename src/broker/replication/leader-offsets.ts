@@ -31,6 +31,8 @@ export interface BasisAnswer extends EpochEndOffset {
   readonly errorCode: number;
   /** From the leader's own basis. */
   readonly incompleteSince: number;
+  /** The end of the leader's own basis, or -1 if it reports none. */
+  readonly compactedTo: number;
 }
 
 /** Asks a leader about its logs. Answers are by the names of the partitions, and lack those that it refuses. */
@@ -96,8 +98,9 @@ export class LeaderOffsets {
     for (const { topic, partitions } of response.topics) {
       const topicId = byTopic.get(topic)?.[0]?.partition.topicId ?? "";
       for (const { partition, errorCode, leaderEpoch: epoch, endOffset } of partitions) {
-        const { incompleteSince = -1 } = bases.get(fetchPartitionKey(topicId, partition)) ?? {};
-        const answer = { errorCode, epoch, endOffset, incompleteSince };
+        const { incompleteSince = -1, endOffset: compactedTo = -1 } =
+          bases.get(fetchPartitionKey(topicId, partition)) ?? {};
+        const answer = { errorCode, epoch, endOffset, incompleteSince, compactedTo };
         answers.set(topicPartitionName(topic, partition), answer);
       }
     }

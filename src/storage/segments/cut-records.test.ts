@@ -86,6 +86,20 @@ for (const [behaviour, { start, highWatermark }, offset, files] of [
   });
 }
 
+test("a truncation is no error if the leader has compacted all committed records that it cuts", async () => {
+  for (const [compactedTo, line] of [
+    [7, /^error: .*were committed/],
+    [8, /^warn: .*has compacted/],
+  ] as const) {
+    const replica = await Replica.withRecords();
+    replica.log.advanceHighWatermark(8);
+    const options = { keepsCommitted: true, compactedTo, isWanted: () => true };
+    await replica.world.clock.wait(replica.log.truncation.run(6, options));
+    assert.match(replica.lines.join(), line);
+    assert.deepEqual(replica.kept, [file(6), file(8)]);
+  }
+});
+
 test("records from before a start are kept although the checkpoint of the high watermark lags, and later ones are not", async () => {
   const replica = await Replica.withRecords();
   await replica.start();

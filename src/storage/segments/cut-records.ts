@@ -20,6 +20,14 @@ export interface CutLog extends TopicPartition {
   readonly logEndOffset: number;
 }
 
+/** Facts about the leader's log, which decide only how a truncation is logged. */
+export interface LeaderGaps {
+  /** The leader has some of the records that are cut. */
+  readonly hasOtherGaps?: boolean;
+  /** Below this offset, compaction on the leader explains the difference between the logs. */
+  readonly compactedTo?: number;
+}
+
 /** Keeps the records that a follower cuts if they may be committed, because it may be their last replica. */
 export class CutRecords {
   readonly #environment: LogEnvironment;
@@ -41,7 +49,7 @@ export class CutRecords {
     log: CutLog,
     offset: number,
     goesOn: () => boolean,
-    hasOtherGaps = false,
+    { hasOtherGaps = false, compactedTo = -1 }: LeaderGaps,
   ): Promise<boolean> {
     const { logger } = this.#environment;
     const { highWatermark } = log;
@@ -65,6 +73,10 @@ export class CutRecords {
     const kept = `They are removed from the log and kept in ${folder}`;
     if (from >= highWatermark)
       logger.warn(`${cut}, which may never have been acknowledged. ${kept}`);
+    else if (highWatermark <= compactedTo)
+      logger.warn(
+        `${cut}, but has compacted its log up to offset ${compactedTo}, so newer values have probably replaced them. ${kept}`,
+      );
     else logger.error(`${cut}, and those below ${highWatermark} were committed. ${kept}`);
     return true;
   }
