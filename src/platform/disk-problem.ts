@@ -24,6 +24,11 @@ const problems: Readonly<Record<DiskErrorKind, DiskProblem>> = {
     remedy: "Raise the limit of open files (ulimit -n), or lower max.connections.",
     isTemporary: true,
   },
+  busy: {
+    reason: "another program has a file open",
+    remedy: "Exclude the data from virus scanners and backup programs.",
+    isTemporary: true,
+  },
   "read-only": {
     reason: "the file system is read-only",
     remedy: "Mount it for writing, then start the process again.",

@@ -3,8 +3,8 @@ import { MoldauError } from "../core/errors.ts";
 import type { FileRegions } from "./file-region.ts";
 
 /**
- * Why a disk operation failed: `full` also for quotas, `open-files` for the limits of open files, `failed` for
- * errors after which the device cannot be trusted, among them every failed sync. `diskProblemOf` has the
+ * Why a disk operation failed: `full` also for quotas, `open-files` for the limits of open files, `busy` if
+ * another program has the file open, `failed` for errors after which the device cannot be trusted, among them every failed sync. `diskProblemOf` has the
  * consequences.
  */
 export type DiskErrorKind =
@@ -12,6 +12,7 @@ export type DiskErrorKind =
   | "exists"
   | "full"
   | "open-files"
+  | "busy"
   | "read-only"
   | "failed"
   | "denied"
@@ -77,6 +78,11 @@ export interface DiskFile {
   closeInBackground?(): void;
 }
 
+export interface RenameOptions {
+  /** The caller tries again later, so the rename waits only briefly, and then fails with the kind `busy`. */
+  readonly isRepeated?: boolean;
+}
+
 /** A lock against other processes, also Apache Kafka, until it is released or the process ends. */
 export interface DiskLock {
   release(): void;
@@ -103,8 +109,8 @@ export interface Disk {
   status(path: string): FileStatus | undefined;
   /** Creates a directory and its parents, unless it exists. */
   makeDirectory(path: string): void;
-  /** Atomic; replaces a file at `to`. */
-  rename(from: string, to: string): void;
+  /** Atomic; replaces a file at `to`. On Windows it waits while another program has one of the files open. */
+  rename(from: string, to: string, options?: RenameOptions): void;
   /** Removes a file, if it exists. */
   remove(path: string): void;
   /** Removes a file without blocking the event loop, because large ones take long. */

@@ -157,7 +157,7 @@ export class OffsetCheckpoint {
       return;
     }
     this.#written = undefined;
-    this.#disk.rename(temporary, this.path);
+    this.#disk.rename(temporary, this.path, { isRepeated: true });
     await this.#disk.syncDirectoryAsync(parentOf(this.path));
     this.#hasWritten = true;
     if (generation === this.#generation) this.#written = text;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../config/log-config.ts";
+import { DiskError, type Disk, type RenameOptions } from "../platform/disk.ts";
 import { sleep } from "../platform/waiting.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { stampBatch } from "../records/record-batch.ts";
@@ -27,11 +28,14 @@ class Node {
   readonly failures: string[] = [];
   manager!: LogManager;
   log!: Log;
+  disk!: Disk;
 
   async open(changes: Partial<LogConfig> = {}, logDirs = ["/data"]): Promise<void> {
     const config = logConfig(changes);
+    const { platform } = this.host.start();
+    this.disk = platform.disk;
     this.manager = LogManager.open({
-      platform: this.host.start().platform,
+      platform,
       logger: silentLogger,
       settings: { ...settings("/data"), logDirs },
       nodeId: 1,
@@ -243,6 +247,34 @@ test("a log that could not be created leaves no folder, whichever write has fail
   assert.equal(create(logConfig({})).logEndOffset, 0);
   assert.deepEqual(node.failures, []);
 });
+
+for (const name of ["replication-offset-checkpoint", "moldau-inventory"]) {
+  test(`${name} is written later if a virus scanner has it open, and its directory stays online`, async (t) => {
+    const node = new Node();
+    await node.open();
+    const { clock } = node.world;
+    const content = (): Buffer => node.host.disk.readWritten(`/data/${name}`);
+    await clock.wait(node.manager.checkpoint());
+    const before = Buffer.from(content());
+    node.append();
+    node.log.advanceHighWatermark(1);
+    await clock.wait(node.log.flush());
+    const rename = node.disk.rename.bind(node.disk);
+    const scanner = t.mock.method(
+      node.disk,
+      "rename",
+      (from: string, to: string, options?: RenameOptions) => {
+        if (!to.endsWith(name)) return rename(from, to);
+        throw new DiskError(options?.isRepeated === true ? "busy" : "denied", "rename", from);
+      },
+    );
+    await clock.wait(node.manager.checkpoint());
+    assert.deepEqual([node.failures, content(), node.append()], [[], before, ErrorCode.NONE]);
+    scanner.mock.restore();
+    await clock.wait(node.manager.checkpoint());
+    assert.notDeepEqual(content(), before);
+  });
+}
 
 const second = { topic: "orders", partition: 1 };
 

@@ -4,11 +4,12 @@ import { tmpdir } from "node:os";
 import { join, sep } from "node:path";
 import { test, type TestContext } from "node:test";
 import { DiskError, type Disk, type DiskFile } from "../disk.ts";
+import { isTemporaryDiskError } from "../disk-problem.ts";
 import { nodeDisk } from "./disk.ts";
 import { windowsDisk } from "./windows-disk.ts";
 
 /** The machine's disk, which refuses the renames that Windows refuses. Wine permits some of them. */
-function setUp(t: TestContext, onPause: () => void = () => undefined) {
+function setUp(t: TestContext, onPause: (ms: number) => void = () => undefined) {
   const folder = fs.mkdtempSync(join(tmpdir(), "moldau-windows-"));
   t.after(() => fs.rmSync(folder, { recursive: true }));
   const open = new Set<DiskFile>();
@@ -84,4 +85,21 @@ test("a rename waits for another program that has a file open, but not for ever"
   closesSoon = true;
   disk.rename(at("orders-1"), at("aside"));
   assert.deepEqual(disk.list(at("aside")), ["log"]);
+});
+
+test("a rename outlasts a long scan, unless its caller repeats it after a transient error", (t) => {
+  let waitedMs = 0;
+  const { disk, strict, at } = setUp(
+    t,
+    (ms) => void ((waitedMs += ms) > 25_000 && foreign.close()),
+  );
+  const foreign: DiskFile = strict.open(at("checkpoint"), "create");
+  fs.writeFileSync(at("next"), "new");
+  assert.throws(
+    () => disk.rename(at("next"), at("checkpoint"), { isRepeated: true }),
+    isTemporaryDiskError,
+  );
+  assert.equal(waitedMs, 1000);
+  disk.rename(at("next"), at("checkpoint"));
+  assert.equal(disk.readFile(at("checkpoint")).toString(), "new");
 });

@@ -1,8 +1,10 @@
 import { resolve, sep } from "node:path";
-import { DiskError, type Disk, type DiskFile, type OpenMode } from "../disk.ts";
+import { DiskError, type Disk, type DiskFile, type OpenMode, type RenameOptions } from "../disk.ts";
 
 /** A virus scanner or an indexer opens new files for a moment, and Windows refuses a rename meanwhile. */
 const RENAME_PAUSES_MS = [1, 4, 15, 30, 50, 100, 300, 500];
+/** A step such as the swap of a segment cannot be left half done. A stalled broker recovers, but an offline directory does not. */
+const LONG_RENAME_PAUSES_MS = [...RENAME_PAUSES_MS, ...Array.from({ length: 116 }, () => 250)];
 const WRITABLE = 0o600;
 
 function blockFor(ms: number): void {
@@ -85,19 +87,26 @@ class ReopeningFile implements DiskFile {
   }
 }
 
-function renamePatiently(disk: Disk, from: string, to: string, pause: (ms: number) => void): void {
-  for (const pauseMs of RENAME_PAUSES_MS) {
+function renamePatiently(
+  disk: Disk,
+  { from, to, isRepeated }: { readonly from: string; readonly to: string } & RenameOptions,
+  pause: (ms: number) => void,
+): void {
+  const pausesMs = isRepeated === true ? RENAME_PAUSES_MS : LONG_RENAME_PAUSES_MS;
+  for (let attempt = 0; ; attempt++) {
     try {
       return disk.rename(from, to);
     } catch (error) {
       if (!(error instanceof DiskError) || error.kind !== "denied") throw error;
+      const pauseMs = pausesMs[attempt];
+      if (pauseMs === undefined)
+        throw isRepeated === true ? new DiskError("busy", "rename", from, error.cause) : error;
       const replaced = disk.status(to)?.kind;
       if (replaced === "directory") throw new DiskError("other", "rename", from, error.cause);
       if (replaced === "file") disk.setPermissions(to, WRITABLE);
       pause(pauseMs);
     }
   }
-  disk.rename(from, to);
 }
 
 /**
@@ -125,14 +134,14 @@ export function windowsDisk(disk: Disk, pause: (ms: number) => void = blockFor):
         throw new DiskError("other", "open", path);
       return new ReopeningFile(disk, path, mode, openFiles);
     },
-    rename(from, to) {
+    rename(from, to, options) {
       const [source, target] = [resolve(from), resolve(to)];
       const moved = openAtOrBelow(source);
       for (const file of [...moved, ...openAtOrBelow(target)]) {
         // An open file itself can be renamed.
         if (file.location !== source) file.releaseHandle();
       }
-      renamePatiently(disk, from, to, pause);
+      renamePatiently(disk, { from, to, ...options }, pause);
       if (source !== target) forget(target);
       for (const file of moved) file.location &&= target + file.location.slice(source.length);
     },

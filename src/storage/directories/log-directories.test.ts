@@ -32,6 +32,7 @@ const remedies: Readonly<Record<DiskErrorKind, RegExp>> = {
   denied: /read and write its directories/,
   full: /Free space/,
   "open-files": /ulimit -n/,
+  busy: /virus scanners/,
   "read-only": /Mount it for writing/,
   failed: /Check the device/,
   other: /Check the device/,

@@ -1,4 +1,11 @@
-import type { Disk, DiskFile, DiskLock, FileStatus, OpenMode } from "../../platform/disk.ts";
+import type {
+  Disk,
+  DiskFile,
+  DiskLock,
+  FileStatus,
+  OpenMode,
+  RenameOptions,
+} from "../../platform/disk.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { OpenFiles } from "../segments/open-files.ts";
 
@@ -38,8 +45,8 @@ export class SparingDisk implements Disk {
     this.#disk.makeDirectory(path);
   }
 
-  rename(from: string, to: string): void {
-    this.#disk.rename(from, to);
+  rename(from: string, to: string, options?: RenameOptions): void {
+    this.#disk.rename(from, to, options);
   }
 
   remove(path: string): void {
