@@ -1,7 +1,9 @@
 import { KafkaError } from "../../client/errors.ts";
 import type { SetRecord } from "../../client/producer/batches/record-set.ts";
 import type { ProducerEngine } from "../../client/producer/engine/engine.ts";
-import type { Logger } from "../logger.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import { KafkaJSProtocolError } from "../errors/errors.ts";
+import { protocolError } from "../errors/translate.ts";
 import { CallResult, type FailedPartition } from "./call-result.ts";
 import { PendingCalls } from "./pending-calls.ts";
 import type { QueueSizes } from "./queue-sizes.ts";
@@ -34,16 +36,13 @@ export class MessageWriter {
   readonly #partitioner: (args: PartitionerArgs) => unknown;
   readonly #topics = new Map<string, TopicCalls>();
   readonly #queues: QueueSizes;
-  readonly #logger: Logger;
 
   constructor(
     partitions: TopicPartitions,
     partitioner: (args: PartitionerArgs) => number,
     queues: QueueSizes,
-    logger: Logger,
   ) {
     this.#queues = queues;
-    this.#logger = logger;
     this.#partitions = partitions;
     this.#partitioner = partitioner;
   }
@@ -110,7 +109,7 @@ export class MessageWriter {
         const partitioned = this.#partition(call);
         const outdated = partitioned.find((one) => !isComplete(one) && !refreshed.has(one.topic));
         if (outdated === undefined) {
-          this.#reportMissing(partitioned);
+          this.#refuseMissing(partitioned);
           // Without `await`, because the turn ends when the engine has the records.
           return this.#hand(call, partitioned, engine);
         }
@@ -130,13 +129,14 @@ export class MessageWriter {
     return call.topics.map((records) => this.#partitionTopic(records));
   }
 
-  /** kafkajs drops these messages without a word, and writes the others. */
-  #reportMissing(topics: readonly Partitioned[]): void {
-    for (const { topic, missing } of topics) {
-      if (missing === undefined) continue;
-      const fields = { topic, partitions: [...new Set(missing)], messages: missing.length };
-      this.#logger.error("Messages are dropped, because their partitions do not exist", fields);
-    }
+  /** kafkajs drops a message for a missing partition and resolves the call, so the program never learns of the loss. */
+  #refuseMissing(topics: readonly Partitioned[]): void {
+    const { topic, missing } = topics.find((one) => !isComplete(one)) ?? {};
+    if (topic === undefined) return;
+    const last = this.#partitions.known(topic)!.length - 1;
+    const message = `Topic "${topic}" has no partition ${missing}; its last partition is ${last}`;
+    const error = protocolError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message);
+    throw new KafkaJSProtocolError(error, { retriable: false });
   }
 
   #partitionTopic({ topic, messages, records }: TopicRecords): Partitioned {
@@ -144,14 +144,14 @@ export class MessageWriter {
     const count = partitionMetadata.length;
     const partitioner = this.#partitioner;
     const partitions = new Map<number, SetRecord[]>();
-    let missing: string[] | undefined;
+    let missing: string | undefined;
     for (let index = 0; index < messages.length; index++) {
       const chosen = partitioner({ topic, partitionMetadata, message: messages[index]! });
       // kafkajs also takes "3" for partition 3.
       const isWhole = typeof chosen === "number" && Number.isInteger(chosen);
       const partition = isWhole ? chosen : Number.parseInt(String(chosen), 10);
       if (!(partition >= 0 && partition < count)) {
-        (missing ??= []).push(String(chosen));
+        missing ??= String(chosen);
         continue;
       }
       const list = partitions.get(partition);
@@ -171,7 +171,7 @@ export class MessageWriter {
       if (rest.topics.some(({ topic }) => this.#partitions.known(topic) === undefined))
         throw thrown;
       const partitioned = this.#partition(rest);
-      this.#reportMissing(partitioned);
+      this.#refuseMissing(partitioned);
       return firstOfEachPartition([
         ...result.written,
         ...(await addSets(rest, partitioned, engine).promise),

@@ -35,8 +35,8 @@ export interface TopicRecords {
 export interface Partitioned {
   readonly topic: string;
   readonly partitions: ReadonlyMap<number, SetRecord[]>;
-  /** The partitioner's result for each message whose partition the cached metadata does not have. */
-  readonly missing: readonly string[] | undefined;
+  /** The partitioner's result for the first message whose partition the cached metadata does not have. */
+  readonly missing: string | undefined;
 }
 
 /** By the numbers of `CompressionTypes`. */

@@ -44,7 +44,7 @@ export class Session {
     const partitions = new TopicPartitions({ cluster, owner, createTopics });
     const inFlightMax = Math.ceil(numberOr(config.maxInFlightRequests, 0)) || Infinity;
     const queues = new QueueSizes(cluster, owner.instrumentation, inFlightMax);
-    this.#writer = new MessageWriter(partitions, partitioner, queues, owner.logger);
+    this.#writer = new MessageWriter(partitions, partitioner, queues);
   }
 
   /** Writes the messages of a call, with the engine of a transaction or with that of its `acks`. */

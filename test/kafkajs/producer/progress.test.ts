@@ -109,8 +109,7 @@ describe("a producer of the drop-in for kafkajs", () => {
   test("reports a message that names a partition which the re-created topic lacks", async () => {
     await using scene = await producerScene();
     const producer = await afterShrinking(scene);
-    assert.deepEqual(await sendTo(producer, "shrunk", 2), []);
-    assert.match(scene.logged.join(), /ERROR Messages are dropped/);
+    await assert.rejects(sendTo(producer, "shrunk", 2), /has no partition 2/);
     assert.deepEqual(await scene.values("shrunk"), []);
   });
 

@@ -124,17 +124,20 @@ describe("send of the drop-in for kafkajs", () => {
     assert.deepEqual(await scene.values(), []);
   });
 
-  test("drops a message for a missing partition as kafkajs does, but logs an error", async () => {
+  test("rejects a call with a message for a missing partition, and writes none of its messages", async () => {
     await using scene = await producerScene();
     const producer = await scene.connect();
     for (const partition of [1, -1, Number.NaN]) {
-      await producer.send({
-        topic: "orders",
-        messages: [{ value: "a" }, { value: "lost", partition }],
+      const messages = [{ value: "a" }, { value: "b", partition }];
+      await assert.rejects(producer.send({ topic: "orders", messages }), {
+        name: "KafkaJSProtocolError",
+        type: "UNKNOWN_TOPIC_OR_PARTITION",
+        retriable: false,
+        message: new RegExp(`no partition ${partition}; its last partition is 0`),
       });
-      assert.match(scene.logged.splice(0).join(), /^ERROR Messages are dropped/);
     }
-    assert.deepEqual(await scene.values(), ["a", "a", "a"]);
+    await producer.send(orders("next"));
+    assert.deepEqual(await scene.values(), ["next"]);
   });
 
   test("merges concurrent calls into requests that Event Hubs accepts, and sends a larger message alone", async () => {

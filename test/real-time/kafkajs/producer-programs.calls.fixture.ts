@@ -23,9 +23,15 @@ export const plainSends: readonly Call[] = [
   send({ key: null, partition: 0 }),
 ];
 
+/** kafkajs drops a message of these calls and resolves them. The drop-in must reject them, and write nothing. */
+export const sendsToMissingPartitions: readonly Call[] = [7, -1, "", "first", NaN].map(
+  (partition) => send({ partition }),
+);
+
 export const sends: readonly Call[] = [
   ...plainSends,
-  ...[7, -1, "1", 1n, "", "first", NaN, null].map((partition) => send({ partition })),
+  ...sendsToMissingPartitions,
+  ...["1", 1n, null].map((partition) => send({ partition })),
   ...["1500", 0, -1, -5000, new Date(1500), NaN, "NaN", null].map((timestamp) =>
     send({ timestamp }),
   ),

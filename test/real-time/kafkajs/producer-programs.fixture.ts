@@ -18,6 +18,7 @@ import {
   consumerCalls,
   plainSends,
   sends,
+  sendsToMissingPartitions,
   TOPIC,
   transactionCalls,
   type Call,
@@ -239,20 +240,25 @@ function* breaches(
     outcomes.has(label) && outcomes.get(label) === undefined;
   for (const [label, expected] of theirs!) {
     const [round, place] = label.split(".").map(Number);
-    const call = inspect(program.rounds[round!]?.[place!] ?? label, {
+    const made = program.rounds[round!]?.[place!];
+    const call = inspect(made ?? label, {
       depth: 6,
       compact: true,
       breakLength: Infinity,
       maxStringLength: 20,
     });
     const where = `program ${id} (${program.kind}, ${program.moment}, ${program.fault}) ${call}`;
+    const records = written(`moldau-${id}-${label}`);
+    if (made !== undefined && sendsToMissingPartitions.includes(made)) {
+      if (hasResolved(ours!, label) || records.length > 0) yield `${where} was not refused`;
+      continue;
+    }
     const error = ours!.get(label);
     if (expected === undefined && !hasResolved(ours!, label))
       yield `${where} gave up: ${error?.message}`;
     if (isCalm(program) && expected && error && !textOf(error).startsWith(textOf(expected))) {
       yield `${where} failed with "${textOf(error)}" instead of "${textOf(expected)}"`;
     }
-    const records = written(`moldau-${id}-${label}`);
     if (new Set(records).size < records.length && !call.includes("acks"))
       yield `${where} wrote twice`;
     if (program.kind === "abort" && records.length > 0) yield `${where} was not aborted`;
