@@ -19,6 +19,14 @@ export function tooMany(where: string, max: number, things: string): ApplyProble
   return problemAt(where, `a file has at most ${max} ${things}`, "split it, and apply each part");
 }
 
+/** Gets a problem after which the file can still be read, such as an exceeded limit. It is called again for each further item. */
+export type Tolerance = (problem: () => ApplyProblem) => void;
+
+/** Tolerates nothing. */
+export const refuse: Tolerance = (problem) => {
+  throw problem();
+};
+
 /** Adds the place to an error about a word or a file of the declaration. A defect is returned unchanged. */
 export function placed(where: string, thrown: unknown): unknown {
   if (!(thrown instanceof Error && "remedy" in thrown)) return thrown;

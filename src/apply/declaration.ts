@@ -2,6 +2,7 @@ import type { AclPatternType, AclPermission } from "../client/admin/acls.ts";
 import type { CompatibilityLevel } from "../schemas/registry-client.ts";
 import type { ReferencedSchema, SchemaType } from "../schemas/schema-format.ts";
 import type { AclOperationWord, AclResourceWord } from "./acl-words.ts";
+import type { ApplyProblem } from "./apply-problem.ts";
 
 /** The checked content of a file. Each `where` is a place for messages, such as `kafka.yaml:12`. */
 export interface Declaration {
@@ -9,6 +10,8 @@ export interface Declaration {
   /** Each subject comes after the subjects that its schema imports. */
   readonly subjects: readonly DeclaredSubject[];
   readonly principals: readonly DeclaredPrincipal[];
+  /** In the file of a start, the first problem for which `moldau apply` would refuse it. */
+  readonly tolerated?: ApplyProblem | undefined;
 }
 
 /** A topic. An undefined number is the broker's default for a new topic, and is not compared. */
@@ -57,6 +60,8 @@ export interface DeclaredPrincipal {
   readonly name: string;
   readonly where: string;
   readonly acls: readonly Acl[];
+  /** Names the first rule without effect, with its place. */
+  readonly warning?: string;
 }
 
 /** The place of a topic's field or setting; without one, the place of the topic. */

@@ -4,7 +4,14 @@
  */
 import { ipAddressText, parseIpAddress } from "../core/ip-address.ts";
 import { aclResource, CLUSTER_NAME, operationsFor, principalOf } from "./acl-words.ts";
-import { tooMany, ApplyProblem, placed, problemAt, quoted } from "./apply-problem.ts";
+import {
+  tooMany,
+  ApplyProblem,
+  placed,
+  problemAt,
+  quoted,
+  type Tolerance,
+} from "./apply-problem.ts";
 import type { Acl, DeclaredPrincipal } from "./declaration.ts";
 import { entriesOf, fieldsOf, itemsOf, scalarText, type Tree } from "./yaml-tree.ts";
 import {
@@ -29,12 +36,12 @@ const NAME_LENGTH_MAX = 4096;
 /** Before a principal or a resource, this prefix says that an unusual name is intended. */
 export const EXACT = "exact:";
 
-export function readPrincipals(tree: Tree): DeclaredPrincipal[] {
+export function readPrincipals(tree: Tree, tolerate: Tolerance): DeclaredPrincipal[] {
   const principals = new Map<string, DeclaredPrincipal>();
   let count = 0;
   for (const [key, { where, value }] of entriesOf(tree, "acls")) {
     const name = at(where, () => checkedPrincipal(key));
-    if (principals.size === ACLS_MAX) throw tooMany(where, ACLS_MAX, "principals");
+    if (principals.size === ACLS_MAX) tolerate(() => tooMany(where, ACLS_MAX, "principals"));
     const first = principals.get(name);
     if (first !== undefined) {
       throw problemAt(where, `the principal ${name} is repeated; the first is at ${first.where}`);
@@ -45,18 +52,20 @@ export function readPrincipals(tree: Tree): DeclaredPrincipal[] {
       throw problemAt(where, `${name} must have a list of rules`, remedy);
     }
     const acls = new Map<string, Acl>();
+    let warning: string | undefined;
+    const warn = (text: string): void => void (warning ??= text);
     for (const rule of value.items) {
-      for (const acl of aclsOfRule(name, rule)) {
+      for (const acl of aclsOfRule(name, rule, warn)) {
         acls.set(aclKey(acl), acl);
         if (++count > ACLS_MAX) throw tooMany(rule.where, ACLS_MAX, "ACLs");
       }
     }
-    principals.set(name, { name, where, acls: [...acls.values()] });
+    principals.set(name, { name, where, acls: [...acls.values()], ...(warning && { warning }) });
   }
   return [...principals.values()];
 }
 
-function* aclsOfRule(principal: string, rule: Tree): Generator<Acl> {
+function* aclsOfRule(principal: string, rule: Tree, warn: (text: string) => void): Generator<Acl> {
   const fields = fieldsOf(rule, "a rule", ["allow", "deny", "resources", "host"]);
   const operations = fields.allow ?? fields.deny;
   if (operations === undefined || (fields.allow !== undefined && fields.deny !== undefined)) {
@@ -104,7 +113,8 @@ function* aclsOfRule(principal: string, rule: Tree): Generator<Acl> {
       yield acl;
     }
   }
-  at(operations.where, () => checkOperations([...samples.values()]));
+  const useless = uselessAcl([...samples.values()]);
+  if (useless !== undefined) warn(`${operations.where}: ${withoutEffect(useless)}`);
 }
 
 /** One ACL of a rule for each pair of an operation and a type of resource. */
@@ -117,19 +127,22 @@ interface Sample {
  * A rule such as `read, write` on a topic and a group is usual, although groups have no `write`. But each operation and
  * each resource of a deny rule must have an effect, and an allow rule must have any.
  */
-function checkOperations(samples: readonly Sample[]): void {
+function uselessAcl(samples: readonly Sample[]): Acl | undefined {
   const valid = samples.filter(({ isValid }) => isValid).map(({ acl }) => acl);
-  const useless = samples.find(({ acl }) =>
+  return samples.find(({ acl }) =>
     acl.permission === "allow"
       ? valid.length === 0
       : !valid.some(({ operation }) => operation === acl.operation) ||
         !valid.some(({ resourceType }) => resourceType === acl.resourceType),
   )?.acl;
-  if (useless === undefined) return;
-  const { resourceType, operation } = useless;
-  throw new ApplyProblem(
-    `a ${resourceTypeText(resourceType)} has no operation ${operationText(operation)}, so no request matches ${quoted(aclName(useless))}`,
-    `use one of all, ${RESOURCE_OPERATIONS.get(resourceType)?.map(operationText).join(", ")}; if this ACL is intended, write ${EXACT} before the resource`,
+}
+
+function withoutEffect(acl: Acl): string {
+  const { resourceType, operation } = acl;
+  const operations = RESOURCE_OPERATIONS.get(resourceType)?.map(operationText).join(", ");
+  return (
+    `a ${resourceTypeText(resourceType)} has no operation ${operationText(operation)}, so no request matches ${quoted(aclName(acl))}. ` +
+    `Use one of all, ${operations}. If this ACL is intended, write ${EXACT} before the resource.`
   );
 }
 

@@ -4,7 +4,7 @@ import type { UserFiles } from "../platform/disk.ts";
 import { principalOf } from "./acl-words.ts";
 import type { Declaration } from "./declaration.ts";
 import { memoryFiles } from "./memory-files.ts";
-import { readDeclaration } from "./read-declaration.ts";
+import { readDeclaration, readDeclarationForStart } from "./read-declaration.ts";
 import { aclName } from "../client/admin/names/acl-text.ts";
 
 const SCHEMAS = { "schemas/long.avsc": '"long"', "int.avsc": '"int"', "broken.avsc": "{\n\n]" };
@@ -158,25 +158,27 @@ test("an ACL that would match other clients or resources than it seems to is ref
   ]);
 });
 
-test("an operation that its resource does not have is refused where it leaves a rule without effect", async () => {
-  await assertRefused(
-    [
-      "deny: [read, write], resources: cluster",
-      "deny: [alter, write], resources: cluster",
-      "deny: write, resources: [topic:a, group:a]",
-      "deny: read, resources: txn:a",
-      "deny: delete, resources: token:a",
-      "deny: describe, resources: user:a",
-      "allow: cluster-action, resources: topic:a",
-    ].map((fields) => [rule(fields), /has no operation .* no request matches/] as const),
-  );
+test("an operation that its resource does not have causes a warning where it leaves a rule without effect", async () => {
+  for (const fields of [
+    "deny: [read, write], resources: cluster",
+    "deny: [alter, write], resources: cluster",
+    "deny: write, resources: [topic:a, group:a]",
+    "deny: read, resources: txn:a",
+    "deny: delete, resources: token:a",
+    "deny: describe, resources: user:a",
+    "allow: cluster-action, resources: topic:a",
+  ]) {
+    const [principal] = (await read(rule(fields))).principals;
+    assert.match(principal?.warning ?? "", /^k\.yaml:3: .* has no operation .* no request matches/);
+    assert.notDeepEqual(principal?.acls, []);
+  }
   for (const fields of [
     "deny: write, resources: exact:group:a",
     "deny: delete, resources: cluster",
     "allow: read, resources: cluster",
     "allow: create, resources: [topic:a, group:a]",
   ])
-    await read(rule(fields));
+    assert.equal((await read(rule(fields))).principals[0]?.warning, undefined);
 });
 
 test("a name that looks like a mistake is refused, unless it is marked as exact", async () => {
@@ -290,4 +292,24 @@ test("input beyond the limits is refused", async () => {
   await assert.rejects(read(`topics: ${"[".repeat(30)}${"]".repeat(30)}`), /nested deeper/);
   await assert.rejects(read(`topics: ${"[".repeat(100_000)}`), /nested deeper/);
   await assert.rejects(read(`x-a: ${"a".repeat(70_000)}`), /a value has more than/);
+});
+
+test("a start reads its file to the end, although it exceeds a limit of moldau apply", async () => {
+  const fields = (count: number): string =>
+    Array.from({ length: count }, (_, i) => `s${i}: 1`).join(", ");
+  const topics = Array.from({ length: 200 }, (_, i) => `  t${i}: { config: *c }\n`).join("");
+  for (const [start, cause] of [
+    [`x-a: ${"a".repeat(70_000)}\ntopics:\n`, /a value has more than/],
+    [`${"#\n".repeat(60_000)}topics:\n`, /comments, empty lines/],
+    [`x-c: &c { ${fields(1001)} }\ntopics:\n${topics}`, /settings of topics/],
+    [
+      `x-c: &c { ${fields(1001)} }\nx-d: { <<: [${"*c, ".repeat(500)}] }\ntopics:\n`,
+      /merged fields/,
+    ],
+  ] as const) {
+    const files = memoryFiles([["k.yaml", `${start}  last: {}`]]);
+    const declaration = await readDeclarationForStart("k.yaml", files);
+    assert.match(declaration.tolerated?.message ?? "", cause);
+    assert.equal(declaration.topics.at(-1)?.name, "last");
+  }
 });

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { decodeText } from "../core/text-encoding.ts";
 import type { UserFiles } from "../platform/disk.ts";
-import { tooMany, ApplyProblem, problemAt } from "./apply-problem.ts";
+import { tooMany, ApplyProblem, problemAt, refuse, type Tolerance } from "./apply-problem.ts";
 import type { Declaration, DeclaredTopic } from "./declaration.ts";
 import { readPrincipals } from "./read-acls.ts";
 import { SubjectReader } from "./read-schemas.ts";
@@ -15,10 +15,31 @@ const ITEMS_MAX = 120_000;
 const ITEMS = "topics, schemas and ACLs together";
 const SETTINGS_MAX = 200_000;
 
-/** Reads and checks a file with the schemas that it names. Throws an {@link ApplyProblem} with the line of a mistake. */
-export async function readDeclaration(path: string, files: UserFiles): Promise<Declaration> {
+/** Like {@link readDeclaration}, but a node that has once started with its file must not be stopped by a later limit. */
+export async function readDeclarationForStart(
+  path: string,
+  files: UserFiles,
+): Promise<Declaration> {
+  let tolerated: ApplyProblem | undefined;
+  const declaration = await readDeclaration(
+    path,
+    files,
+    (problem) => void (tolerated ??= problem()),
+  );
+  return { ...declaration, tolerated };
+}
+
+/**
+ * Reads and checks a file with the schemas that it names. Throws an {@link ApplyProblem} with the line of a mistake. The size
+ * of the file and the number of its ACLs are always limited, and the other limits are left to `tolerate`.
+ */
+export async function readDeclaration(
+  path: string,
+  files: UserFiles,
+  tolerate: Tolerance = refuse,
+): Promise<Declaration> {
   const limited = withSizeLimit(files);
-  const tree = parseTree(decodeText(limited.readFile(path), { name: path }), path);
+  const tree = parseTree(decodeText(limited.readFile(path), { name: path }), path, tolerate);
   // A file that a failed program has left empty must not pass `--check`.
   if (tree.kind === "empty") throw problemAt(tree.where, "the file has neither topics nor acls");
   // As in Compose files, fields that begin with x- are a place for anchors.
@@ -30,7 +51,7 @@ export async function readDeclaration(path: string, files: UserFiles): Promise<D
     "acls",
   ]);
   const named: [string, Entry][] = fields.topics ? [...entriesOf(fields.topics, "topics")] : [];
-  if (named.length > ITEMS_MAX) throw tooMany(tree.where, ITEMS_MAX, ITEMS);
+  if (named.length > ITEMS_MAX) tolerate(() => tooMany(tree.where, ITEMS_MAX, ITEMS));
   checkTopicNames(named.map(([name, { where }]) => ({ name, where })));
   const topics: DeclaredTopic[] = [];
   const reader = new SubjectReader(limited, dirname(path));
@@ -40,15 +61,17 @@ export async function readDeclaration(path: string, files: UserFiles): Promise<D
     topics.push(topic);
     if (schemas !== undefined) await reader.add(name, schemas);
     settings += topic.config.size;
-    if (settings > SETTINGS_MAX) throw tooMany(entry.where, SETTINGS_MAX, "settings of topics");
-    if (named.length + reader.count > ITEMS_MAX) throw tooMany(entry.where, ITEMS_MAX, ITEMS);
+    if (settings > SETTINGS_MAX)
+      tolerate(() => tooMany(entry.where, SETTINGS_MAX, "settings of topics"));
+    if (named.length + reader.count > ITEMS_MAX)
+      tolerate(() => tooMany(entry.where, ITEMS_MAX, ITEMS));
   }
-  const principals = fields.acls === undefined ? [] : readPrincipals(fields.acls);
+  const principals = fields.acls === undefined ? [] : readPrincipals(fields.acls, tolerate);
   const items = principals.reduce(
     (sum, { acls }) => sum + acls.length,
     named.length + reader.count,
   );
-  if (items > ITEMS_MAX) throw tooMany(tree.where, ITEMS_MAX, ITEMS);
+  if (items > ITEMS_MAX) tolerate(() => tooMany(tree.where, ITEMS_MAX, ITEMS));
   return { topics, subjects: reader.subjects, principals };
 }
 

@@ -6,7 +6,7 @@ import { Composer, CST, isAlias, isScalar, isSeq, Lexer, LineCounter, Parser } f
 import type { Document, ParsedNode, YAMLError } from "yaml";
 import { assert } from "../core/assert.ts";
 import { pushAll } from "../core/lists.ts";
-import { tooMany, problemAt, quoted } from "./apply-problem.ts";
+import { tooMany, problemAt, quoted, refuse, type Tolerance } from "./apply-problem.ts";
 
 /** A value whose aliases are not resolved yet. The children of a map are its keys and values in turn. */
 export type YamlNode = { readonly where: string; readonly anchor: string | undefined } & (
@@ -41,6 +41,7 @@ const COMPOSER_OPTIONS = {
 export class YamlReader {
   readonly #text: string;
   readonly #name: string;
+  readonly #tolerate: Tolerance;
   readonly #lines = new LineCounter();
   readonly #parser = new Parser(this.#lines.addNewLine);
   /** The items that were taken out of a collection, with the place where it began. */
@@ -54,7 +55,8 @@ export class YamlReader {
   readonly #collections = { map: 0, list: 0 };
 
   /** `name` is the name of the file, for messages. */
-  constructor(text: string, name: string) {
+  constructor(text: string, name: string, tolerate: Tolerance = refuse) {
+    this.#tolerate = tolerate;
     this.#text = text.replace(/\r\n?/g, "\n");
     this.#name = name;
     this.#lines.addNewLine(0);
@@ -71,9 +73,11 @@ export class YamlReader {
     let outerTokens = 0;
     for (const source of new Lexer().lex(this.#text)) {
       if (source.length > TEXT_LENGTH_MAX && (!/^(?:#| +$)/.test(source) || source.includes("\n")))
-        throw problemAt(
-          this.#whereAt(parser.offset),
-          `a value has more than ${TEXT_LENGTH_MAX} characters`,
+        this.#tolerate(() =>
+          problemAt(
+            this.#whereAt(parser.offset),
+            `a value has more than ${TEXT_LENGTH_MAX} characters`,
+          ),
         );
       for (const token of parser.next(source)) {
         outerTokens++;
@@ -89,7 +93,9 @@ export class YamlReader {
       }
       if (outerTokens + countTokens(parser.stack) > OPEN_TOKENS_MAX) {
         const message = `this part has more than ${OPEN_TOKENS_MAX} comments, empty lines and other tokens that must be read at once`;
-        throw problemAt(this.#whereAt(parser.offset), message, "shorten it");
+        this.#tolerate(() => problemAt(this.#whereAt(parser.offset), message, "shorten it"));
+        // The rest is read at once, because counting these tokens for each part would take quadratic time.
+        partEnd = Infinity;
       }
     }
     yield* parser.end();
@@ -124,7 +130,8 @@ export class YamlReader {
   #nodeOf(node: ParsedNode | null, whereMissing: string, depth: number): YamlNode {
     const taken = node?.srcToken && this.#taken.get(node.srcToken);
     const where = node === null ? whereMissing : (taken?.where ?? this.#whereAt(node.range[0]));
-    if (++this.#values > VALUES_MAX) throw tooMany(where, VALUES_MAX, "keys and values");
+    if (++this.#values > VALUES_MAX)
+      this.#tolerate(() => tooMany(where, VALUES_MAX, "keys and values"));
     if (node === null) return { kind: "empty", where, anchor: undefined, text: "" };
     if (depth > DEPTH_MAX) throw problemAt(where, TOO_DEEP);
     if (isAlias(node)) return { kind: "alias", where, anchor: undefined, text: node.source };
@@ -140,7 +147,7 @@ export class YamlReader {
     }
     const kind = isSeq(node) ? "list" : "map";
     if (++this.#collections[kind] > COLLECTIONS_MAX[kind])
-      throw tooMany(where, COLLECTIONS_MAX[kind], `${kind}s`);
+      this.#tolerate(() => tooMany(where, COLLECTIONS_MAX[kind], `${kind}s`));
     const children = (taken?.children ?? []).concat(this.#childrenOf(node, where, depth + 1));
     return { kind, where, anchor, children };
   }
@@ -153,7 +160,9 @@ export class YamlReader {
       // After a key with a question mark, the library drops such a value without an error.
       const dropped = pair.value === null ? pair.srcToken?.value : undefined;
       if (dropped !== undefined)
-        throw problemAt(this.#whereAt(dropped.offset), "this value has no colon before it");
+        this.#tolerate(() =>
+          problemAt(this.#whereAt(dropped.offset), "this value has no colon before it"),
+        );
       return [key, this.#nodeOf(pair.value, key.where, depth)];
     });
   }

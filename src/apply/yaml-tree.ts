@@ -1,6 +1,6 @@
 /** Parses YAML to strings, lists and maps that know their lines. No text is converted to a number or a boolean. */
 import { nearest } from "../core/nearest-word.ts";
-import { tooMany, problemAt, quoted } from "./apply-problem.ts";
+import { tooMany, problemAt, quoted, type Tolerance } from "./apply-problem.ts";
 import { YamlReader, type YamlNode } from "./yaml-nodes.ts";
 
 /** A value. `empty` is a key or a dash without a value; `null` is written as `null` or `~`. */
@@ -24,15 +24,15 @@ const EXPANDED_SIZE_MAX = 32 * 1024 * 1024;
 const VALUE_SIZE = 8;
 
 /** Parses one document. `name` is the name of the file, for messages. */
-export function parseTree(text: string, name: string): Tree {
+export function parseTree(text: string, name: string, tolerate: Tolerance): Tree {
   let tree: Tree | undefined;
-  for (const node of new YamlReader(text, name).documents()) {
+  for (const node of new YamlReader(text, name, tolerate).documents()) {
     if (node.kind === "empty") continue;
     if (tree !== undefined) {
       const remedy = "join the documents, or apply each from a file of its own";
       throw problemAt(node.where, "this is a second YAML document", remedy);
     }
-    tree = new TreeBuilder().build(node);
+    tree = new TreeBuilder(tolerate).build(node);
   }
   return tree ?? { kind: "empty", where: `${name}:1` };
 }
@@ -40,8 +40,13 @@ export function parseTree(text: string, name: string): Tree {
 /** Resolves aliases and merge keys in one pass. The library searches the whole document for each alias. */
 class TreeBuilder {
   readonly #anchors = new Map<string, { readonly tree: Tree; readonly size: number }>();
+  readonly #tolerate: Tolerance;
   #size = 0;
   #mergedFields = 0;
+
+  constructor(tolerate: Tolerance) {
+    this.#tolerate = tolerate;
+  }
 
   /** Empties the collections of the node, so that a file is not in memory twice. */
   build(node: YamlNode): Tree {
@@ -104,7 +109,7 @@ class TreeBuilder {
     for (const source of merged === undefined ? [] : itemsOf(merged)) {
       for (const [name, entry] of entriesOf(source, "the value of <<")) {
         if (++this.#mergedFields > MERGED_FIELDS_MAX)
-          throw tooMany(source.where, MERGED_FIELDS_MAX, "merged fields");
+          this.#tolerate(() => tooMany(source.where, MERGED_FIELDS_MAX, "merged fields"));
         if (!entries.has(name)) entries.set(name, entry);
       }
     }

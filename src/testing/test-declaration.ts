@@ -1,7 +1,7 @@
 /** The option `apply`. Only that option loads this file, and with it the YAML parser. */
 import { fileURLToPath } from "node:url";
 import type { Declaration } from "../apply/declaration.ts";
-import { readDeclaration } from "../apply/read-declaration.ts";
+import { readDeclarationForStart } from "../apply/read-declaration.ts";
 import type { Kafka } from "../client/kafka.ts";
 import { assert } from "../core/assert.ts";
 import { MoldauError } from "../core/errors.ts";
@@ -33,7 +33,7 @@ export class TestDeclaration {
   /** @throws MoldauError with the line and the cause of a mistake */
   static async read(file: string | URL): Promise<TestDeclaration> {
     const path = typeof file === "string" ? file : fileURLToPath(file);
-    return new TestDeclaration(await readDeclaration(path, nodeDisk));
+    return new TestDeclaration(await readDeclarationForStart(path, nodeDisk));
   }
 
   private constructor(declaration: Declaration) {

@@ -330,3 +330,14 @@ test("without a bucket the tiering settings are skipped with a warning", async (
   const own = image.configsOf(ConfigResourceType.TOPIC, "orders");
   assert.deepEqual([...own], [["retention.ms", "5000"]]);
 });
+
+test("a start warns of a rule without effect and of an exceeded limit, and creates everything", async (t) => {
+  const rule = "acls:\n  shop: [{ deny: write, resources: group:shop }]\n";
+  const { file } = project(t, `x-note: ${"a".repeat(70_000)}\n${TOPICS}${rule}`);
+  await using broker = await testBroker({ apply: file, clock: "virtual", users });
+  assert.match(warnings(broker), /kafka\.yaml:1: a value has more than .* starts anyway/);
+  assert.match(warnings(broker), /kafka\.yaml:\d+: a group has no operation write/);
+  const { admin } = await as(broker, "admin");
+  assert.equal(await shapeOf(admin, "orders"), "6x1");
+  assert.ok((await admin.describeAcls()).some(({ permission }) => permission === "deny"));
+});

@@ -64,11 +64,11 @@ export async function readStartDeclaration(
 }
 
 async function readFile(file: string): Promise<Declaration> {
-  const [{ readDeclaration }, { userFiles }] = await Promise.all([
+  const [{ readDeclarationForStart }, { userFiles }] = await Promise.all([
     import("../../apply/read-declaration.ts"),
     import("../files/read-file.ts"),
   ]);
-  return readDeclaration(file, userFiles);
+  return readDeclarationForStart(file, userFiles);
 }
 
 function brokersOf(env: Terminal["env"]): number | undefined {

@@ -50,6 +50,7 @@ interface Run extends CreateMissingOptions {
  */
 export async function createMissing(options: CreateMissingOptions): Promise<void> {
   const { node, clock, declaration, logger } = options;
+  warnOfFile(declaration, logger);
   let noticeMs = clock.monotonicMs() + NOTICE_MS;
   const onWait = (cause: string): void => {
     const reason = `the node is waiting to apply its declarations: ${cause}`;
@@ -73,6 +74,14 @@ export async function createMissing(options: CreateMissingOptions): Promise<void
       logger.warn(`${thrown.message}; the node starts anyway`, { remedy: thrown.remedy });
     }
   }
+}
+
+function warnOfFile({ tolerated, principals }: Declaration, logger: Logger): void {
+  if (tolerated !== undefined) {
+    const message = `${tolerated.message}; the node starts anyway, but moldau apply refuses this file`;
+    logger.warn(message, { remedy: tolerated.remedy });
+  }
+  for (const { warning } of principals) if (warning !== undefined) logger.warn(warning);
 }
 
 /** Topics, ACLs and schemas apart, so that a failure with one kind does not keep the others from being created. */

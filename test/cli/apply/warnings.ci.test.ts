@@ -416,3 +416,15 @@ test("a higher min.insync.replicas has a warning even if the topics cannot be li
   );
   assert.match(stderr, /may be refused; the in-sync replicas are unknown/, stdout + stderr);
 });
+
+test("apply stores a rule without effect, and names its line in every run", async () => {
+  await using project = await Project.start({ settings: OPEN });
+  for (const flags of ["", "--check"]) {
+    const outcome = await project.apply(
+      "acls:\n  shop: [{ deny: write, resources: group:shop }]",
+      flags,
+    );
+    assertExit(outcome, 0);
+    assert.match(outcome.stderr, /^warning: .*kafka\.yaml:2: a group has no operation write/m);
+  }
+});

@@ -53,6 +53,10 @@ export async function run(
     return (await import("./apply-export.ts")).runExport(terminal, file, options);
   }
   const declaration = await readInLittleMemory(file);
+  await printWarnings(
+    terminal,
+    declaration.principals.flatMap(({ warning }) => warning ?? []),
+  );
   const registry =
     declaration.subjects.length === 0 ? undefined : await registryOf(terminal, options);
   return withCluster(terminal, options, async (cluster, properties) => {
