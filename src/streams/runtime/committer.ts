@@ -20,6 +20,7 @@ import type { Output } from "../task/contract.ts";
 import { waitBestEffort } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
 import { fingerprintOf, type LastBatch } from "./offsets/last-batches.ts";
+import { isMetadataRefusal, MetadataLimit } from "./offsets/metadata-limit.ts";
 import { hasTimedOut, type CommitReport } from "./pace/commit-limit.ts";
 import { byPartition, formatPartitionName } from "./reading/partition-map.ts";
 import { findRefusal } from "./refused-results.ts";
@@ -54,6 +55,7 @@ export class Committer {
   readonly #owner: CommitterOwner;
   /** The last batches of the running transaction, by the names of their partitions. */
   readonly #written = new Map<string, LastBatch>();
+  readonly #metadataLimit: MetadataLimit;
   #producer: TransactionalProducer | undefined;
   /**
    * The next transaction, or `undefined` while one is running. The coordinator learns of it with its first
@@ -67,6 +69,7 @@ export class Committer {
     this.#context = context;
     this.#transactionalId = transactionalId;
     this.#owner = owner;
+    this.#metadataLimit = new MetadataLimit(context);
     this.#working = this.#replaceProducer().then((first) => this.#beginAfter(0, first));
     inBackground(context, context.stopped, this.#working);
   }
@@ -142,6 +145,11 @@ export class Committer {
   ): Promise<void> {
     const { cluster, plan, pace, settings, stopped, stuckTasks } = this.#context;
     const { transactionTimeoutMs } = settings;
+    if (!stopped.aborted && isMetadataRefusal(thrown)) {
+      this.#metadataLimit.noteRefusal(thrown);
+      pace.endCommit(report);
+      return this.#owner.onFailed(commits);
+    }
     const refusal = findRefusal(thrown);
     if (stopped.aborted || (refusal === undefined && !isTransient(thrown))) throw thrown;
     pace.endCommit(report);
@@ -244,7 +252,9 @@ export class Committer {
       });
     }
     const batchesBytesMax = LAST_BATCHES_BYTES_MAX / commits.length;
-    const offsets = commits.flatMap((commit) => commit.task.offsetsOf(commit, batchesBytesMax));
+    const offsets = commits.flatMap((commit) =>
+      commit.task.offsetsOf(commit, batchesBytesMax, this.#metadataLimit),
+    );
     await transaction.commitOffsets({ metadata, offsets }, { signal: this.#context.stopped });
   }
 

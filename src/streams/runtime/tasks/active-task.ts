@@ -11,6 +11,7 @@ import type { LoggedStore, TaskSpec } from "../layout.ts";
 import { exactEnds } from "../offsets/changelog-ends.ts";
 import { encodeBatches, type LastBatch } from "../offsets/last-batches.ts";
 import { reportRepartitionLoss } from "../offsets/lost-batches.ts";
+import type { MetadataLimit } from "../offsets/metadata-limit.ts";
 import { type InputOffset, type OffsetCopies } from "../offsets/offset-copies.ts";
 import {
   encodeMetadata,
@@ -291,7 +292,7 @@ export class ActiveTask {
    * The offsets to commit. Unchanged offsets are included, because the group uses them to fence a former
    * owner (KIP-447).
    */
-  offsetsOf(commit: TaskCommit, batchesBytesMax: number): OffsetToCommit[] {
+  offsetsOf(commit: TaskCommit, batchesBytesMax: number, limit: MetadataLimit): OffsetToCommit[] {
     const { partition, stores } = this.spec;
     const ends: Record<string, number> = {};
     const inexact: string[] = [];
@@ -315,7 +316,7 @@ export class ActiveTask {
       };
       const room = Math.min(batchesBytesMax, METADATA_BYTES_MAX - encodeMetadata(fields).length);
       const batches = index === 0 ? encodeBatches(this.batches.ofRepartitions, room) : undefined;
-      const metadata = encodeMetadata({ ...fields, batches });
+      const metadata = limit.encode({ ...fields, batches });
       return { topic: input.topic, partition, offset, leaderEpoch, metadata };
     });
   }
