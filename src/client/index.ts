@@ -159,6 +159,7 @@ export type {
   StreamInstance,
   StreamProgram,
   StreamStall,
+  StreamWait,
   StreamStep,
   StreamTask,
 } from "./admin/stream-programs/program-types.ts";

@@ -27,6 +27,19 @@ const task = object(
         "partition for which the stream time waits",
       ),
     ),
+    waits: optional(
+      list(
+        object(
+          {
+            step: text(""),
+            oldestTime: integer("time of the oldest waiting record"),
+            waitsFor: list(text(""), "upstream steps that can still emit an earlier result"),
+          },
+          "",
+        ),
+        "steps whose records wait because of inOrder",
+      ),
+    ),
     rebuildLag: optional(integer("offsets left to read again after the reset of a step")),
     stall: optional(
       object(

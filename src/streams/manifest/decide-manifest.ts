@@ -104,6 +104,14 @@ export function decideManifest(plan: Plan, situation: ClusterFacts): Manifest {
   };
 }
 
+/** The stores of sorters that a plan would no longer read. */
+export function unusedSorters(plan: Plan, previous: Manifest): InternalTopic[] {
+  const before = [...previous.topics, ...previous.suspended];
+  const names = renamedSorters(plan, previous);
+  const used = new Set(matchExistingTopics(plan, wantedTopics(plan), before, names).values());
+  return before.filter((old) => isSorterStore(old) && !used.has(old));
+}
+
 /** The topics in which the group has offsets, without the internal ones. */
 export function sourceTopics(plan: Plan): string[] {
   return plan.stages

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { MANIFEST_FORMAT } from "../../client/admin/stream-programs/find-programs.ts";
 import { dataIn } from "../../client/admin/stream-programs/latest-values.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
-import { count, listOf, offset, oneOf, settings, text } from "../../client/options/kinds.ts";
+import { count, flag, listOf, offset, oneOf, settings, text } from "../../client/options/kinds.ts";
 import { declareData } from "../../client/options/options.ts";
 import type { StepSettings } from "../topology/description.ts";
 import type { Plan } from "../topology/plan.ts";
@@ -82,6 +82,10 @@ export interface Manifest {
   readonly suspended: readonly SuspendedTopic[];
   /** The steps of the version that has started last. Older manifests lack them. */
   readonly steps?: readonly OutlineStep[] | undefined;
+  /** Whether the version that has started last waits for deferred results. Older manifests lack it. */
+  readonly inOrder?: boolean | undefined;
+  /** See `OrderChoice`. Older manifests lack it. */
+  readonly exactUpdates?: boolean | undefined;
   /** Present after a reset of single steps. */
   readonly rebuilds?: Rebuilds | undefined;
 }
@@ -119,6 +123,8 @@ const body = declareData({
   retired: listOf(declareData({ ...internal, retiredMs: offset().required() })).required(),
   suspended: listOf(declareData({ ...internal, offsetSums })).or([]),
   steps: listOf(outlineStep),
+  inOrder: flag(),
+  exactUpdates: flag(),
   rebuilds: rebuildsField,
 });
 

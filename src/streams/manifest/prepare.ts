@@ -8,6 +8,7 @@ import { isSameProgram } from "../placement/stored-plan.ts";
 import { checkGrowth, PlanOutdated } from "../placement/plan-outdated.ts";
 import type { Changelog } from "../state/state.ts";
 import { withMoves } from "../topology/moved-sources.ts";
+import { awaitedSteps } from "../topology/order-plan.ts";
 import type { Plan } from "../topology/plan.ts";
 import { decideManifest, hasState, sourceTopics } from "./decide-manifest.ts";
 import { overtaken, readManifest, writeManifest } from "./manifest-topic.ts";
@@ -111,6 +112,7 @@ export async function prepareProgram(
     const compacted = manifest.inputs.filter(({ topic }) => limits.get(topic)?.isCompacted);
     await history.add(manifest.inputs, compacted);
     await deleteRetired(preparation, manifest);
+    logWaitingSteps(preparation);
     return new PreparedProgram(plan, { manifest, topics }, { limits, history }, (signal) =>
       begin(plan, signal),
     );
@@ -268,6 +270,18 @@ export class PreparedProgram {
   }
 }
 
+/** Nothing in the program's code shows that `idleMs` alone delays these results. */
+function logWaitingSteps({ kafka, plan }: Preparation): void {
+  if (plan.options.inOrder !== undefined || !plan.order.inOrder) return;
+  const waiting = plan.steps.filter((step) => !step.inOrder && awaitedSteps(step).length > 0);
+  if (waiting.length === 0) return;
+  kafka.cluster.logger.info("steps wait for the open windows, joins and timers upstream of them", {
+    program: plan.name,
+    steps: waiting.map(({ id }) => id).join(),
+    remedy: "If early results matter more than their order, set inOrder: false.",
+  });
+}
+
 function allTopics({ manifest, topics }: Agreement): Map<string, KnownTopic> {
   return new Map(
     [...topics.values(), ...manifest.inputs, ...manifest.topics].map((known) => [
@@ -358,9 +372,11 @@ async function recordPlan(
     offsetSums: sumOffsets(group?.offsets ?? []),
   });
   // Only a start records these, or versions that run side by side would overwrite each other at each check.
-  const next = preparation.isCheck
-    ? { ...decided, steps: previous?.steps, rebuilds: previous?.rebuilds }
-    : { ...decided, steps: outlineOf(plan), rebuilds: plan.rebuilt?.rebuilds };
+  const started = preparation.isCheck
+    ? previous
+    : { ...plan.order, steps: outlineOf(plan), rebuilds: plan.rebuilt?.rebuilds };
+  const { steps, inOrder, exactUpdates, rebuilds } = started ?? {};
+  const next = { ...decided, steps, inOrder, exactUpdates, rebuilds };
   if (previous !== undefined && isSameManifest(previous, next)) return previous;
   const added = next.topics.filter(({ topic }) => !listed.includes(topic));
   const unlisted = added.map(({ topic }) => topic).filter((topic) => !retired.has(topic));

@@ -34,7 +34,9 @@ export class HoldUpdates extends Holder {
    * Whether time can end a wait before the next update arrives. An update after the end must then never
    * replace the value. Otherwise it always does, as in Kafka Streams.
    */
-  readonly #endsByTime = this.task.idleMs < Infinity || this.place.order.followsRepartition;
+  readonly #endsByTime =
+    this.place.order.exactUpdates &&
+    (this.task.idleMs < Infinity || this.place.order.followsRepartition);
   /** The end of the last wait that has ended. */
   #releasedUpTo = -1;
 

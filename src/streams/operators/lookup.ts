@@ -47,7 +47,7 @@ export class Lookup extends Operator implements HistoryReader {
         reason:
           "its table gets rows only when windows close or timers fire, and records do not wait for that",
         remedy:
-          "If a record needs the row of its own time, set idleMs or inOrder: true. If the latest available row is enough, give the lookup inOrder: false.",
+          "If a record needs the row of its own time, set inOrder: true, and idleMs so that a quiet partition does not stall it. If the latest available row is enough, give the lookup inOrder: false.",
       });
     }
     this.keepsRows = keepsRows;

@@ -22,7 +22,7 @@ const PROGRESS_SLOT = "\xffp";
 /** At equal times, the change of a table comes first. */
 const changeDue = (time: number): number => 2 * time;
 const recordDue = (time: number): number => 2 * time + 1;
-const timeOfDue = (due: number): number => Math.floor(due / 2);
+export const timeOfDue = (due: number): number => Math.floor(due / 2);
 
 /**
  * Gives a step its inputs in the order of event time. A record waits in a store until no input can deliver an
@@ -41,15 +41,17 @@ export class Sorter extends TimedOperator {
   calls: readonly Pick<MapAsync, "oldestClock">[] = [];
   readonly #sides: readonly SortedSide[];
   readonly #isStrict: boolean;
+  readonly #isDraining: boolean;
   /** For each side, the largest time that has waited since the store was last empty. */
   readonly #newest: number[];
   #sequence: number;
   #savedSequence: number;
 
-  constructor(place: Place, { store, sides, isStrict }: SorterPlan) {
+  constructor(place: Place, { store, sides, isStrict, isDraining = false }: SorterPlan) {
     super(place, { graceMs: 0, slotBytes: 1, store });
     this.#sides = sides;
     this.#isStrict = isStrict;
+    this.#isDraining = isDraining;
     const saved = this.store.get("", PROGRESS_SLOT)?.value.split(",").map(Number) ?? [];
     this.#sequence = this.#savedSequence = saved[0] ?? 0;
     this.#newest = sides.map((_, side) => saved[side + 1] ?? -1);
@@ -78,6 +80,7 @@ export class Sorter extends TimedOperator {
 
   /** The time up to which no input can deliver another record or change of a table. */
   protected get completeUpTo(): number {
+    if (this.#isDraining) return Infinity;
     let complete = arrivedUpTo(this.bounds);
     if (this.gates.length > 0) {
       let passed = Infinity;

@@ -1,5 +1,6 @@
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { TimeoutError } from "../../client/errors.ts";
+import { planInOrder } from "../manifest/choose-order.ts";
 import { overtaken } from "../manifest/manifest-topic.ts";
 import { layoutOf, type KnownTopic, type Manifest } from "../manifest/manifest.ts";
 import type { Preparation } from "../manifest/preparation.ts";
@@ -50,7 +51,9 @@ export async function placeSources(
     misplaced: offsets.flatMap(({ topic, metadata }) => (metadata?.misplaced ? topic : [])),
   });
   return {
-    ...withRebuilds(withMoves(declared, moves), previous),
+    ...planInOrder(declared.options, previous, (order) =>
+      withRebuilds(withMoves(declared, moves, order), previous),
+    ),
     watched: watched.map(({ topic, hash }) => ({
       topic,
       hash,

@@ -29,5 +29,5 @@ export function renamedSorters(
 
 function storedPlan(plan: Plan, manifest: Manifest): Plan {
   const declared = plan.moved?.declared ?? plan;
-  return withRebuilds(withMoves(declared, storedMoves(declared, manifest)), manifest);
+  return withRebuilds(withMoves(declared, storedMoves(declared, manifest), plan.order), manifest);
 }

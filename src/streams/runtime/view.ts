@@ -32,8 +32,8 @@ export interface TaskView {
   readonly heldBackBy?: TopicPartition | undefined;
   /** The partition of a global table that must be read before the next record. */
   readonly awaitedGlobal?: TopicPartition | undefined;
-  /** Whether a store of an active task has rows that wait for their time. */
-  readonly hasDueRows?: (store: string) => boolean;
+  /** The earliest due time of the rows that wait in a store of an active task. */
+  readonly firstDue?: (store: string) => number | undefined;
 }
 
 /** The view that queries and the status have of a running instance. */

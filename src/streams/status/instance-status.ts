@@ -4,12 +4,14 @@ import type {
   StreamFailure,
   StreamFigures,
   StreamStep,
+  StreamTask,
 } from "../../client/admin/stream-programs/program-types.ts";
 import type { InstanceView, TaskView } from "../runtime/view.ts";
 import type { StepDescription } from "../topology/description.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import { StepError } from "../task/failure.ts";
 import { rebuildEndOf } from "../rebuild/skipped-input.ts";
+import { waitsOf } from "./waiting-records.ts";
 
 const MESSAGE_LENGTH_MAX = 2_000;
 const UNCOUNTED = { records: 0, late: 0, reordered: 0, skipped: 0, failed: 0 } as const;
@@ -80,20 +82,26 @@ export function buildInstanceStatus(
     atMs: nowMs,
     phase,
     endpoint: active && view.ownerOf(active.stage, active.partition)?.endpoint,
-    tasks: tasks.map(({ stage, partition, role, restoreLag, streamTime, heldBackBy, inputs }) => ({
-      stage,
-      partition,
-      role,
-      restoreLag,
-      ...(streamTime !== undefined && streamTime >= 0 && { streamTime }),
-      ...(heldBackBy && { heldBackBy }),
-      ...rebuildLagOf(plan, inputs),
-    })),
+    tasks: tasks.map((task) => describeTask(plan, task)),
     ...(splitTopics.length > 0 && { splitTopics }),
     ...tombstoneGapsOf(tasks),
     programTasks: plan.stages.reduce((sum, { name }) => sum + view.tasksOf(name), 0),
     steps,
     figures: sumStepMetrics(steps),
+  };
+}
+
+function describeTask(plan: StatusView["plan"], task: TaskView): StreamTask {
+  const { stage, partition, role, restoreLag, streamTime, heldBackBy, inputs } = task;
+  return {
+    stage,
+    partition,
+    role,
+    restoreLag,
+    ...(streamTime !== undefined && streamTime >= 0 && { streamTime }),
+    ...(heldBackBy && { heldBackBy }),
+    ...waitsOf(plan, task),
+    ...rebuildLagOf(plan, inputs),
   };
 }
 

@@ -18,7 +18,7 @@ app
 const at = (committedOffset: number, lag = 0, hasUncommitted = false) => ({
   inputs: [{ topic: "a", partition: 0, committedOffset, lag, hasUncommitted }],
 });
-const dueIn = (name: string) => ({ hasDueRows: (store: string) => store === name });
+const dueIn = (name: string) => ({ firstDue: (store: string) => (store === name ? 0 : undefined) });
 const idle: TaskView = {
   stage: "a",
   partition: 0,

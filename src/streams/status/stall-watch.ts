@@ -95,9 +95,9 @@ export class StallWatch {
     };
   }
 
-  #findWaitingStep({ stage, hasDueRows }: TaskView): string | undefined {
+  #findWaitingStep({ stage, firstDue }: TaskView): string | undefined {
     const steps = this.#plan.stages.find(({ name }) => name === stage)?.steps ?? [];
-    return steps.flatMap(storesOfResults).find((store) => hasDueRows?.(store));
+    return steps.flatMap(storesOfResults).find((store) => firstDue?.(store) !== undefined);
   }
 }
 

@@ -13,7 +13,7 @@ import type { StepDescription } from "./description.ts";
 import { allInputsOf, upstreamOf, type Graph, type Step } from "./graph.ts";
 import { QueryHandle } from "./handle.ts";
 import type { StreamsOptions } from "./options.ts";
-import { planOrder } from "./order-plan.ts";
+import { defaultOrder, planOrder } from "./order-plan.ts";
 import type {
   InputPlan,
   KeyGroup,
@@ -24,10 +24,16 @@ import type {
   StagePlan,
   StorePlan,
 } from "./plan.ts";
+import type { OrderChoice } from "./step-order.ts";
 import { invalidTopology } from "./topology-error.ts";
 
 /** Splits the steps into stages. No step can be added afterwards. */
-export function compile(graph: Graph, options: StreamsOptions, moved?: Plan["moved"]): Plan {
+export function compile(
+  graph: Graph,
+  options: StreamsOptions,
+  moved?: Plan["moved"],
+  order: OrderChoice = defaultOrder(options),
+): Plan {
   const { name, steps } = graph;
   if (steps.length === 0) {
     throw invalidTopology(
@@ -36,8 +42,9 @@ export function compile(graph: Graph, options: StreamsOptions, moved?: Plan["mov
     );
   }
   graph.seal();
-  for (const [step, order] of planOrder(steps, options.inOrder ?? options.idleMs !== undefined))
-    step.order = order;
+  // A move must not disorder the updates of a source that the program has read directly so far.
+  const exactUpdates = order.exactUpdates || (moved?.moves.length ?? 0) > 0;
+  for (const [step, planned] of planOrder(steps, { ...order, exactUpdates })) step.order = planned;
   const all = mergeOverlapping(steps.map((step) => [step, ...step.inputs])).map((group) =>
     planStage(
       graph,
@@ -53,6 +60,7 @@ export function compile(graph: Graph, options: StreamsOptions, moved?: Plan["mov
   const plan: Plan = {
     name,
     options,
+    order,
     steps,
     moved,
     stages: all.filter((stage) => !isGlobal(stage)),

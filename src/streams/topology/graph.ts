@@ -16,6 +16,7 @@ const UNPLANNED: StepOrder = {
   feedsStrictSorter: false,
   needsWrittenTime: false,
   followsRepartition: false,
+  exactUpdates: true,
   followsMerge: false,
   lateAfterMs: Infinity,
   isUnordered: false,

@@ -25,8 +25,14 @@ function isTableSource({ stages }: Plan, source: string): boolean {
  * Compiles the declared plan again, and keeps the ids of its steps. Branches without state or lookups still read
  * their source directly, unless a failure in another branch must be able to undo them.
  */
-export function withMoves(declared: Plan, moves: readonly SourceMove[]): Plan {
-  if (moves.length === 0) return declared;
+export function withMoves(
+  declared: Plan,
+  moves: readonly SourceMove[],
+  order = declared.order,
+): Plan {
+  const isSameOrder =
+    order.inOrder === declared.order.inOrder && order.exactUpdates && !order.keepsSorters;
+  if (moves.length === 0 && isSameOrder) return declared;
   const graph = new Graph(declared.name, declared.steps.length);
   const keyed = upstreamOf(declared.steps.filter(isKeyed));
   const copies = new Map<Step, Step>();
@@ -67,7 +73,7 @@ export function withMoves(declared: Plan, moves: readonly SourceMove[]): Plan {
     };
     moved.set(step, new Map(readers.map((reader) => [reader, replace(reader)])));
   }
-  return compile(graph, declared.options, { declared, moves });
+  return compile(graph, declared.options, { declared, moves }, order);
 }
 
 function takesTombstones({ kind }: Step): boolean {

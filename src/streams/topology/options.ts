@@ -13,7 +13,8 @@ export interface StreamsOptions {
   readonly idleMs?: number | undefined;
   /**
    * Whether steps that need time order wait for the open windows, joins and timers upstream of them.
-   * Default: true if `idleMs` is set.
+   * It can be changed at any start. Default: false without `idleMs`. With `idleMs` it is true for a new program,
+   * and a program with state keeps the value with which it has last started.
    */
   readonly inOrder?: boolean | undefined;
   /**

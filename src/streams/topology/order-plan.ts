@@ -2,13 +2,45 @@
 import { smallest } from "../../core/lists.ts";
 import { murmur2OfText } from "../../core/murmur2.ts";
 import { allInputsOf, reachable, recordInputsOf, upstreamOf, type Step } from "./graph.ts";
-import type { SortedSide, SorterPlan, StepOrder } from "./step-order.ts";
+import type { StreamsOptions } from "./options.ts";
+import type { OrderChoice, SortedSide, SorterPlan, StepOrder } from "./step-order.ts";
+
+/** The order of a program that has no state yet. */
+export function defaultOrder({ inOrder, idleMs }: StreamsOptions): OrderChoice {
+  return { inOrder: inOrder ?? idleMs !== undefined, exactUpdates: true, keepsSorters: false };
+}
 
 /** The steps must be in topological order. */
-export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, StepOrder> {
-  const needsOrder = reachable(steps.filter(dependsOnOrder), (step) =>
-    step.kind === "final" ? [] : allInputsOf(step),
+export function planOrder(
+  steps: readonly Step[],
+  { inOrder, exactUpdates, keepsSorters }: OrderChoice,
+): Map<Step, StepOrder> {
+  const orders = planSteps(steps, { inOrder, exactUpdates });
+  if (!keepsSorters) return orders;
+  for (const [step, { sorter }] of planSteps(steps, { inOrder: !inOrder, exactUpdates })) {
+    const order = orders.get(step)!;
+    if (sorter === undefined || order.sorter !== undefined) continue;
+    const sides = sorter.sides.map((side) => ({ ...side, isAwaited: false }));
+    orders.set(step, { ...order, sorter: { ...sorter, sides, isStrict: false, isDraining: true } });
+  }
+  return orders;
+}
+
+/** The upstream steps for whose open windows, joins and timers the sorter of a step waits. */
+export function awaitedSteps({ inputs, order: { sorter } }: Step): Step[] {
+  const awaited = inputs.filter(
+    (_, side) => sorter?.sides[side]?.isAwaited === true || (side === 0 && sorter?.isStrict),
   );
+  return [...reachable(awaited, allInputsOf)]
+    .filter(({ traits }) => traits.defers !== "never")
+    .map((step) => (step.kind === "final" ? step.inputs[0]! : step));
+}
+
+function planSteps(
+  steps: readonly Step[],
+  { inOrder, exactUpdates }: Omit<OrderChoice, "keepsSorters">,
+): Map<Step, StepOrder> {
+  const needsOrder = stepsNeedingOrder(steps, exactUpdates);
   // A versioned table has the rows for deferred results in its history.
   const isStrict = (step: Step): boolean =>
     step.inOrder ??
@@ -56,6 +88,7 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
         feedsStrictSorter: feedingStrict.has(step) || (inOrder && feedingTimers.has(step)),
         needsWrittenTime: feedingTimers.has(step) || feedingGlobals.has(step),
         followsRepartition: followsRepartition([step]),
+        exactUpdates,
         followsMerge: followsMerge(step),
         lateAfterMs: lateAfterMs(step, steps),
         isUnordered: unordered.has(step),
@@ -74,6 +107,13 @@ export function planOrder(steps: readonly Step[], inOrder: boolean): Map<Step, S
   );
 }
 
+function stepsNeedingOrder(steps: readonly Step[], exactUpdates: boolean): Set<Step> {
+  return reachable(
+    steps.filter((step) => dependsOnOrder(step) && (exactUpdates || !emitsIntermediateRows(step))),
+    (step) => (step.kind === "final" ? [] : allInputsOf(step)),
+  );
+}
+
 function stepsFeeding(steps: readonly Step[]): Set<Step> {
   return reachable(steps.flatMap(allInputsOf), allInputsOf);
 }
@@ -83,6 +123,13 @@ function dependsOnOrder({ traits, settings }: Step): boolean {
   return (
     traits.needs === "results" || (traits.needs === "history" && settings?.["coalesce"] !== true)
   );
+}
+
+/** A versioned table emits no change for a version that a newer one has overtaken, so its order decides more. */
+function emitsIntermediateRows({ kind, inputs }: Step): boolean {
+  if (kind !== "updates") return kind === "hold";
+  const table = findBackingTable(inputs[0]!);
+  return !(table?.kind === "table" && table.traits.usesTime);
 }
 
 function isLookup({ traits, remote }: Step): boolean {

@@ -6,6 +6,7 @@ import type { RowAddress, StoreSpec } from "../state/state.ts";
 import type { StepKind, StepSettings, TopologyDescription } from "./description.ts";
 import type { Step } from "./graph.ts";
 import type { StreamsOptions } from "./options.ts";
+import type { OrderChoice } from "./step-order.ts";
 import type { OutlineStep, Rebuilds } from "../../client/admin/stream-programs/rebuild-format.ts";
 
 /** A store of each task of a stage. */
@@ -108,9 +109,10 @@ export interface WatchedSource {
 export interface Plan {
   readonly name: string;
   readonly options: StreamsOptions;
+  readonly order: OrderChoice;
   /** The steps of all stages in topological order. */
   readonly steps: readonly Step[];
-  /** Present if sources were moved. `declared` is the plan without the moves. */
+  /** Present if sources were moved or the order is not the default. `declared` is the plan without these changes. */
   readonly moved?: { readonly declared: Plan; readonly moves: readonly SourceMove[] } | undefined;
   /** `isConfirmed` says whether a sample has shown the hash. */
   readonly watched?: readonly (WatchedSource & { readonly isConfirmed: boolean })[];

@@ -13,9 +13,23 @@ export interface SortedSide {
   readonly isAwaited: boolean;
 }
 
+/** The rules of order that a program keeps with its state. */
+export interface OrderChoice {
+  readonly inOrder: boolean;
+  /**
+   * Whether the intermediate rows that `updates` and `holdMs` emit are the same in each run. That costs a few commits
+   * of latency downstream of a repartition, so the state of versions without this rule continues without it.
+   */
+  readonly exactUpdates: boolean;
+  /** Whether the sorters that only the other value of `inOrder` needs stay, because records may wait in them. */
+  readonly keepsSorters: boolean;
+}
+
 export interface SorterPlan {
   readonly store: string;
   readonly isStrict: boolean;
+  /** Whether it only releases the records that it has stored before, and lets no other record wait. */
+  readonly isDraining?: boolean;
   readonly sides: readonly SortedSide[];
   /** The name under which `renamed` and `dropped` find the store. */
   readonly owner: string;
@@ -31,6 +45,8 @@ export interface StepOrder {
   /** Whether its records reach a `process` with `onTimer`, or a lookup in a global table. */
   readonly needsWrittenTime: boolean;
   readonly followsRepartition: boolean;
+  /** See `OrderChoice`. */
+  readonly exactUpdates: boolean;
   /** Whether it gets several streams, so that a delayed record of one can follow newer ones of another. */
   readonly followsMerge: boolean;
   /** A record that is further behind its source partition is late in a window, here or downstream. */

@@ -1,6 +1,8 @@
 /** The pages of stream programs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { json, topic } from "../../../src/client/index.ts";
+import { streams } from "../../../src/streams/index.ts";
 import { Shop } from "../../streams/programs/shop.fixture.ts";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, hurry, open, useConsole } from "./cluster.fixture.ts";
@@ -68,4 +70,24 @@ test("a stalled and a failed program are red in the overview and the lists, and 
   await page.getByRole("link", { name: "revenue" }).click();
   await page.getByRole("status").getByText("open transaction").waitFor();
   assert.equal(await page.locator("main .badge.good").count(), 0);
+});
+
+test("a program shows the step for which its records wait", async () => {
+  const declare = (name: string) =>
+    topic(name, { key: "string", value: json<number>(), partitions: 1 });
+  const [orders, payments] = [declare("sums.orders"), declare("sums.payments")];
+  const app = streams("sums", { idleMs: 60_000 });
+  app
+    .stream(orders)
+    .leftJoin("paid", app.stream(payments), { beforeMs: 0, afterMs: 900_000, graceMs: 0 })
+    .toTable("last");
+  const kafka = await hurry(cluster.connect("sums"));
+  for (const declared of [orders, payments]) {
+    await hurry(kafka.admin.ensure(declared));
+    await hurry(kafka.producer().send(declared, { key: "k", value: 1 }));
+  }
+  const running = await hurry(app.start(kafka));
+  cluster.defer(() => running.close());
+  await open("#/streams/sums");
+  await hurry(page.getByText("last waits for paid").waitFor());
 });

@@ -2,6 +2,7 @@ import type {
   StreamFailure,
   StreamFigures,
   StreamTask,
+  StreamWait,
 } from "../../../client/admin/stream-programs/program-types.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 import { renderTable, type Column } from "../../output/table.ts";
@@ -9,7 +10,9 @@ import type { GroupDescriptionItem } from "../../shapes/group.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import {
   formatStreamTime,
+  longestWaits,
   slowestTasks,
+  WAIT_REMEDY,
 } from "../../../client/admin/stream-programs/stream-times.ts";
 import { healthColor } from "../../resources/group-filter.ts";
 
@@ -68,6 +71,12 @@ const timeColumns: readonly Column<StreamTask>[] = [
   },
 ];
 
+const waitColumns: readonly Column<StreamWait>[] = [
+  { title: "waiting step", of: ({ step }) => step, shrinks: true },
+  { title: "oldest record", of: ({ oldestTime }) => formatStreamTime(oldestTime) },
+  { title: "waits for", of: ({ waitsFor }) => waitsFor.join(", "), shrinks: true },
+];
+
 function formatFailure({ atMs, code, message, remedy }: StreamFailure): string {
   return formatLines([
     `The last instance failed at ${formatStreamTime(atMs)}${code === undefined ? "" : ` with ${code}`}:`,
@@ -90,6 +99,7 @@ export function programText(
   if (program === undefined) return "";
   const { health, steps, instances, failure } = program;
   const times = slowestTasks(instances);
+  const waits = longestWaits(instances);
   const paint = paintFor(terminal, terminal.stdout);
   return [
     `\n${paint.bold("Program of moldau/streams")}  ${paint[healthColor(health.state)](health.state)}\n`,
@@ -102,6 +112,12 @@ export function programText(
     ...(times.length === 0
       ? []
       : [renderTable(terminal, { items: times, columns: timeColumns }, wide)]),
+    ...(waits.length === 0
+      ? []
+      : [
+          renderTable(terminal, { items: waits, columns: waitColumns }, wide),
+          formatLines([WAIT_REMEDY]),
+        ]),
     ...(instances.length === 0
       ? []
       : [renderTable(terminal, { items: instances, columns: instanceColumns }, wide)]),

@@ -16,6 +16,13 @@ const task = declareData({
   restoreLag: count(0),
   streamTime: count(0),
   heldBackBy: declareData({ topic: text().required(), partition: count(0).required() }),
+  waits: listOf(
+    declareData({
+      step: text().required(),
+      oldestTime: count(0).required(),
+      waitsFor: listOf(text()).required(),
+    }),
+  ),
   rebuildLag: count(0),
   stall: declareData({
     cause: text().required(),

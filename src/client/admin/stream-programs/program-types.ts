@@ -55,10 +55,21 @@ export interface StreamTask {
   readonly streamTime?: number | undefined;
   /** The partition for which the stream time waits. */
   readonly heldBackBy?: { readonly topic: string; readonly partition: number } | undefined;
+  /** The steps whose records wait for deferred results, because of `inOrder`. */
+  readonly waits?: readonly StreamWait[] | undefined;
   /** The number of offsets that the task has yet to read again after the reset of a step. */
   readonly rebuildLag?: number | undefined;
   /** Present if the task has made no progress for a minute. */
   readonly stall?: StreamStall | undefined;
+}
+
+/** A step whose records wait for the open windows, joins and timers upstream of it. */
+export interface StreamWait {
+  readonly step: string;
+  /** The time of the oldest waiting record, in milliseconds. */
+  readonly oldestTime: number;
+  /** The upstream steps that can still emit an earlier result. */
+  readonly waitsFor: readonly string[];
 }
 
 /** Why a task makes no progress. */

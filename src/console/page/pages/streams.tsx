@@ -17,7 +17,7 @@ import { apiPath, useFresh } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
-import { FailureNotice, StreamTimes } from "../parts/streams/standstill.tsx";
+import { FailureNotice, StreamTimes, WaitingSteps } from "../parts/streams/standstill.tsx";
 import { HealthBadge, HealthNotice } from "../parts/streams/health.tsx";
 
 const REFRESH_MS = 2000;
@@ -134,6 +134,7 @@ function Details({
           <TopologyPicture program={name} steps={steps} />
         )}
       </Card>
+      <WaitingSteps instances={instances} />
       <StreamTimes instances={instances} />
       {instances.length === 0 ? null : <Instances of={instances} />}
       {chosen === undefined ? null : <StepDialog step={chosen} steps={steps} />}

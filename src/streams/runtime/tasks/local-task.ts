@@ -91,7 +91,7 @@ export class LocalTask {
           ...(tombstones?.hasDoubt && { mayLackTombstones: true }),
         }),
       ),
-      hasDueRows: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER) !== undefined,
+      firstDue: (store) => state.store(store).firstDue(Number.MAX_SAFE_INTEGER)?.due,
       restoreLag: active === undefined ? this.#follower?.lag : 0,
       streamTime: active?.processor.streamTime,
       awaitedGlobal: active?.awaitedGlobal,

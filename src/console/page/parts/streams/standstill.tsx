@@ -6,7 +6,9 @@ import type {
 } from "../../../../client/admin/stream-programs/program-types.ts";
 import {
   formatStreamTime,
+  longestWaits,
   slowestTasks,
+  WAIT_REMEDY,
 } from "../../../../client/admin/stream-programs/stream-times.ts";
 import { linkTo } from "../../state/router.ts";
 import { Card } from "../common/page.tsx";
@@ -25,6 +27,26 @@ export function FailureNotice({ failure }: { failure: StreamFailure }): JSX.Elem
         {remedy === undefined ? null : <p>{remedy}</p>}
       </div>
     </div>
+  );
+}
+
+export function WaitingSteps({
+  instances,
+}: {
+  instances: readonly StreamInstance[];
+}): JSX.Element | null {
+  const waits = longestWaits(instances);
+  if (waits.length === 0) return null;
+  return (
+    <Card title="Waiting records">
+      {waits.map(({ step, oldestTime, waitsFor }) => (
+        <p key={step}>
+          <code>{step}</code> waits for <code>{waitsFor.join(", ")}</code>. Its oldest record has
+          the time {formatStreamTime(oldestTime)}.
+        </p>
+      ))}
+      <p>{WAIT_REMEDY}</p>
+    </Card>
   );
 }
 
