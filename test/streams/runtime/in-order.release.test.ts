@@ -62,7 +62,7 @@ for (const shape of SHAPES) {
   test(`${shape}: inOrder changes in both directions without a loss, beside running instances and across crashes`, async () => {
     const { scene, pay, untilAll } = await openShop();
     await using _scene = scene;
-    const startMs = scene.kit.clock.nowMs();
+    const startMs = scene.kit.broker.clock.nowMs();
     const start = (name: string, inOrder?: boolean): Promise<Running> =>
       scene.start(name, shop(shape, inOrder), { standbys: 1, commitMs: 500 });
     const first = await start("first", false);
@@ -100,7 +100,7 @@ for (const shape of SHAPES) {
     await pay();
     await other.close();
     await untilAll();
-    assert.ok(scene.kit.clock.nowMs() - startMs < WINDOW_MS, "no window must have closed");
+    assert.ok(scene.kit.broker.clock.nowMs() - startMs < WINDOW_MS, "no window must have closed");
 
     // Earlier versions remove a sorter if the offsets show no waiting record.
     await last.close();

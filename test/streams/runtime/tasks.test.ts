@@ -6,6 +6,7 @@ import { decodeMetadata } from "../../../src/streams/runtime/offsets/offset-meta
 import { Processors } from "../../../src/streams/runtime/tasks/processors.ts";
 import { TaskSet } from "../../../src/streams/runtime/tasks/task-set.ts";
 import { WriteGate } from "../../../src/streams/runtime/write-gate.ts";
+import { MetadataLimit } from "../../../src/streams/runtime/offsets/metadata-limit.ts";
 import { instanceState } from "../../../src/streams/state/instance-state.ts";
 import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
 import { ManualClock } from "../../../src/streams/testing/manual-clock.ts";
@@ -77,7 +78,11 @@ test("a task takes records only when it may, and commits only what has changed",
   const commit = (end?: number) => {
     const taken = task.takeCommit()!;
     if (end !== undefined) taken.ends.push({ store: "n", partition: 0, offset: end });
-    const [{ offset, metadata, leaderEpoch } = assert.fail()] = task.offsetsOf(taken, 0);
+    const [{ offset, metadata, leaderEpoch } = assert.fail()] = task.offsetsOf(
+      taken,
+      0,
+      new MetadataLimit(scene.context),
+    );
     assert.equal(task.isCommitting, true);
     task.committed(taken);
     const { commit: count, ends } = decodeMetadata(metadata)!;

@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { json, topic } from "../../../src/client/index.ts";
+import { json, topic, type Kafka } from "../../../src/client/index.ts";
 import { streams, type App, type StreamsOptions } from "../../../src/streams/index.ts";
 import type { TestBroker } from "../../../src/testing/index.ts";
 import { openBroker, pack, START_MS } from "./sample-files.fixture.ts";
@@ -17,6 +17,12 @@ const numbersIn = (name: string) =>
   topic(name, { key: "string", value: json<number>(), partitions: 1 });
 const [orders, payments] = [numbersIn("orders"), numbersIn("payments")];
 const [sums, paidOrders] = [numbersIn("sums"), numbersIn("paid-orders")];
+
+async function read(kafka: Kafka, from: typeof sums): Promise<number[]> {
+  const values = [];
+  for await (const { value } of kafka.consume(from, { until: "end" })) values.push(value);
+  return values;
+}
 
 /** The step `sum` fails for the amount 0. */
 function shop(options: StreamsOptions): App {
@@ -53,9 +59,7 @@ export async function runShop(
     await kafka.producer().send(payments, { key: `customer-${amount}`, value: amount });
   }
   await broker.clock.advance(3_000);
-  const read = async (from: typeof sums): Promise<number[]> =>
-    (await Array.fromAsync(kafka.consume(from, { until: "end" }))).map(({ value }) => value);
-  return { sums: await read(sums), paid: await read(paidOrders) };
+  return { sums: await read(kafka, sums), paid: await read(kafka, paidOrders) };
 }
 
 /** Runs a program that holds updates for 50 ms with updates at these times, and returns its results. */
@@ -73,7 +77,7 @@ export async function runHolding(broker: TestBroker, times: readonly number[]): 
   for (const value of times)
     await kafka.producer().send(levels, { key: "k", value, timestamp: START_MS + value });
   await broker.clock.advance(3_000);
-  return (await Array.fromAsync(kafka.consume(held, { until: "end" }))).map(({ value }) => value);
+  return await read(kafka, held);
 }
 
 async function writeSample(folder: string, isEarly: boolean): Promise<void> {
