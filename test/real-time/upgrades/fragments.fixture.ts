@@ -1,0 +1,151 @@
+/** Makes whole programs of the blocks that leave names to the reader. */
+
+/** Takes the code of a block, and gives a program. `other` gives the code of another block of the same release. */
+type Completion = (code: string, other: (name: string) => string) => string;
+
+/** A shop with three orders, whose second cannot be billed or mailed. */
+function inShop(before: string, after: string): Completion {
+  return (code) => `
+import { EventEmitter } from "node:events";
+import { DatabaseSync } from "node:sqlite";
+import * as moldau from "moldau";
+import { testBroker } from "moldau/testing";
+import { z } from "zod";
+const { avro, json, jsonSchema, topic } = moldau;
+const broker = await testBroker({ clock: "virtual", seed: 1, ${code.includes("registry") ? "schemaRegistry: true" : ""} });
+const kafka = await broker.connect();
+const observer = await broker.connect();
+const orders = topic("orders", { key: "string", value: json(), partitions: 1 });
+const write = async (name, ...records) => {
+  await observer.admin.createTopic({ name, partitions: 1 });
+  for (const record of records) await observer.producer().send(name, record);
+};
+const print = async (name) => {
+  for await (const { key, value } of observer.consume(name, { from: "earliest", until: "end" }))
+    console.log(name, String(key), String(value));
+};
+const printOffsets = async (group) => console.log((await observer.admin.groupOffsets(group)).map(({ offset }) => offset));
+await write("orders", ...[1, 2, 3].map((total) => ({ key: "ada", value: JSON.stringify({ id: "order-" + total, total }) })));
+class InvalidOrder extends Error {}
+const fulfil = (order) => {
+  console.log(order);
+  if (order.total === 2) throw new InvalidOrder("this order fails");
+};
+${before}
+${code}
+${after}
+await broker.close();`;
+}
+
+/** Closes the client when the jobs have had a virtual minute. */
+const WORKER = `
+const sendMail = fulfil;
+await kafka.admin.alterConfigs({ type: "group", name: "mail" }, { "share.auto.offset.reset": "earliest" });
+broker.platform().clock.setTimer(60_000, () => void kafka.close());`;
+
+/** Sends the same records to each source of a stream program, and prints the results after each record. */
+function withInput(sources: string, sink: string, after = ""): Completion {
+  return (code) => `
+import { json, topic } from "moldau";
+import * as library from "moldau/streams";
+const { calendar, streams, testStreams, tumbling } = library;
+const declare = (name) => topic(name, { key: "string", value: json(), partitions: 1 });
+const sources = ${JSON.stringify(sources.split(" "))}.map(declare);
+const [${sources.split(" ").join(", ")}] = sources;
+const ${sink} = declare("results");
+const score = async (payment) => ({ ...payment, isScored: true });
+${code}
+${after}
+const driver = testStreams(app);
+const print = async (when) => {
+  for (const { key, value, timestamp } of await driver.read(${sink})) console.log(when, key, JSON.stringify(value), timestamp);
+};
+const amounts = [1, 60_000, 20, 300, 5, 70_000, 70_000, 40];
+for (const [index, amount] of amounts.entries()) {
+  const [timestamp, key] = [1_800_000_000_000 + index * index * 7_000, "abc"[(index >> 1) % 3]];
+  const value = { id: key, region: "EU", amount, discount: 1, placedMs: timestamp, visitor: "xy"[index % 2], seconds: amount };
+  await driver.send(sources[index % 4 === 1 ? sources.length - 1 : 0], { key, value, timestamp });
+  await print("after record " + index);
+}
+for (const hours of [1, 48]) {
+  await driver.advance(hours * 3_600_000);
+  await print("after " + hours + " more hours");
+}`;
+}
+
+/** The programs of the tutorial import `orders.mjs`. They get a topic that no other program uses, and fixed ids. */
+const afterOrders: Completion = (code, other) =>
+  other("tutorial-orders").replace(/topic\("[\w-]+"/, 'topic("tutorial"') +
+  code.replace(/^import .*orders\.mjs";$/m, "").replace("randomUUID()", '"an-order"');
+
+export const FRAGMENTS: Readonly<Record<string, Completion>> = {
+  transaction: inShop(
+    `await write("invoices");
+const billing = kafka.consume(orders, { group: "billing", commit: "manual" });`,
+    `await print("invoices"); await printOffsets("billing");`,
+  ),
+  share: inShop(WORKER, ""),
+  jobs: inShop(WORKER, `await print("mail-dead");`),
+  shutdown: inShop(
+    `const process = new EventEmitter();
+const bill = ({ total }) => total === 2 && process.emit("SIGTERM");`,
+    `await printOffsets("billing");`,
+  ),
+  once: inShop(
+    `const database = new DatabaseSync(":memory:");
+database.exec("CREATE TABLE revenue (total); INSERT INTO revenue VALUES (0)");`,
+    `console.log(database.prepare("SELECT total FROM revenue").get().total);`,
+  ),
+  "always-fails": inShop(
+    `const bill = fulfil; await write("orders-dead"); await kafka.producer().send("orders", { value: "{" });`,
+    `await print("orders-dead"); await printOffsets("billing");`,
+  ),
+  outbox: inShop(
+    `const database = new DatabaseSync(":memory:");
+database.exec("CREATE TABLE outbox (id, key, event, error); INSERT INTO outbox VALUES (1, 'a', '4', NULL), (2, 7, '5', NULL)");`,
+    `console.log(await sendOutbox(), await sendOutbox()); await print("orders");`,
+  ),
+  "schema-codecs": inShop(
+    "",
+    `const records = [[users, { fullName: "ada", currency: "CZK" }], [payments, { id: "a", at: "1970-01-01T00:00:01Z" }]];
+for (const [target, value] of records) {
+  await (await broker.topic(target).create()).produce({ value });
+  console.log((await broker.topic(target).records()).map((record) => ({ ...record.value })));
+}`,
+  ),
+  tombstones: inShop(
+    `await write("prices", { key: "a", value: "1" }, { key: "b", value: "2" }, { key: "a", value: null });`,
+    "console.log(table);",
+  ),
+  "debezium-reader": inShop(
+    `const key = '{"payload":{"id":9007199254740993}}';
+await write("shop.public.customers", { key, value: null }, { key, value: '{"payload":{"after":{"name":"ada"}}}' });`,
+    "console.log(customers);",
+  ),
+  "streams-table": inShop(
+    `import { streams } from "moldau/streams";
+const prices = topic("prices", { key: "string", value: json(), config: { "cleanup.policy": "compact" } });
+await kafka.admin.ensure(prices);
+await kafka.producer().sendAll(prices, [10, 12].map((value) => ({ key: "kettle", value })));`,
+    `console.log(await running.get(table, "kettle")); await running.close();`,
+  ),
+  // Its first edition has only the declaration of the steps.
+  "streams-fraud": (code, other) =>
+    code.startsWith("import") ? code : withInput("orders", "fraudAlerts")(code, other),
+  "streams-test": (code, other) => {
+    const steps = /^const app[^]*?\.to\(fraudAlerts\);/m.exec(other("streams-fraud"))?.[0] ?? "";
+    const program = `import assert from "node:assert/strict";\n${steps}\n{ const order = { id: "b" };\n${code}}`;
+    return withInput("orders", "fraudAlerts")(program, other);
+  },
+  "streams-sales": withInput("orders", "revenuePerMinute"),
+  "streams-unpaid": withInput("orders payments", "unpaidOrders"),
+  "streams-not-paid": withInput("orders payments", "unpaidOrders"),
+  "streams-process": withInput("cardPayments", "scoredPayments"),
+  "streams-maps": withInput("visits", "pageStatistics"),
+  "streams-lists": withInput("visits", "recentVisits"),
+  "streams-local-days": withInput("orders", "dailyRevenue"),
+  "streams-history": withInput("orders oldOrders", "hourlyRevenue"),
+  "streams-correct-total": withInput("orders", "totals", "count.to(totals); revenue.to(totals);"),
+  "tutorial-shop": afterOrders,
+  "tutorial-revenue": afterOrders,
+};

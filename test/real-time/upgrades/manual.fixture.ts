@@ -1,0 +1,69 @@
+/** The marked blocks in the README and the manual of a release, and how each is run. */
+import * as fs from "node:fs";
+import { join } from "node:path";
+
+export interface Block {
+  readonly name: string;
+  readonly language: string;
+  readonly code: string;
+}
+
+/** The blocks that follow a mark `<!-- run: NAME -->`, in the order of each page. */
+export function blocksOf(release: string): Block[] {
+  const manual = fs.readdirSync(join(release, "docs"), { recursive: true, encoding: "utf8" });
+  const pages = manual.filter((page) => page.endsWith(".md")).map((page) => join("docs", page));
+  return ["README.md", ...pages.sort()].flatMap((page) =>
+    Array.from(
+      fs
+        .readFileSync(join(release, page), "utf8")
+        .matchAll(/<!-- run: (.*) -->\n```(\w+)\n([^]*?)\n```/g),
+      ([, name = "", language = "", code = ""]) => ({ name, language, code }),
+    ),
+  );
+}
+
+/** Whole programs, which run in this order against one node. Later ones read what earlier ones have written. */
+export const PROGRAMS: readonly string[] = [
+  "node",
+  "client",
+  "produce moldau",
+  "consume moldau",
+  "consume-typed moldau",
+  "batches moldau",
+  "failed-work moldau",
+  "transactions moldau",
+  "admin moldau",
+  "errors moldau",
+  "instrumentation moldau",
+  "drop-in",
+];
+
+/** Test files, which start their own brokers. */
+export const TESTS: readonly string[] = [
+  "testing",
+  "own-connect",
+  "schemas-and-logins",
+  "vitest",
+  "jest",
+  "drop-in jest",
+];
+
+/** Shell scripts, which run in this order against one node. */
+export const SCRIPTS: readonly string[] = ["cli", "first-schema", "retention", "compaction"];
+
+/** Blocks of JavaScript that are not run, with the reason. A block that no table names fails the test. */
+export const LEFT_OUT: readonly (readonly [names: RegExp, reason: string])[] = [
+  [/ kafkajs$|^tutorial-(gateway|.*-http)$/, "It does not use Moldau."],
+  [
+    /^(login|frozen function.*)$/,
+    "It needs certificates or an installed package, and prints nothing.",
+  ],
+  [
+    /^(shutdown moldau|tutorial-payments)$/,
+    "It runs until a signal. The fragment shutdown makes the same calls.",
+  ],
+  [
+    /^(tutorial-orders|streams-(start|today|history-import))$/,
+    "It is a few lines of another program.",
+  ],
+];
