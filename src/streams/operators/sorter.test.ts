@@ -3,9 +3,11 @@ import { test } from "node:test";
 import { topic } from "../../client/topics/topic.ts";
 import { murmur2OfText } from "../../core/murmur2.ts";
 import { hopping, streams, testStreams, tumbling, type App, type Stream } from "../index.ts";
+import { memoryTaskState } from "../state/memory-task-state.ts";
 import { a, append, b, out, records, show, Task, text, written } from "../task/task.fixture.ts";
 import { createOperators } from "../task/create-operators.ts";
 import { JobRunner } from "../task/job-runner.ts";
+import { withMoves } from "../topology/moved-sources.ts";
 import { Item } from "./item.ts";
 import { Sorter } from "./sorter.ts";
 import { UNKNOWN_BOUNDS } from "./stream-time.ts";
@@ -434,4 +436,27 @@ test("a timer's result finds the row of its time among any number of waiting cha
     assert.equal(sorter.firstChange("k", 1, time)?.value, time < 200 ? `k${time}` : undefined);
     assert.ok(task.scannedRows <= 11);
   }
+});
+
+test("a sorter that inOrder no longer needs lets no record wait, whatever its input can still deliver", () => {
+  const app = streams("app");
+  const seen: unknown[] = [];
+  app
+    .stream(a)
+    .leftJoin("j", app.stream(b), { beforeMs: 0, afterMs: 100, graceMs: 0 })
+    .aggregate("t", { start: () => 0, add: (_: number, value) => seen.push(value) });
+  const options = new Task(app).optionsOf(app);
+  const plan = withMoves(options.plan, [], {
+    inOrder: false,
+    exactUpdates: true,
+    keepsSorters: true,
+  });
+  const stage = plan.stages[0]!;
+  const state = memoryTaskState(stage.stores.map(({ name, slotBytes }) => ({ name, slotBytes })));
+  const operators = createOperators(new JobRunner({ ...options, plan, stage, state }), stage.steps);
+  const [sorter] = [...operators.values()].flatMap(({ sorting }) => sorting);
+  assert.ok(sorter instanceof Sorter);
+  Object.assign(sorter.bounds, UNKNOWN_BOUNDS);
+  sorter.receive(new Item("k", "k", ["x", "y"], 5, undefined), 0);
+  assert.deepEqual(seen, [["x", "y"]]);
 });
