@@ -194,3 +194,40 @@ test("health counts all damaged replicas, although it explains only the first on
   await machines.run("cluster scrub");
   assert.match(await health(machines), /^failed: 6 replicas are damaged: /);
 });
+
+test("one command accepts the losses of a topic or of the node, and produce and consume name it", async () => {
+  using machines = new Machines();
+  await machines.start(1, ...ALONE);
+  await machines.ok("topic create orders -p 3 -c flush.messages=1");
+  await machines.ok("topic create many -p 101");
+  for (const partition of [0, 1, 2])
+    await machines.ok(`produce orders old --partition ${partition}`);
+  for (let partition = 0; partition < 101; partition++)
+    await machines.ok(`produce many old --partition ${partition}`);
+  await machines.nodes.get(1)!.close();
+  const disk = machines.diskOf(1);
+  for (const name of disk.list("/data"))
+    if (/^(many-|orders-[02])/.test(name)) disk.removeTree(`/data/${name}`);
+  await machines.start(1, ...ALONE);
+  const produced = await machines.run("produce orders new --partition 0 --timeout 2s");
+  assert.match(produced.stderr, /topic accept-loss/);
+  assert.match(
+    (await machines.run("consume orders --from earliest --idle 2s")).stderr,
+    /topic accept-loss/,
+  );
+  assert.equal((await machines.run("topic accept-loss")).code, 2);
+  assert.equal((await machines.run("topic accept-loss orders --all --yes")).code, 2);
+  assert.match(
+    (await machines.run("topic accept-loss --all")).stderr,
+    /Give up 103 offsets of 103 partitions/,
+  );
+  const ofTopic = await machines.lines("topic accept-loss orders --yes");
+  assert.deepEqual(
+    ofTopic.map(({ name }) => name),
+    ["orders-0", "orders-2"],
+  );
+  assert.equal((await machines.lines("topic accept-loss --all --yes")).length, 101);
+  assert.equal(await values(machines), "0:old");
+  await machines.ok("produce orders new --partition 0");
+  assert.match(await health(machines), /^ok/);
+});

@@ -277,14 +277,15 @@ export const topicEmpty = command({
 export const topicAcceptLoss = command({
   name: "topic accept-loss",
   about: "Give up damaged records that cannot be repaired, and print their offsets",
-  args: [{ name: "<topic>", about: "name of the topic", completes: "topics" }],
+  args: [{ name: "[topic]", about: "name of the topic", completes: "topics" }],
   options: {
     partition: whole({
       takes: "number",
       min: 0,
       max: PARTITIONS_MAX,
-      about: "the damaged partition (required)",
+      about: "only this partition of the topic",
     }),
+    all: flag({ about: "the damaged partitions of all topics, including the internal ones" }),
     "without-bucket": flag({
       about: "continue although the bucket is unavailable and may have the records",
     }),
@@ -294,7 +295,8 @@ export const topicAcceptLoss = command({
   },
   examples: [
     ["moldau topic accept-loss orders --partition 0 --dry-run", "show the lost offsets"],
-    ["moldau topic accept-loss orders --partition 0", "asks for confirmation"],
+    ["moldau topic accept-loss orders", "all its damaged partitions; asks for confirmation"],
+    ["moldau topic accept-loss --all", "after starting a file copy of a running node"],
   ],
   changes: true,
   shape: changeShape,

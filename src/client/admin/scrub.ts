@@ -19,7 +19,7 @@ export interface NodeScrub {
 /** Asks a node for the state of its scrubber, and starts a pass if wanted. It throws only if the user lacks the permission. */
 export async function askScrubber(
   cluster: Cluster,
-  { id: nodeId, isFenced }: BrokerDescription,
+  { id: nodeId, isFenced }: Pick<BrokerDescription, "id" | "isFenced">,
   { startsScrub }: { readonly startsScrub: boolean },
 ): Promise<NodeScrub> {
   if (isFenced) return { nodeId, error: "it is down" };

@@ -1,9 +1,10 @@
 import { acceptLoss, formatRanges } from "../../../client/admin/damage.ts";
 import { brokersText } from "../../../client/admin/health/health-check.ts";
+import { askScrubber } from "../../../client/admin/scrub.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { countText } from "../../../core/quantity-text.ts";
-import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import type { LossRequest, LossResponse } from "../../../protocol/damage-report.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { partitionsOf } from "../../resources/topics.ts";
@@ -13,7 +14,7 @@ import type { topicAcceptLoss } from "../../specs/topic.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
 
 /** A group without its offsets starts again by its reset policy, and with `latest` it skips intact records. */
 const COORDINATOR_WARNINGS: ReadonlyMap<string, string> = new Map([
@@ -37,66 +38,132 @@ interface PlannedLoss extends LossResponse {
   readonly others?: readonly number[];
 }
 
+interface LossChange extends Change {
+  readonly request: LossRequest;
+  /** `undefined` if the change has failed already. */
+  readonly plan?: PlannedLoss;
+}
+
 /** `moldau topic accept-loss`. */
 export function run(
   terminal: Terminal,
-  [topic = ""]: readonly string[],
+  [topic]: readonly string[],
   options: Options<typeof topicAcceptLoss>,
 ): Promise<ExitCode> {
-  const { partition } = options;
-  if (partition === undefined)
+  const { partition, all } = options;
+  if (all && (topic !== undefined || partition !== undefined))
+    throw usageProblem("--all cannot be combined with a topic or --partition");
+  if (!all && topic === undefined)
     throw usageProblem(
-      "--partition is missing",
+      "name a topic, or pass --all",
       "moldau cluster health names the damaged partitions",
     );
-  const name = topicPartitionName(topic, partition);
   return withCluster(terminal, options, async (cluster) => {
-    await partitionsOf(cluster, [`${topic}:${partition}`]);
-    const request = {
-      topic,
-      partition,
-      isDryRun: true,
-      withoutBucket: options["without-bucket"],
-      confirmed: [],
-    };
-    const plan = await planLoss(cluster, request);
-    if (plan === undefined) {
-      const empty = `No replica of ${name} is known to be damaged. To verify the files, run: moldau cluster scrub`;
-      return carryOut(terminal, options, { changes: [], empty, apply: () => Promise.resolve([]) });
+    const { partitions, warnings } =
+      topic === undefined
+        ? await suspectPartitions(cluster)
+        : {
+            partitions: await partitionsOf(cluster, [
+              partition === undefined ? topic : `${topic}:${partition}`,
+            ]),
+            warnings: [],
+          };
+    const changes: LossChange[] = [];
+    for (const place of partitions) {
+      const withoutBucket = options["without-bucket"];
+      const request = { ...place, isDryRun: true, withoutBucket, confirmed: [] };
+      try {
+        const plan = await planLoss(cluster, request);
+        if (plan !== undefined) changes.push(changeOf(request, plan));
+      } catch (error) {
+        if (partition !== undefined || !isOfPartition(error)) throw error;
+        changes.push({ ...changeOf(request), settled: { result: "failed", error } });
+      }
     }
-    const { brokerId, lost: confirmed, others = [] } = plan;
-    const kept =
-      `the damaged files of ${name} on ${brokersText(others)} may still have these records. ` +
-      "They will be kept in -stray folders there, and moldau log dump reads them";
-    const warnings = [COORDINATOR_WARNINGS.get(topic), others.length > 0 ? kept : undefined];
-    const loss = warnings.filter((warning) => warning !== undefined).join("; ");
+    const plans = changes.flatMap(({ plan }) => plan ?? []);
+    const offsets = plans.reduce((sum, plan) => sum + lostOffsets(plan), 0);
+    const planned =
+      plans.length === 1
+        ? changes.find(({ plan }) => plan !== undefined)!.name
+        : countText(plans.length, "partition");
+    const asked = partition === undefined ? topic : topicPartitionName(topic!, partition);
     return carryOut(terminal, options, {
-      changes: [
-        {
-          kind: "partition",
-          name,
-          action: "alter",
-          differences: differencesOf(plan),
-          ...(loss !== "" && { loss }),
-        },
-      ],
-      question: `Give up ${countText(lostOffsets(plan), "offset")} of ${name} permanently?`,
+      changes,
+      warnings,
+      empty: `No replica${asked === undefined ? "" : ` of ${asked}`} is known to be damaged. To verify the files, run: moldau cluster scrub`,
+      question: `Give up ${countText(offsets, "offset")} of ${planned} permanently?`,
       countsOffsets: true,
-      apply: async () => {
-        const done = await acceptLoss(cluster, brokerId, {
-          ...request,
-          isDryRun: false,
-          confirmed,
-        });
-        if (!done.isKnown) throw unknownState(name, [brokerId]);
-        return [
-          done.isDamaged
-            ? { differences: differencesOf({ ...done, brokerId }) }
-            : { unchanged: true, differences: [] },
-        ];
+      apply: async (confirmed) => {
+        const outcomes: Outcome[] = [];
+        for (const change of confirmed) {
+          try {
+            outcomes.push(await giveUp(cluster, change));
+          } catch (error) {
+            if (partition !== undefined || !(error instanceof MoldauError)) throw error;
+            outcomes.push({ error });
+          }
+        }
+        return outcomes;
       },
     });
   });
+}
+
+function isOfPartition(error: unknown): boolean {
+  return error instanceof MoldauError && ["LOSS_REFUSED", "DAMAGE_UNKNOWN"].includes(error.code);
+}
+
+/** The partitions that brokers report as damaged. A report lists only some, so all partitions of a broker with more are suspect. */
+async function suspectPartitions(
+  cluster: Cluster,
+): Promise<{ partitions: TopicPartition[]; warnings: string[] }> {
+  const topics = await cluster.metadataOf(null);
+  const replicas = topics.flatMap(({ name, partitions }) =>
+    partitions.flatMap(({ partitionIndex: partition, replicaNodes }) =>
+      replicaNodes.map((brokerId) => ({ topic: name ?? "", partition, brokerId })),
+    ),
+  );
+  const suspects = new Map<string, TopicPartition>();
+  const unknown: number[] = [];
+  for (const [id, ofBroker] of Map.groupBy(replicas, ({ brokerId }) => brokerId)) {
+    const broker = { id, isFenced: !cluster.brokers.has(id) };
+    const { report } = await askScrubber(cluster, broker, { startsScrub: false });
+    if (report === undefined) unknown.push(id);
+    const isPartial = report !== undefined && report.damagedReplicas > report.replicas.length;
+    for (const { topic, partition } of isPartial ? ofBroker : (report?.replicas ?? []))
+      suspects.set(topicPartitionName(topic, partition), { topic, partition });
+  }
+  return {
+    partitions: [...suspects.values()].sort(
+      (a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic) || a.partition - b.partition,
+    ),
+    warnings:
+      unknown.length === 0
+        ? []
+        : [`it is unknown whether replicas are damaged on ${brokersText(unknown)}`],
+  };
+}
+
+function changeOf(request: LossRequest, plan?: PlannedLoss): LossChange {
+  const name = topicPartitionName(request.topic, request.partition);
+  const change = { kind: "partition", name, action: "alter", request } as const;
+  if (plan === undefined) return { ...change, differences: [] };
+  const { others = [] } = plan;
+  const kept =
+    `the damaged files of ${name} on ${brokersText(others)} may still have these records. ` +
+    "They will be kept in -stray folders there, and moldau log dump reads them";
+  const warnings = [COORDINATOR_WARNINGS.get(request.topic), others.length > 0 ? kept : undefined];
+  const loss = warnings.filter((warning) => warning !== undefined).join("; ");
+  return { ...change, plan, differences: differencesOf(plan), ...(loss !== "" && { loss }) };
+}
+
+async function giveUp(cluster: Cluster, { name, request, plan }: LossChange): Promise<Outcome> {
+  const { brokerId, lost: confirmed } = plan!;
+  const done = await acceptLoss(cluster, brokerId, { ...request, isDryRun: false, confirmed });
+  if (!done.isKnown) throw unknownState(name, [brokerId]);
+  return done.isDamaged
+    ? { differences: differencesOf({ ...done, brokerId }) }
+    : { unchanged: true, differences: [] };
 }
 
 /** Only a damaged leader agrees, and the other damaged replicas say what they wait for. `undefined` if none is damaged. */

@@ -141,7 +141,7 @@ function onCorrupt(
   if (partition.damage?.offset === offset) buffer.awaitRepair(partition, error);
   else if (partition.refusedOffset !== offset)
     cluster.logger.warn(
-      "the consumer waits for records that are damaged on the broker; run `moldau cluster health`",
+      "the consumer waits for records that are damaged on the broker; run `moldau cluster health`, and `moldau topic accept-loss` if they cannot be repaired",
       { topic, partition: index, offset },
     );
   partition.refusedOffset = offset;

@@ -69,7 +69,7 @@ export class RecordBuffer {
     const { offset, fetches, sinceMs } = this.#countDamage(partition);
     const nowMs = platform.clock.monotonicMs();
     if (fetches >= DAMAGED_FETCHES_MIN && nowMs - sinceMs >= REPAIR_WAIT_MS) {
-      const skip = `If the records cannot be repaired, skip them with seek to ${offset + 1} or later.`;
+      const skip = `If the records cannot be repaired, give them up with \`moldau topic accept-loss\`, or skip them with seek to ${offset + 1} or later.`;
       this.#giveUp(partition, cause, `${REPAIR_REMEDY} ${skip}`);
       return;
     }
