@@ -6,7 +6,7 @@ import type { ClusterRecord } from "../metadata/cluster-record.ts";
 import { KRAFT_VERSION, METADATA_VERSION, supportedFeatures } from "../metadata/features.ts";
 import { recordsOfImage } from "../metadata/image-writer.ts";
 import type { EndpointImage, MetadataImage } from "../metadata/image.ts";
-import { MetadataState, type MetadataListener } from "../metadata/metadata-state.ts";
+import { MetadataState, saysNothing, type MetadataListener } from "../metadata/metadata-state.ts";
 import { decodeClusterRecord, encodeClusterRecord } from "../metadata/record-codec.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
@@ -265,7 +265,7 @@ function driverOptions(options: QuorumMemberOptions, listener: RaftListener<Clus
     ...(peers === undefined ? {} : { peers }),
     isController: config.get("process.roles").includes("controller"),
     autoJoin: config.get("controller.quorum.auto.join.enable"),
-    codec: { encode: encodeClusterRecord, decode: decodeClusterRecord },
+    codec: { encode: encodeClusterRecord, decode: decodeClusterRecord, isEmpty: saysNothing },
     listener,
     reserve: {
       release: () => logManager.releaseMetadataSpace(),

@@ -187,6 +187,6 @@ function wholeOf(image: MetadataImage): MetadataDelta {
   return delta;
 }
 
-function saysNothing(record: ClusterRecord): boolean {
+export function saysNothing(record: ClusterRecord): boolean {
   return record.kind === "NoOpRecord";
 }

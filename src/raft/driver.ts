@@ -136,13 +136,13 @@ export class RaftDriver<T> implements AnsweringReplica {
     };
     this.#appender = new LeaderAppender({ ...options, ...parts, voters });
     this.#snapshots = new SnapshotWriter(directory, voters, codec);
-    const onFailure = (error: unknown): void => this.#fail(error);
     const tracker = new SyncTracker({
       ...options,
       ...parts,
       disk: platform.disk,
       directory,
-      onFailure,
+      appender: this.#appender,
+      onFailure: (error) => this.#fail(error),
     });
     this.#tracker = tracker;
     this.#elections = new ElectionWriter(
@@ -377,7 +377,8 @@ export class RaftDriver<T> implements AnsweringReplica {
     const { batch, bytes } = this.#appender.encode(records, nowMs);
     this.#changeState(() => this.#options.listener.append(batch));
     const usesReserve = this.#options.reserve?.isFor(records) ?? false;
-    const refusal = this.#appender.tryAppend(bytes, { epoch, nowMs, usesReserve });
+    const isEmpty = records.every((record) => this.#options.codec.isEmpty?.(record) === true);
+    const refusal = this.#appender.tryAppend(bytes, { epoch, nowMs, usesReserve, isEmpty });
     if (refusal !== undefined) {
       // The log was cut back to its end before; the state must forget the batch too.
       this.#changeState(() => this.#loader.revert());

@@ -5,6 +5,8 @@ export interface RecordCodec<T> {
   encode(record: T): Buffer;
   /** @throws if this program does not know the record, which ends the process */
   decode(bytes: Buffer): T;
+  /** Whether the record changes nothing, so that nothing is lost with it. */
+  isEmpty?(record: T): boolean;
 }
 
 /** A batch of the log. `records` is empty for the control batches of the consensus itself. */

@@ -371,6 +371,7 @@ class Node implements RunningNode {
       configOf,
       directoryOf,
       (topic) => quorum.head.topic(topic)?.id,
+      ({ topic, partition }) => quorum.head.partition(topic, partition)?.replicas.length === 1,
     );
   }
 

@@ -56,6 +56,8 @@ export interface LogToLoad {
   readonly isContinued?: boolean;
   /** No inventory vouches for the folder, although one should. */
   readonly isUnlisted?: boolean;
+  /** The folder may be a copy of a running node, whose transaction indexes are older than its records. */
+  readonly mayLackAborts?: boolean;
   /** The page cache has survived the last process, so that only its last write can be torn. */
   readonly isSameBoot?: boolean;
   /** For a log without an entry: the records below this offset are known to be synced. */
@@ -475,7 +477,8 @@ class Loading {
         }),
       );
     }
-    if (this.#log.isUnlisted === true) this.#audit.addMissingAborts();
+    if (this.#log.isUnlisted === true || this.#log.mayLackAborts === true)
+      this.#audit.addMissingAborts();
     this.#segments.at(-1)!.resumeAppends();
     return this.finish(this.#segments, logEndOffset, {
       // The names of files may not be on the disk after a process was killed.

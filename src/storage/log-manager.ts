@@ -352,6 +352,7 @@ export class LogManager {
     lookup: ConfigLookup,
     directoryOf: DirectoryLookup = () => undefined,
     topicIdOf: (topic: string) => Uuid | undefined = () => undefined,
+    isOnlyReplica: (partition: TopicPartition) => boolean = () => false,
   ): Promise<void> {
     const found = new Map<LogDirectory, LogFolders>();
     for (const directory of this.#directories.logDirs) {
@@ -361,6 +362,7 @@ export class LogManager {
         const folders = new LogFolders(this.#environment, directory, {
           lookup,
           topicIdOf,
+          isOnlyReplica,
           isContinued: this.#inventories.isContinued,
           inventory: this.#inventories.of(directory),
           wasClean,

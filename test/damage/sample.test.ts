@@ -6,6 +6,7 @@ import { writeFileAtomically } from "../../src/platform/disk.ts";
 import { SimWorld } from "../../src/platform/simulated/platform.ts";
 import { codecOf } from "../../src/protocol/codec.ts";
 import { Reader } from "../../src/protocol/reader.ts";
+import { QuorumCheckpoint } from "../../src/raft/damage/quorum-checkpoint.ts";
 import { batchesIn } from "../../src/records/record-batch.ts";
 import { readDamageMarker } from "../../src/storage/damage/damage-marker.ts";
 import { FORMAT_VERSION, readCheckedFile } from "../../src/storage/inventory/checked-file.ts";
@@ -89,4 +90,15 @@ test("a stored inventory has the compaction basis of a log", () => {
   codecOf(inventoryHeader, FORMAT_VERSION).decode(reader);
   const { basis } = codecOf(inventoryEntry, FORMAT_VERSION).decode(reader);
   assert.deepEqual(basis, { endOffset: 50, lastEpoch: 7, incompleteSince: 3 });
+});
+
+test("a stored checkpoint of an only voter has the last change of the metadata", () => {
+  const { disk } = new SimWorld({ seed: 1 }).host("node").start().platform;
+  const sample = readFileSync(join(SAMPLES, "../quorum-checkpoint-last-change.txt"), "utf8");
+  disk.makeDirectory("/data");
+  writeFileAtomically(disk, "/data/moldau-quorum-checkpoint", Buffer.from(sample, "base64"));
+  assert.deepEqual(
+    new QuorumCheckpoint(disk, "/data/metadata").read()?.lastChange,
+    [51, 1700000006970, 0],
+  );
 });

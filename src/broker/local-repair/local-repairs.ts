@@ -63,6 +63,9 @@ interface Repair {
   verdict?: { readonly lacking: readonly OffsetSpan[]; readonly damage: string } | undefined;
 }
 
+const COPY_ADVICE =
+  "If the directory is a file copy of a running node, that is the likely cause, and `moldau topic accept-loss --all` continues with all records that the copy has.";
+
 /** Repairs the damaged replicas that no other replica can help: from the bucket, or by giving records up. */
 export class LocalRepairs {
   /** Repairs from the bucket since the start. */
@@ -117,7 +120,7 @@ export class LocalRepairs {
         isDownloading: false,
         detail: `The other records are uploaded, and the remains of the damaged files are in a -stray folder. Consumers stop at the lost offsets, and recovery points are incomplete, until you run \`${commandOf(partition)}\`.`,
       };
-    const remedy = `${adviseOnLoss(this.#broker.logManager, partition.log)} To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets.`;
+    const remedy = `${adviseOnLoss(this.#broker.logManager, partition.log)} To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets. ${COPY_ADVICE}`;
     if (partition.topic === REMOTE_LOG_METADATA_TOPIC)
       return {
         isDownloading: false,

@@ -14,6 +14,7 @@ import type { Log } from "../../storage/log.ts";
 import { readPartitionMetadata, writePartitionMetadata } from "../../storage/partition-metadata.ts";
 import { MetadataDirectory } from "../log/metadata-directory.ts";
 import type { VoterSet } from "../voters/voter-set.ts";
+import { asCopiedLog } from "./copied-log.ts";
 import { FolderInspection, isDamageError } from "./folder-inspection.ts";
 import { addLoss, describeDamage, moveToStray, strayNameFor, type Finding } from "./loss.ts";
 import { QuorumCheckpoint, type Synced } from "./quorum-checkpoint.ts";
@@ -71,8 +72,8 @@ class StartRepair {
   readonly #directory: MetadataDirectory;
   /** The checkpoint of this directory, even if another program has used the directory since. */
   readonly #stored: Synced | undefined;
-  readonly #synced: Synced | undefined;
-  readonly #found: FolderInspection;
+  #synced: Synced | undefined;
+  #found: FolderInspection;
 
   constructor(options: CheckedOpenOptions) {
     const { disk, metadataFolder, metadataDirectory, inventoryId } = options.logManager;
@@ -91,9 +92,10 @@ class StartRepair {
 
   run(): Inspected {
     const { logger, logManager, acceptsLoss = false } = this.#options;
+    const isAlone = this.#isAlone;
+    if (isAlone) this.#allowForCopy();
     const found = this.#found;
     const directory = this.#directory;
-    const isAlone = this.#isAlone;
     const lostRecords = found.lostRecords ?? this.#lostFolder() ?? this.#lostMarker();
     const unrepaired = lostRecords ?? directory.readLoss();
     if (unrepaired !== undefined && isAlone && !acceptsLoss)
@@ -111,6 +113,26 @@ class StartRepair {
       logger.info("repaired the metadata log from the other files of this node");
     const { inventoryId } = logManager;
     return { inventoryId, committed: found.committed, wasDamaged: findings.size > 0 };
+  }
+
+  /** The node continues with the metadata as they were when the log was copied. */
+  #allowForCopy(): void {
+    const { path } = this.#directory;
+    const synced = this.#synced;
+    const { segments } = this.#found;
+    const copied = synced && asCopiedLog(this.#disk, path, { segments, synced });
+    if (copied === undefined) return;
+    const found = new FolderInspection(this.#disk, this.#directory, copied.synced);
+    if (found.lostRecords !== undefined) return;
+    [this.#synced, this.#found] = [copied.synced, found];
+    // Loading changes the times of the files, by which the next start would recognize the copy.
+    new QuorumCheckpoint(this.#disk, path).writeNow(copied.synced);
+    const effect = copied.isComplete
+      ? "the missing records are empty"
+      : "any changes of topics, settings, users and ACLs during the copy are missing";
+    this.#options.logger.warn(
+      `${path} ends at offset ${segments.endOffset} instead of ${synced!.end.offset}, as in a file copy of a running node: ${effect}`,
+    );
   }
 
   /** Whether no other node is known to have the metadata log. */
@@ -210,7 +232,8 @@ function restoreTopicId(disk: Disk, folder: string): void {
 
 function onlyCopyDamaged(finding: Finding, { hasMetadata }: FolderInspection): MoldauError {
   const withoutCopy = hasMetadata
-    ? 'To continue with the metadata before the damage and lose all later changes, run "moldau quorum recover".'
+    ? "If the directory is a copy of a running node, that is the likely cause. " +
+      'To continue with the metadata before the damage and lose all later changes, run "moldau quorum recover".'
     : "No usable metadata is left on this node. To begin a new cluster without the old topics, rename or empty " +
       "all its data directories, and start it again.";
   return new MoldauError(`${describeDamage(finding)}, and no other controller has the metadata`, {

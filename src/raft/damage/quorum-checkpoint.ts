@@ -27,7 +27,12 @@ export interface Synced {
   readonly elections: readonly StoredElection[];
   /** Why the file `catching-up` must exist. */
   readonly marker: "empty" | "lost" | undefined;
+  /** Only an only voter writes it, and earlier versions do not. */
+  readonly lastChange?: LastChange | undefined;
 }
+
+/** The last batch that is not empty: the offset after it, the time of its append, and the base offset of its segment. */
+export type LastChange = readonly [endOffset: number, appendedMs: number, segmentOffset: number];
 
 export type StoredElection = readonly [
   epoch: number,

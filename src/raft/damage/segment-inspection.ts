@@ -49,11 +49,14 @@ export class SegmentInspection {
   /** The last voter set after the snapshot. */
   voters: VoterSet | undefined;
   hasData = false;
+  /** The epoch of the last batch that was read, or else that of the snapshot. */
+  endEpoch: number;
   readonly #options: SegmentOptions;
 
   constructor(options: SegmentOptions) {
     const { disk, folder, base, epochMax } = options;
     this.#options = options;
+    this.endEpoch = base.epoch;
     this.files = disk.status(folder) === undefined ? [] : segmentFiles(disk, folder);
     if (this.files.length === 0) return;
     const first = { index: 0, position: 0, offset: this.files[0]!.baseOffset };
@@ -64,6 +67,7 @@ export class SegmentInspection {
     const after = new BatchSequence(base, epochMax);
     const { end, problem } = this.#walk(start, after, Infinity);
     this.problem = problem;
+    this.endEpoch = after.epoch;
     this.kept = { from: this.covered === undefined ? first : start, to: end };
     const epochs = [...(this.covered === undefined ? before.epochs : []), ...after.epochs];
     for (const [from, to, sum] of options.sums) {

@@ -10,6 +10,7 @@ import {
   QuorumCheckpoint,
   storedElection,
   sumEpochs,
+  type LastChange,
   type StoredElection,
   type Synced,
 } from "./quorum-checkpoint.ts";
@@ -23,6 +24,7 @@ export interface SyncTrackerOptions {
   readonly raft: Raft;
   readonly log: Log;
   readonly directory: MetadataDirectory;
+  readonly appender: { readonly lastChange: LastChange | undefined };
   /** Without it no checkpoint is written. */
   readonly inspected?: Inspected;
   readonly onFailure: (error: unknown) => void;
@@ -55,7 +57,7 @@ export class SyncTracker {
   }
 
   get synced(): Synced {
-    const { raft, log, inspected } = this.#options;
+    const { raft, log, inspected, appender } = this.#options;
     const { loss, voters } = raft;
     const snapshot = raft.log.latestSnapshot;
     const start = log.logStartOffset;
@@ -74,6 +76,8 @@ export class SyncTracker {
       voterIds: loss?.voterIds ?? (isDynamic ? voters.votersAt(offset - 1).ids : []),
       elections: this.#elections,
       marker: loss === undefined ? (raft.isCatchingUp ? "empty" : undefined) : "lost",
+      // Without a known change, every record counts as one, and no file as older than it.
+      lastChange: voters.voters.size > 1 ? undefined : (appender.lastChange ?? [offset, 0, start]),
     };
   }
 

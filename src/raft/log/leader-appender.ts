@@ -4,6 +4,7 @@ import type { RefusedAppend } from "../../storage/append.ts";
 import type { Log } from "../../storage/log.ts";
 import { buildControlRecords, type ControlRecord } from "./control-records.ts";
 import { changeTooLarge, MetadataLogError } from "../errors.ts";
+import type { LastChange } from "../damage/quorum-checkpoint.ts";
 import type { LogLoader } from "./log-loader.ts";
 import type { LogWriter } from "./log-writer.ts";
 import { type LeaderAppend } from "./log-writer.ts";
@@ -30,6 +31,7 @@ export interface LeaderAppenderOptions<T> {
 export class LeaderAppender<T> {
   readonly #options: LeaderAppenderOptions<T>;
   #ledEpoch = -1;
+  #lastChange: LastChange | undefined;
 
   constructor(options: LeaderAppenderOptions<T>) {
     this.#options = options;
@@ -38,6 +40,11 @@ export class LeaderAppender<T> {
   /** The last epoch whose first batch this node has appended as its leader. */
   get ledEpoch(): number {
     return this.#ledEpoch;
+  }
+
+  /** `undefined` unless this node leads. */
+  get lastChange(): LastChange | undefined {
+    return this.#ledEpoch === this.#options.raft.epoch ? this.#lastChange : undefined;
   }
 
   /** Makes the batch of a proposal, for the end of the log. */
@@ -91,10 +98,21 @@ export class LeaderAppender<T> {
   }
 
   /** Appends, or returns the refusal of a full disk. */
-  tryAppend(bytes: Buffer, append: LeaderAppend): RefusedAppend | undefined {
-    const refusal = this.#options.writer.appendAsLeader(bytes, append);
-    if (refusal === undefined) this.#options.raft.appended(this.#options.log.logEndOffset);
-    return refusal;
+  tryAppend(
+    bytes: Buffer,
+    append: LeaderAppend & { readonly isEmpty?: boolean },
+  ): RefusedAppend | undefined {
+    const { writer, raft, log } = this.#options;
+    const refusal = writer.appendAsLeader(bytes, append);
+    if (refusal !== undefined) return refusal;
+    if (append.isEmpty !== true)
+      this.#lastChange = [
+        log.logEndOffset,
+        Math.floor(append.nowMs),
+        log.segments.at(-1)!.baseOffset,
+      ];
+    raft.appended(log.logEndOffset);
+    return undefined;
   }
 
   /** The voters, with this node's addresses as they are now. */

@@ -11,10 +11,13 @@ import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import type { LogEnvironment } from "../log-environment.ts";
 import { UNKNOWN } from "../segments/segment-summary.ts";
 
-interface ListedFolder {
+export interface PartitionFolder {
   readonly topicPartition: TopicPartition;
   readonly directory: { readonly path: string };
   readonly folder: string;
+}
+
+interface ListedFolder extends PartitionFolder {
   readonly entry?: InventoryEntry | undefined;
 }
 
@@ -23,10 +26,11 @@ interface ListedFolder {
  * bring deleted keys back.
  */
 export function setOutdatedAside(
-  { disk, random, logger }: LogEnvironment,
-  { topicPartition, directory, folder, entry }: ListedFolder,
+  environment: LogEnvironment,
+  log: ListedFolder,
   names: readonly string[],
 ): readonly string[] {
+  const { entry } = log;
   if (entry === undefined || entry.swaps.length > 0) return names;
   const listed = new Set(entry.segments.map(({ baseOffset }) => baseOffset));
   const outdated = names.filter((name) => {
@@ -34,6 +38,16 @@ export function setOutdatedAside(
     return base !== undefined && !listed.has(base) && isCovered(entry, base);
   });
   if (outdated.length === 0) return names;
+  moveAside(environment, log, outdated);
+  return environment.disk.list(log.folder);
+}
+
+/** Moves files from an earlier state of a log to a new stray folder, durably. */
+export function moveAside(
+  { disk, random, logger }: LogEnvironment,
+  { topicPartition, directory, folder }: PartitionFolder,
+  outdated: readonly string[],
+): void {
   const { topic, partition } = topicPartition;
   const aside = asideFolderName(topic, partition, uniqueOf(random.bytes(16)), STRAY_FOLDER_SUFFIX);
   disk.makeDirectory(`${directory.path}/${aside}`);
@@ -44,7 +58,6 @@ export function setOutdatedAside(
   logger.warn(
     `${folder} has files from an earlier state of its log, such as ${outdated[0]}: kept in ${aside}`,
   );
-  return disk.list(folder);
 }
 
 /** An entry that was guessed for a folder without an inventory has only some of the segments, and no indexes. */

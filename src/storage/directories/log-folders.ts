@@ -28,6 +28,7 @@ import {
 } from "../partition-metadata.ts";
 import { DamagedFileError, indicatesDamage, LogDirectoryError } from "../storage-error.ts";
 import { reportRebuilt } from "../damage/damage-events.ts";
+import { entryOfCopiedFolder } from "../damage/copied-folder.ts";
 import type { Inventory } from "../inventory/inventory.ts";
 import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import { bareSummary } from "../segments/segment-summary.ts";
@@ -55,6 +56,8 @@ export interface LoadOptions {
   readonly lookup: ConfigLookup;
   /** The id of the topic that has this name now. */
   readonly topicIdOf: (topic: string) => Uuid | undefined;
+  /** Whether no other node can supply the records of the partition. */
+  readonly isOnlyReplica: (partition: TopicPartition) => boolean;
   readonly inventory: Inventory;
   /** No other program has used the directory since the last process that kept an inventory. */
   readonly isContinued: boolean;
@@ -263,6 +266,30 @@ export class LogFolders {
     return entry.topicId;
   }
 
+  /** A replica that others can repair trusts its inventory instead, and so does a node that was stopped. */
+  #mayBeCopy(topicPartition: TopicPartition): boolean {
+    return !this.#options.wasClean && this.#options.isOnlyReplica(topicPartition);
+  }
+
+  #allowForCopy(
+    log: Pick<LogToLoad, "topicPartition" | "folder" | "config">,
+    listed: InventoryEntry | undefined,
+  ): InventoryEntry | undefined {
+    const { inventory } = this.#options;
+    if (!this.#mayBeCopy(log.topicPartition)) return listed;
+    const entry = entryOfCopiedFolder(this.#environment, {
+      ...log,
+      directory: this.#directory,
+      entry: listed,
+      checkpointedStart: this.#logStartOffsets?.get(basename(log.folder)) ?? 0,
+    });
+    if (entry === undefined || entry === listed) return listed;
+    // Loading removes the evidence for this entry.
+    inventory.lower(entry.name, entry);
+    inventory.saveNow();
+    return entry;
+  }
+
   /** The inventory has a checksum and the checkpoints have none, so its offsets count. */
   #load(
     {
@@ -291,7 +318,7 @@ export class LogFolders {
             mayHaveGaps: config.compact || this.#wasCompacted(name),
             startMin: isForeign ? 0 : (logStartOffset ?? 0),
           })
-        : listed;
+        : this.#allowForCopy({ topicPartition, folder, config }, listed);
     const log = loadLog(this.#environment, {
       topicPartition,
       topicId,
@@ -300,6 +327,7 @@ export class LogFolders {
       config,
       entry,
       isUnlisted,
+      mayLackAborts: entry === undefined && this.#mayBeCopy(topicPartition) && !config.tiered,
       isContinued: this.#options.isContinued,
       // The last snapshot of an unlisted folder is taken for its end.
       wasClosed: wasClean || (isUnlisted && entry !== undefined),
