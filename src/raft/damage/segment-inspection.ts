@@ -67,7 +67,7 @@ export class SegmentInspection {
     const after = new BatchSequence(base, epochMax);
     const { end, problem } = this.#walk(start, after, Infinity);
     this.problem = problem;
-    this.endEpoch = after.epoch;
+    this.endEpoch = after.epoch ?? base.epoch;
     this.kept = { from: this.covered === undefined ? first : start, to: end };
     const epochs = [...(this.covered === undefined ? before.epochs : []), ...after.epochs];
     for (const [from, to, sum] of options.sums) {
