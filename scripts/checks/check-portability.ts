@@ -3,6 +3,7 @@ import type { SourceFile } from "./check-layers.ts";
 
 /** These files read `/proc` or `/sys` if they are there, and work without them. */
 const PROC_READERS = [
+  "scripts/hunt/low-priority.ts",
   "scripts/test-runner/program-cpu.ts",
   "src/cli/console/process/console-main.ts",
   "src/cli/records/pipe-reader.ts",

@@ -25,6 +25,10 @@ function propertyTests(): string[] {
   return testFiles().filter((file) => reached.has(file) && ["quick", "ci"].includes(suiteOf(file)));
 }
 
+const UPGRADE_TESTS = ["streams", "copies"]
+  .map((name) => `test/real-time/upgrades/${name}.release.test.ts`)
+  .join(" ");
+
 const row = (weight: number, about: string, command: string): Generator => ({
   weight,
   about,
@@ -52,6 +56,9 @@ export const generators: ReadonlyMap<string, Generator> = new Map(
       about: "the property tests of .ci/run",
       command: () => ["test", "--jobs", "1", ...propertyTests()],
     },
+    upgrades: onRealNodes(
+      row(2, "upgrades of stream programs and copied nodes", `test --jobs 1 ${UPGRADE_TESTS}`),
+    ),
     chaos: onRealNodes(
       row(
         2,

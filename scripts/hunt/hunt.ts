@@ -4,7 +4,7 @@ import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { availableParallelism, constants, loadavg, setPriority } from "node:os";
+import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
 import { once as withLock } from "../setup/once.mjs";
 import { pathInClone, readArguments, refuseUsage, root, run, wholeNumberOf } from "../lib.ts";
@@ -17,6 +17,7 @@ import {
   type Batch,
 } from "./batches.ts";
 import { generators } from "./generators.ts";
+import { lowerPriority } from "./low-priority.ts";
 
 /** The fixed seeds of the tests are far below. */
 const NEW_SEED_MIN = 100_000;
@@ -28,6 +29,8 @@ const RECENT_BATCHES = 100;
 const FOLDER = join(root, ".cache", "hunt");
 const RESULTS_FILE = join(FOLDER, "results.jsonl");
 const CHECKOUT = join(FOLDER, "checkout");
+
+const hasSessions = process.platform !== "win32";
 
 const USAGE = `Search the last commit for faults with new seeds, at low priority and in a checkout of its own
 
@@ -79,10 +82,17 @@ async function runBatch(commit: string, generator: string): Promise<Batch> {
     cwd: CHECKOUT,
     env,
     stdio: ["ignore", log.fd, log.fd],
-    timeout: BATCH_MS_MAX,
-    signal: stop.signal,
+    detached: hasSessions,
   });
+  if (child.pid !== undefined) lowerPriority(child.pid);
+  const ended = AbortSignal.any([stop.signal, AbortSignal.timeout(BATCH_MS_MAX)]);
+  // The signal goes to the whole process group, so that no node of a real cluster stays behind.
+  const end = (): void =>
+    void (child.pid !== undefined && process.kill(hasSessions ? -child.pid : child.pid));
+  ended.addEventListener("abort", end);
   await once(child, "exit");
+  ended.removeEventListener("abort", end);
+  stop.signal.throwIfAborted();
   const output = readFileSync(path, "utf8");
   const command = `npm run ${script} -- ${args.join(" ")}`;
   const failures = failuresOf(command, output, child.exitCode === 0);
@@ -93,14 +103,13 @@ async function runBatch(commit: string, generator: string): Promise<Batch> {
     generator,
     seed,
     seconds: Math.round((performance.now() - beganMs) / 1000),
-    result: child.killed ? "it did not end" : (output.trimEnd().split("\n").at(-1) ?? ""),
+    result: ended.aborted ? "it did not end" : (output.trimEnd().split("\n").at(-1) ?? ""),
     failures,
     ...(failures.length > 0 && { output: pathInClone(path) }),
   };
 }
 
 async function search(minutes: number): Promise<void> {
-  setPriority(constants.priority.PRIORITY_LOW);
   const commit = checkOutLastCommit();
   const setUp = await run(process.execPath, ["scripts/run.mjs", "sim", "--help"], {
     cwd: CHECKOUT,
@@ -108,7 +117,7 @@ async function search(minutes: number): Promise<void> {
   if (setUp.code !== 0) throw new Error(`the checkout cannot be set up:\n${setUp.output}`);
   console.log(`Searching ${commit} for ${minutes} minutes, into ${pathInClone(RESULTS_FILE)}`);
   const endMs = performance.now() + minutes * 60_000;
-  while (performance.now() < endMs) {
+  while (performance.now() < endMs && !stop.signal.aborted) {
     const allowed = [...generators].filter(([name, { needsMachine }]) =>
       positionals.length > 0 ? positionals.includes(name) : !needsMachine || isMachineIdle(),
     );

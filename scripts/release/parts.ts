@@ -104,6 +104,10 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         "kube-apiserver": "kubernetes-server",
       },
     },
+    upgrades: {
+      about: "the programs and data of each released commit must give the same with today's code",
+      tests: ["test/real-time/upgrades"],
+    },
     threads: {
       about:
         "the real-time tests and the core of interop, with every connection on a network thread",
