@@ -32,8 +32,8 @@ function shop(shape: (typeof SHAPES)[number], inOrder: boolean | undefined): App
 
 async function openShop(): Promise<{
   scene: Scene;
-  pay(): Promise<void>;
-  untilAll(): Promise<void>;
+  pay: () => Promise<void>;
+  untilAll: () => Promise<void>;
 }> {
   const scene = await Scene.open(2);
   await scene.kafka.admin.createTopic({ name: payments.name, partitions: 2 });
