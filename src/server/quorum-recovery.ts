@@ -22,7 +22,7 @@ import { MetadataDirectory } from "../raft/log/metadata-directory.ts";
 import type { SnapshotHeader } from "../raft/log/snapshot.ts";
 import { supportedKraftVersions } from "../raft/voters/voter-changes.ts";
 import { VoterHistory, VoterSet, type Voter } from "../raft/voters/voter-set.ts";
-import { OffsetCheckpoint } from "../storage/checkpoint-file.ts";
+import { COMMITTED_TO_END, OffsetCheckpoint } from "../storage/checkpoint-file.ts";
 import { readMetaProperties } from "../storage/directories/meta-properties.ts";
 import { HIGH_WATERMARK_FILE } from "../storage/directories/log-directory.ts";
 import { LogManager } from "../storage/log-manager.ts";
@@ -159,7 +159,7 @@ function raiseHighWatermarks(
     const own = partitions.filter((name) => disk.status(`${path}/${name}`) !== undefined);
     if (own.length === 0) continue;
     const checkpoint = new OffsetCheckpoint(disk, `${path}/${HIGH_WATERMARK_FILE}`);
-    const ends = own.map((name) => [name, Number.MAX_SAFE_INTEGER] as const);
+    const ends = own.map((name) => [name, COMMITTED_TO_END] as const);
     checkpoint.writeNow(new Map([...offsetsIn(checkpoint), ...ends]));
   }
 }

@@ -1,6 +1,9 @@
 import { parentOf, writeFileAtomically, type Disk } from "../platform/disk.ts";
 import { DamagedFileError } from "./storage-error.ts";
 
+/** A stored high watermark that stands for the end of the log, wherever that is. */
+export const COMMITTED_TO_END = Number.MAX_SAFE_INTEGER;
+
 /**
  * The format of Kafka's checkpoint files: a line `0` for the version, a line with the number of
  * entries, then one entry per line. An empty file has no entries.

@@ -5,6 +5,7 @@ import {
   leaderEpochAt,
   recordCountAt,
 } from "../../records/record-batch.ts";
+import { COMMITTED_TO_END } from "../checkpoint-file.ts";
 import { offsetOfFileName, SegmentSuffix, segmentFileName } from "../file-names.ts";
 import type { InventoryEntry } from "../inventory/inventory-entry.ts";
 import { LEADER_EPOCH_FILE } from "../leader-epoch-cache.ts";
@@ -327,7 +328,7 @@ export class LoadAudit {
       .filter((name) => areEvidence && name.endsWith(SegmentSuffix.offsetIndex))
       .map((name) => offsetOfFileName(name)!);
     const reachedOffset = Math.max(
-      highWatermark,
+      highWatermark === COMMITTED_TO_END ? 0 : highWatermark,
       entry?.endOffset ?? 0,
       producers.snapshots.latestOffset ?? 0,
     );
