@@ -3,6 +3,9 @@ import assert from "node:assert/strict";
 import { basename, dirname } from "node:path/posix";
 import type { Partition } from "../../src/broker/partition/partition.ts";
 import { ACKS_LEADER } from "../../src/broker/partition/waiting-appends.ts";
+import { loadNodeConfig } from "../../src/config/node-config.ts";
+import { MoldauError } from "../../src/core/errors.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
 import { writeFileAtomically } from "../../src/platform/disk.ts";
 import type { SimDisk } from "../../src/platform/simulated/disk.ts";
 import { SimWorld } from "../../src/platform/simulated/platform.ts";
@@ -18,6 +21,7 @@ import {
 import { buildBatch } from "../../src/records/build.ts";
 import { batchesIn } from "../../src/records/record-batch.ts";
 import type { RunningNode } from "../../src/server/node.ts";
+import { withQuorumRecovery } from "../../src/server/quorum-recovery.ts";
 import { SimulatedCluster } from "../../src/server/simulated-cluster.fixture.ts";
 import { readSealed, seal } from "../../src/storage/directories/sealed-json.ts";
 import type { Log } from "../../src/storage/log.ts";
@@ -69,6 +73,7 @@ export class RunningCopy {
   readonly #written = new Map(Object.keys(TOPICS).map((name) => [name, new Map() as Records]));
   readonly #passing: string[] = [];
   #count = 0;
+  #topicChanges = 0;
 
   constructor(plan: CopyPlan) {
     this.#plan = plan;
@@ -95,6 +100,7 @@ export class RunningCopy {
     await this.prepare();
     if (this.#plan.isIdle === true) await this.cluster.pause(6000);
     const ends = new Map(Object.keys(TOPICS).map((t) => [t, this.replica(t).log.logEndOffset]));
+    const changesBefore = this.#topicChanges;
     await this.copyFolder("/data");
     // Retention and compaction may delete a record until the copy ends.
     const due = new Map<string, number[]>();
@@ -106,7 +112,10 @@ export class RunningCopy {
       );
     }
     this.restore();
-    await this.cluster.start(1);
+    await this.cluster.start(1).catch((refusal: unknown) => {
+      if (this.#topicChanges === changesBefore) throw refusal;
+      return this.acceptLostMetadata(refusal);
+    });
     const served = new Map<string, Records>();
     for (const [topic, offsets] of due) served.set(topic, await this.#check(topic, offsets));
     await this.node.close();
@@ -122,7 +131,21 @@ export class RunningCopy {
     await this.node.close();
   }
 
+  /** Follows the advice of a node that has refused to start, because its metadata log lacks a change. */
+  async acceptLostMetadata(refusal: unknown): Promise<void> {
+    assert.ok(refusal instanceof MoldauError);
+    assert.match(refusal.remedy ?? "", /copy of a running node.*moldau quorum recover/);
+    const host = this.cluster.world.host(this.cluster.hostOf(1));
+    const { config } = loadNodeConfig({ dataDirectory: "/data", flags: { set: SETTINGS } });
+    host.kill();
+    const options = { platform: host.start().platform, config, logger: silentLogger };
+    await withQuorumRecovery(options, (_plan, recover) => recover());
+    host.kill();
+    await this.cluster.start(1);
+  }
+
   async create(name: string, settings: Readonly<Record<string, string>> = {}): Promise<void> {
+    this.#topicChanges++;
     const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }));
     const topics = [{ name, numPartitions: 1, replicationFactor: 1, configs }];
     const client = await this.cluster.connect(this.node);
@@ -132,6 +155,7 @@ export class RunningCopy {
   }
 
   async #delete(name: string): Promise<void> {
+    this.#topicChanges++;
     const client = await this.cluster.connect(this.node);
     const request = { topicNames: [name], timeoutMs: 9000 };
     await client.send(deleteTopicsRequest, deleteTopicsResponse, 5, request);
@@ -269,7 +293,7 @@ export class RunningCopy {
 function withoutLastChange(bytes: Buffer): Buffer {
   const disk = new SimWorld({ seed: 1 }).host("any").disk;
   writeFileAtomically(disk, "/file", bytes);
-  return seal({ ...(readSealed(disk, "/file") as object), lastChange: undefined });
+  return seal({ ...(readSealed(disk, "/file") as object), changesEnd: undefined });
 }
 
 function recordsIn(bytes: Buffer): Records {

@@ -51,6 +51,32 @@ test("a killed node whose metadata log has lost a change does not pass for a cop
     });
   }));
 
+test("a copy whose metadata log is older than a change starts only after the operator has accepted that", () =>
+  withNode(async (copy) => {
+    const { cluster, disk } = copy;
+    for (const topic of ["orders", "lost"]) {
+      await copy.create(topic);
+      copy.append(topic);
+      await copy.replica(topic).log.flush({ complete: true });
+    }
+    await cluster.pause(11_000);
+    for (const path of disk.files()) copy.copyFile(path);
+    copy.files.delete("/data/lost-0/00000000000000000000.log");
+    await cluster.pause(2000);
+    await copy.create("later");
+    await cluster.pause(2000);
+    copy.copyFile("/data/moldau-quorum-checkpoint");
+    const { logEndOffset } = copy.replica("orders").log;
+    copy.restore();
+    await copy.acceptLostMetadata(await cluster.start(1).catch((refusal: unknown) => refusal));
+    await cluster.until("orders is led", () => copy.replica("orders")?.isLeader);
+    assert.equal(copy.replica("orders").log.logEndOffset, logEndOffset);
+    // The recovery marks each log as committed to its end, which must not pass for an offset that the log has reached.
+    const { damage, logEndOffset: unusedFrom } = copy.replica("lost").log;
+    assert.ok(damage.isDamaged && unusedFrom < 2 ** 32, `it continues at ${unusedFrom}`);
+    await copy.node.close();
+  }));
+
 test("after a kill, no damage to a compacted segment passes for a later compaction", () =>
   withNode(async (copy) => {
     const { cluster, disk } = copy;

@@ -97,8 +97,5 @@ test("a stored checkpoint of an only voter has the last change of the metadata",
   const sample = readFileSync(join(SAMPLES, "../quorum-checkpoint-last-change.txt"), "utf8");
   disk.makeDirectory("/data");
   writeFileAtomically(disk, "/data/moldau-quorum-checkpoint", Buffer.from(sample, "base64"));
-  assert.deepEqual(
-    new QuorumCheckpoint(disk, "/data/metadata").read()?.lastChange,
-    [51, 1700000006970, 0],
-  );
+  assert.equal(new QuorumCheckpoint(disk, "/data/metadata").read()?.changesEnd, 51);
 });

@@ -5,9 +5,6 @@ import { orphansAmong } from "../../storage/temporary-files.ts";
 import { QUORUM_CHECKPOINT_FILE, type Synced } from "./quorum-checkpoint.ts";
 import type { SegmentInspection } from "./segment-inspection.ts";
 
-/** The kernel takes the times of files from a clock that may be this much behind. */
-const FILE_CLOCK_LAG_MS = 10;
-
 export interface CopiedLog {
   /** The checkpoint as it was when the log was copied. */
   readonly synced: Synced;
@@ -15,14 +12,18 @@ export interface CopiedLog {
   readonly isComplete: boolean;
 }
 
-/** `undefined` unless the log is sound, and ends before the checkpoint only by empty records or because its file is older. */
+/**
+ * `undefined` unless the log is sound, and lacks only empty records. A missing change, such as a removed permission,
+ * needs the operator's consent. A checkpoint of an earlier version does not say which records are empty, so then a log
+ * passes if its file is not newer than the checkpoint.
+ */
 export function asCopiedLog(
   disk: Disk,
   folder: string,
   { segments, synced }: { readonly segments: SegmentInspection; readonly synced: Synced },
 ): CopiedLog | undefined {
   const { files, kept, problem, covered, endOffset, endEpoch } = segments;
-  const { end, lastChange, snapshot } = synced;
+  const { end, changesEnd, snapshot } = synced;
   const last = files.at(-1);
   if (last === undefined || kept === undefined || (problem ?? covered) !== undefined)
     return undefined;
@@ -34,16 +35,14 @@ export function asCopiedLog(
     names.some((name) => (offsetOfFileName(name) ?? 0) > endOffset) ||
     orphansAmong(names).some((name) => offsetOfFileName(name) === endOffset);
   if (wasLonger) return undefined;
-  // A file that has lost records was modified when it got them, or later.
-  const modifiedMs = disk.status(last.path)!.modifiedMs;
-  const isComplete = lastChange !== undefined && lastChange[0] <= endOffset;
-  const isOlder =
-    lastChange === undefined
-      ? modifiedMs <= disk.status(`${parentOf(folder)}/${QUORUM_CHECKPOINT_FILE}`)!.modifiedMs
-      : lastChange[2] === last.baseOffset && modifiedMs < lastChange[1] - FILE_CLOCK_LAG_MS;
-  if (!isComplete && !isOlder) return undefined;
+  const checkpoint = disk.status(`${parentOf(folder)}/${QUORUM_CHECKPOINT_FILE}`)!;
+  const isCopy =
+    changesEnd === undefined
+      ? disk.status(last.path)!.modifiedMs <= checkpoint.modifiedMs
+      : changesEnd <= endOffset;
+  if (!isCopy) return undefined;
   return {
-    isComplete,
+    isComplete: changesEnd !== undefined,
     synced: {
       ...synced,
       end: { offset: endOffset, epoch: endEpoch },

@@ -27,12 +27,9 @@ export interface Synced {
   readonly elections: readonly StoredElection[];
   /** Why the file `catching-up` must exist. */
   readonly marker: "empty" | "lost" | undefined;
-  /** Only an only voter writes it, and earlier versions do not. */
-  readonly lastChange?: LastChange | undefined;
+  /** The offset after the last batch that is not empty. It is missing if there are several voters, and in earlier versions. */
+  readonly changesEnd?: number | undefined;
 }
-
-/** The last batch that is not empty: the offset after it, the time of its append, and the base offset of its segment. */
-export type LastChange = readonly [endOffset: number, appendedMs: number, segmentOffset: number];
 
 export type StoredElection = readonly [
   epoch: number,

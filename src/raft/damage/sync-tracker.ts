@@ -10,7 +10,6 @@ import {
   QuorumCheckpoint,
   storedElection,
   sumEpochs,
-  type LastChange,
   type StoredElection,
   type Synced,
 } from "./quorum-checkpoint.ts";
@@ -24,7 +23,7 @@ export interface SyncTrackerOptions {
   readonly raft: Raft;
   readonly log: Log;
   readonly directory: MetadataDirectory;
-  readonly appender: { readonly lastChange: LastChange | undefined };
+  readonly appender: { readonly changesEnd: number | undefined };
   /** Without it no checkpoint is written. */
   readonly inspected?: Inspected;
   readonly onFailure: (error: unknown) => void;
@@ -76,8 +75,8 @@ export class SyncTracker {
       voterIds: loss?.voterIds ?? (isDynamic ? voters.votersAt(offset - 1).ids : []),
       elections: this.#elections,
       marker: loss === undefined ? (raft.isCatchingUp ? "empty" : undefined) : "lost",
-      // Without a known change, every record counts as one, and no file as older than it.
-      lastChange: voters.voters.size > 1 ? undefined : (appender.lastChange ?? [offset, 0, start]),
+      // Without a known change, every record counts as one.
+      changesEnd: voters.voters.size > 1 ? undefined : (appender.changesEnd ?? offset),
     };
   }
 

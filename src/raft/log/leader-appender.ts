@@ -4,7 +4,6 @@ import type { RefusedAppend } from "../../storage/append.ts";
 import type { Log } from "../../storage/log.ts";
 import { buildControlRecords, type ControlRecord } from "./control-records.ts";
 import { changeTooLarge, MetadataLogError } from "../errors.ts";
-import type { LastChange } from "../damage/quorum-checkpoint.ts";
 import type { LogLoader } from "./log-loader.ts";
 import type { LogWriter } from "./log-writer.ts";
 import { type LeaderAppend } from "./log-writer.ts";
@@ -31,7 +30,7 @@ export interface LeaderAppenderOptions<T> {
 export class LeaderAppender<T> {
   readonly #options: LeaderAppenderOptions<T>;
   #ledEpoch = -1;
-  #lastChange: LastChange | undefined;
+  #changesEnd: number | undefined;
 
   constructor(options: LeaderAppenderOptions<T>) {
     this.#options = options;
@@ -42,9 +41,9 @@ export class LeaderAppender<T> {
     return this.#ledEpoch;
   }
 
-  /** `undefined` unless this node leads. */
-  get lastChange(): LastChange | undefined {
-    return this.#ledEpoch === this.#options.raft.epoch ? this.#lastChange : undefined;
+  /** The offset after the last batch that is not empty, or `undefined` unless this node leads. */
+  get changesEnd(): number | undefined {
+    return this.#ledEpoch === this.#options.raft.epoch ? this.#changesEnd : undefined;
   }
 
   /** Makes the batch of a proposal, for the end of the log. */
@@ -105,12 +104,7 @@ export class LeaderAppender<T> {
     const { writer, raft, log } = this.#options;
     const refusal = writer.appendAsLeader(bytes, append);
     if (refusal !== undefined) return refusal;
-    if (append.isEmpty !== true)
-      this.#lastChange = [
-        log.logEndOffset,
-        Math.floor(append.nowMs),
-        log.segments.at(-1)!.baseOffset,
-      ];
+    if (append.isEmpty !== true) this.#changesEnd = log.logEndOffset;
     raft.appended(log.logEndOffset);
     return undefined;
   }
