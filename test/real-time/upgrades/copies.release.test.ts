@@ -78,11 +78,13 @@ function assertReport(damaged: readonly string[], copy: Files, snapshots: Snapsh
 }
 
 async function assertServed(kafka: Kafka, copy: Files): Promise<void> {
-  const read = (topic: string): Promise<StoredRecord[]> =>
-    Array.fromAsync(
-      kafka.consume(topic, { from: "earliest", until: "end" }),
-      ({ offset, key, value }) => ({ offset, key: String(key), value: String(value) }),
-    );
+  const read = async (topic: string): Promise<StoredRecord[]> => {
+    const records: StoredRecord[] = [];
+    const consumer = kafka.consume(topic, { from: "earliest", until: "end" });
+    for await (const { offset, key, value } of consumer)
+      records.push({ offset, key: String(key), value: String(value) });
+    return records;
+  };
   // The node may compact at any time.
   const latest = (records: readonly StoredRecord[]) =>
     new Map(records.map((record) => [record.key, record]));

@@ -98,13 +98,14 @@ async function runAll(blocks: readonly Block[], code: string): Promise<Results> 
   }
 }
 
-/** The first request creates the registry's topic, which on a busy machine can take longer than a command waits. */
+/** The registry starts after its node is ready, which on a busy machine can take longer than a command waits. */
 async function untilRegistryAnswers({ schemaRegistry }: Ready): Promise<void> {
-  await eventually(nodeClock, "the registry answers", async () => {
-    const response = await fetch(`${schemaRegistry}/subjects`, {
-      headers: { connection: "close" },
-    });
-    return (await response.text()) === "[]";
+  const listSubjects = (): Promise<string> =>
+    fetch(`${schemaRegistry}/subjects`, { headers: { connection: "close" } })
+      .then((response) => response.text())
+      .catch(String);
+  await eventually(nodeClock, "the registry answers", listSubjects, {
+    holds: (body) => body === "[]",
   });
 }
 

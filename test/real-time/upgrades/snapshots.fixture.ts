@@ -97,7 +97,8 @@ async function work(kafka: Kafka, round: number, startMs: number): Promise<void>
     const record = { key, value: `value-${offset}`, timestamp: startMs + offset * 1_000 };
     for (const topic of ["orders", "prices"]) await kafka.producer().send(topic, record);
   }
-  await Array.fromAsync(kafka.consume("orders", { group: GROUP, from: "earliest", until: "end" }));
+  const billing = kafka.consume("orders", { group: GROUP, from: "earliest", until: "end" });
+  for await (const { value } of billing) assert.ok(value !== null);
 }
 
 function assertCompacted(files: Files, round: number): void {
