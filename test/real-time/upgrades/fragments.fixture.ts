@@ -3,7 +3,7 @@
 /** Takes the code of a block, and gives a program. `other` gives the code of another block of the same release. */
 type Completion = (code: string, other: (name: string) => string) => string;
 
-/** A shop with three orders, whose second cannot be billed or mailed. */
+/** A shop with three orders, on its own broker with virtual time. */
 function inShop(before: string, after: string): Completion {
   return (code) => `
 import { EventEmitter } from "node:events";
@@ -26,20 +26,19 @@ const print = async (name) => {
 };
 const printOffsets = async (group) => console.log((await observer.admin.groupOffsets(group)).map(({ offset }) => offset));
 await write("orders", ...[1, 2, 3].map((total) => ({ key: "ada", value: JSON.stringify({ id: "order-" + total, total }) })));
-class InvalidOrder extends Error {}
-const fulfil = (order) => {
-  console.log(order);
-  if (order.total === 2) throw new InvalidOrder("this order fails");
-};
 ${before}
 ${code}
 ${after}
 await broker.close();`;
 }
 
-/** Closes the client when the jobs have had a virtual minute. */
+/** Counts the attempts for each job, because a share group promises no order. The client closes after a virtual minute. */
 const WORKER = `
-const sendMail = fulfil;
+const attempts = {};
+const sendMail = ({ id, total }) => {
+  attempts[id] = (attempts[id] ?? 0) + 1;
+  if (total === 2) throw new Error("no answer");
+};
 await kafka.admin.alterConfigs({ type: "group", name: "mail" }, { "share.auto.offset.reset": "earliest" });
 broker.platform().clock.setTimer(60_000, () => void kafka.close());`;
 
@@ -84,8 +83,8 @@ export const FRAGMENTS: Readonly<Record<string, Completion>> = {
 const billing = kafka.consume(orders, { group: "billing", commit: "manual" });`,
     `await print("invoices"); await printOffsets("billing");`,
   ),
-  share: inShop(WORKER, ""),
-  jobs: inShop(WORKER, `await print("mail-dead");`),
+  share: inShop(WORKER, "console.log(attempts);"),
+  jobs: inShop(WORKER, `console.log(attempts); await print("mail-dead");`),
   shutdown: inShop(
     `const process = new EventEmitter();
 const bill = ({ total }) => total === 2 && process.emit("SIGTERM");`,
@@ -97,7 +96,13 @@ database.exec("CREATE TABLE revenue (total); INSERT INTO revenue VALUES (0)");`,
     `console.log(database.prepare("SELECT total FROM revenue").get().total);`,
   ),
   "always-fails": inShop(
-    `const bill = fulfil; await write("orders-dead"); await kafka.producer().send("orders", { value: "{" });`,
+    `class InvalidOrder extends Error {}
+const bill = (order) => {
+  console.log(order);
+  if (order.total === 2) throw new InvalidOrder("this order fails");
+};
+await write("orders-dead");
+await kafka.producer().send("orders", { value: "{" });`,
     `await print("orders-dead"); await printOffsets("billing");`,
   ),
   outbox: inShop(
