@@ -67,6 +67,24 @@ test("group list: filters and formats", async () => {
   );
 });
 
+test("group describe warns of an offset beyond the end of the log, and its remedy loses no new record", async () => {
+  const topic = await moldau.topic(2, THREE);
+  const group = uniqueName("ahead");
+  await using kafka = await moldau.target.connect();
+  await kafka.admin.alterGroupOffsets(group, [
+    { topic, partition: 0, offset: 5 },
+    { topic, partition: 1, offset: 0 },
+  ]);
+  const { stderr } = await moldau.run(["group", "describe", group]);
+  const remedy = /^warning: .* will skip new records .* run: moldau (.*)\n$/.exec(stderr)?.[1];
+  assert.ok(remedy !== undefined, stderr);
+  await kafka.producer().send(topic, { partition: 0, value: "new" });
+  await moldau.ok([...remedy.split(" "), "--yes"]);
+  const { stdout, stderr: after } = await moldau.run(["group", "describe", group, "-o", "table"]);
+  assert.match(stdout, new RegExp(`\n${topic} +0 +3 +4 +1`));
+  assert.equal(after, "");
+});
+
 test("group describe: offsets, members, state", async () => {
   const topic = await moldau.topic(2, THREE);
   const group = uniqueName("described");

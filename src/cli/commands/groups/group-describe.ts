@@ -11,6 +11,7 @@ import { stateColor } from "../../resources/group-filter.ts";
 import { groupNames, groupsWithLag, totalLag, type GroupWithLag } from "../../resources/groups.ts";
 import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { countText } from "../../../core/quantity-text.ts";
+import { shellWord } from "../../../core/shell-word.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
 import type { GroupDescriptionItem, GroupPartition } from "../../shapes/group.ts";
 import { nestedListing } from "../../output/nested-listing.ts";
@@ -50,7 +51,18 @@ export function run(
       );
     }
     if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(items));
+    for (const warning of items.flatMap(offsetsBeyondEnd))
+      await write(terminal.stderr, `warning: ${warning}\n`);
     return ExitCode.ok;
+  });
+}
+
+/** Such a partition has no lag, so nothing else shows that the group will miss records. */
+function offsetsBeyondEnd({ group, partitions }: GroupDescriptionItem): string[] {
+  return partitions.flatMap(({ topic, partition, committed, end }) => {
+    if (committed === null || end === null || committed <= end) return [];
+    const reset = `moldau group reset ${shellWord(group)} -t ${topic}:${partition} --to ${end}`;
+    return `${group} will skip new records of ${topic}-${partition}, because its offset ${committed} is beyond the end at ${end}. To read them, run: ${reset}`;
   });
 }
 
