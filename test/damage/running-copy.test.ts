@@ -85,6 +85,7 @@ test("after a kill, no damage to a compacted segment passes for a later compacti
       shortened: (path, lastAt) => disk.open(path, "write").truncate(lastAt),
       shifted: (path, lastAt) => disk.flipBits(path, lastAt + 7, 64),
       deleted: (path) => disk.remove(path),
+      renamed: (path) => disk.rename(path, `${path}.deleted`),
       replaced: (path) => {
         const other = disk.readFile(path.replace("replaced", "other"));
         const file = disk.open(path, "write");

@@ -94,7 +94,7 @@ function afterRetention(
   const epochs = new LeaderEpochCache(disk, folder);
   epochs.load(logger);
   const claimedStart = Math.max(checkpointedStart, epochs.entries[0]?.startOffset ?? 0);
-  // Retention deletes in order, and first renames the files.
+  // Retention deletes in order, and first renames the files. So do compaction and repairs, so that alone proves nothing.
   const renamed = names.filter((name) => name.endsWith(SegmentSuffix.log + DELETED_SUFFIX));
   const lastRenamed = largest(
     renamed.map((name) => offsetOfFileName(name) ?? -1).filter((base) => base < bases[0]!),
@@ -114,11 +114,11 @@ function afterRetention(
     restBytes -= sizeBytes ?? 0;
     const end = listed[i + 1]?.baseOffset ?? next;
     // The last listed segment may have got newer records.
-    const isFinal = (i < listed.length - 1 || endOffset === next) && maxTimestamp >= 0;
-    const isOld = isFinal && config.retentionMs >= 0 && nowMs - maxTimestamp > config.retentionMs;
+    const isFinal = i < listed.length - 1 || endOffset === next || baseOffset <= lastRenamed;
+    const ageMs = isFinal && maxTimestamp >= 0 ? nowMs - maxTimestamp : 0;
+    const isOld = config.retentionMs >= 0 && ageMs > config.retentionMs;
     const isExcess = config.retentionBytes >= 0 && restBytes >= config.retentionBytes;
-    const isDeleted =
-      end <= claimedStart || (config.delete && (isOld || isExcess)) || baseOffset <= lastRenamed;
+    const isDeleted = end <= claimedStart || (config.delete && (isOld || isExcess));
     if (!isDeleted) break;
     if (sizeBytes === undefined) start = Math.max(start, end);
   }

@@ -94,8 +94,10 @@ export function entryAfterCompaction(files: Files, log: ListedFolder): Recompact
     const known = listed.get(base);
     const { sizeBytes, endOffset } = file.summary;
     const next = nextOf.get(base)!;
-    // The following segment was merged into it.
-    if (file.certainEnd > next || (endOffset > next && !sizes.has(next))) return true;
+    // The following segment was merged into it. If that one is still there, this could be a longer file of another log.
+    if (endOffset > next && !sizes.has(next)) return true;
+    if (file.certainEnd > next)
+      return isListedMaximum(segments, file.summary) || fitsTimeIndex(files, folder, file.summary);
     if (known === undefined)
       return file.isCompacted && endOffset > Math.max(entry.endOffset, entry.basis.endOffset);
     // It is from before a merge, and so is the next file.
@@ -118,6 +120,13 @@ export function entryAfterCompaction(files: Files, log: ListedFolder): Recompact
     if (mayBeFlipped(...found) && !isWitnessed(found)) changed.delete(found[0]);
   if (![...changed].some(isWitnessed)) return undefined;
   return revise(entry, { listed, changed, all });
+}
+
+function isListedMaximum(segments: readonly SegmentSummary[], file: SegmentSummary): boolean {
+  return segments.some(
+    ({ maxTimestamp, maxTimestampOffset }) =>
+      maxTimestamp === file.maxTimestamp && maxTimestampOffset === file.maxTimestampOffset,
+  );
 }
 
 interface Comparison {
