@@ -175,6 +175,7 @@ export type {
   StreamInstance,
   StreamProgram,
   StreamStall,
+  StreamWait,
   StreamStep,
   StreamTask,
 } from "./admin/stream-programs/program-types.ts";

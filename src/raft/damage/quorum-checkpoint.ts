@@ -27,6 +27,8 @@ export interface Synced {
   readonly elections: readonly StoredElection[];
   /** Why the file `catching-up` must exist. */
   readonly marker: "empty" | "lost" | undefined;
+  /** The offset after the last batch that is not empty. It is missing if there are several voters, and in earlier versions. */
+  readonly changesEnd?: number | undefined;
 }
 
 export type StoredElection = readonly [

@@ -23,6 +23,7 @@ export interface SyncTrackerOptions {
   readonly raft: Raft;
   readonly log: Log;
   readonly directory: MetadataDirectory;
+  readonly appender: { readonly changesEnd: number | undefined };
   /** Without it no checkpoint is written. */
   readonly inspected?: Inspected;
   readonly onFailure: (error: unknown) => void;
@@ -55,7 +56,7 @@ export class SyncTracker {
   }
 
   get synced(): Synced {
-    const { raft, log, inspected } = this.#options;
+    const { raft, log, inspected, appender } = this.#options;
     const { loss, voters } = raft;
     const snapshot = raft.log.latestSnapshot;
     const start = log.logStartOffset;
@@ -74,6 +75,8 @@ export class SyncTracker {
       voterIds: loss?.voterIds ?? (isDynamic ? voters.votersAt(offset - 1).ids : []),
       elections: this.#elections,
       marker: loss === undefined ? (raft.isCatchingUp ? "empty" : undefined) : "lost",
+      // Without a known change, every record counts as one.
+      changesEnd: voters.voters.size > 1 ? undefined : (appender.changesEnd ?? offset),
     };
   }
 

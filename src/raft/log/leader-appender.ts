@@ -30,6 +30,7 @@ export interface LeaderAppenderOptions<T> {
 export class LeaderAppender<T> {
   readonly #options: LeaderAppenderOptions<T>;
   #ledEpoch = -1;
+  #changesEnd: number | undefined;
 
   constructor(options: LeaderAppenderOptions<T>) {
     this.#options = options;
@@ -38,6 +39,11 @@ export class LeaderAppender<T> {
   /** The last epoch whose first batch this node has appended as its leader. */
   get ledEpoch(): number {
     return this.#ledEpoch;
+  }
+
+  /** The offset after the last batch that is not empty, or `undefined` unless this node leads. */
+  get changesEnd(): number | undefined {
+    return this.#ledEpoch === this.#options.raft.epoch ? this.#changesEnd : undefined;
   }
 
   /** Makes the batch of a proposal, for the end of the log. */
@@ -91,10 +97,16 @@ export class LeaderAppender<T> {
   }
 
   /** Appends, or returns the refusal of a full disk. */
-  tryAppend(bytes: Buffer, append: LeaderAppend): RefusedAppend | undefined {
-    const refusal = this.#options.writer.appendAsLeader(bytes, append);
-    if (refusal === undefined) this.#options.raft.appended(this.#options.log.logEndOffset);
-    return refusal;
+  tryAppend(
+    bytes: Buffer,
+    append: LeaderAppend & { readonly isEmpty?: boolean },
+  ): RefusedAppend | undefined {
+    const { writer, raft, log } = this.#options;
+    const refusal = writer.appendAsLeader(bytes, append);
+    if (refusal !== undefined) return refusal;
+    if (append.isEmpty !== true) this.#changesEnd = log.logEndOffset;
+    raft.appended(log.logEndOffset);
+    return undefined;
   }
 
   /** The voters, with this node's addresses as they are now. */
