@@ -154,8 +154,11 @@ test("a slow gateway holds up payments alone", async () => {
   await eventually(nodeClock, "payments catch up", async () => (await lagOf("payments")) < 30);
 });
 
+test("the shop prints nothing while no handler and no broker has failed", () => {
+  assert.deepEqual(problems, []);
+});
+
 test("an outage of the gateway is retried and named, and makes no dead letter", async () => {
-  assert.deepEqual(problems, [], "nothing has failed so far");
   await click("Gateway fails for a minute");
   const failing = page.locator("#failing");
   // The sixth attempt is beyond the default limit.
