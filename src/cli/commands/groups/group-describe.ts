@@ -13,7 +13,6 @@ import { stateColor } from "../../resources/group-filter.ts";
 import { groupNames, groupsWithLag, totalLag, type GroupWithLag } from "../../resources/groups.ts";
 import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { countText } from "../../../core/quantity-text.ts";
-import { shellWord } from "../../../core/shell-word.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
 import type { GroupDescriptionItem, GroupPartition } from "../../shapes/group.ts";
 import { nestedListing } from "../../output/nested-listing.ts";
