@@ -107,6 +107,26 @@ test("the recipe for a transaction with retries writes one invoice for each vali
   );
 });
 
+test("the recipe for a transaction with retries does not wait for the transaction of a crashed process", async () => {
+  await using shop = await openShop(1);
+  await shop.kafka.admin.ensure([topic("invoices", { partitions: 1 }), topic("billing-dead")]);
+  const crashed = await shop.scene.connect({ clientId: "crashed" });
+  const consumer = crashed.consume(orders, { group: "billing", commit: "manual" });
+  const open = await crashed.transactionalProducer("billing-1").begin();
+  assert.equal((await consumer.poll(10_000)).length, 1);
+  await open.commitOffsets(consumer);
+  shop.scene.broker.faults.cut({ client: "crashed" });
+  const invoiced: number[] = [];
+  const invoice = ({ total }: Order): string => `${invoiced.push(total)}`;
+  const working = shop.run("retried-transaction", { invoice });
+  // The session of the crashed member has expired by then, but its transaction has not.
+  await shop.scene.pause(30_000);
+  shop.scene.broker.faults.heal();
+  await shop.kafka.close();
+  await working;
+  assert.deepEqual(invoiced, [1]);
+});
+
 test("the outbox sends each valid row once beside an invalid one, and keeps rows that were refused", async () => {
   await using shop = await openShop();
   using database = new DatabaseSync(":memory:");
