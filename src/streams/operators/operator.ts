@@ -63,7 +63,14 @@ export interface TaskContext {
    * schema registry is unavailable.
    */
   sendLater(output: Promise<Output>, again: () => Output | Promise<Output>, row?: UpdatedRow): void;
-  drop(kind: "late" | "skipped", operator: Operator, item: Item, reason: string): void;
+  /** `isApplied` marks a late record that has counted in full, only after newer ones. It causes no warning. */
+  drop(
+    kind: "late" | "skipped",
+    operator: Operator,
+    item: Item,
+    reason: string,
+    isApplied?: boolean,
+  ): void;
   wake(): void;
 }
 
@@ -198,9 +205,20 @@ export class Operator {
 
   /** Counts the item as late if no sorter could put it before a change with this time. */
   protected checkOrder(item: Item, changeTime: number, effect: string, time = item.time): void {
+    if (this.#isBehind(time, changeTime))
+      this.task.drop("late", this, item, `it is ${changeTime - time} ms older than ${effect}`);
+  }
+
+  /** Like `checkOrder`, for a step that applies the item in full, so that only a callback can depend on its place. */
+  protected checkAppliedOrder(item: Item, changeTime: number, effect: string): void {
+    if (!this.#isBehind(item.time, changeTime)) return;
+    const reason = `it is ${changeTime - item.time} ms older than ${effect}`;
+    this.task.drop("late", this, item, reason, true);
+  }
+
+  #isBehind(time: number, changeTime: number): boolean {
     const { goesByTime, followsMerge } = this.place.order;
-    if (changeTime <= time || !(goesByTime || followsMerge)) return;
-    this.task.drop("late", this, item, `it is ${changeTime - time} ms older than ${effect}`);
+    return changeTime > time && (goesByTime || followsMerge);
   }
 
   /** Counts an unconfirmed record as late, because another run may confirm it and process it later. */
@@ -220,7 +238,7 @@ export class Operator {
     reason = "it is applied after newer records, which is harmless if the order does not matter, as in a sum",
   ): void {
     this.counters.reordered = (this.counters.reordered ?? 0) + 1;
-    this.task.drop("late", this, item, reason);
+    this.task.drop("late", this, item, reason, true);
   }
 
   /** Counts the change of a table that is joined with a newer row. */

@@ -131,7 +131,9 @@ export class Process extends TimedOperator {
     if (!followsOthers || (!this.hasOnTimer && limit === Infinity)) {
       if (!this.place.order.followsMerge) return;
       const changed = this.store.get(item.rawKey, STATE)?.time ?? this.passedTime;
-      this.checkOrder(item, changed, "a record that was processed before it");
+      const effect = "a record that was processed before it";
+      if (this.hasOnTimer) this.checkOrder(item, changed, effect);
+      else this.checkAppliedOrder(item, changed, effect);
     } else if (this.hasOnTimer) {
       this.task.drop("late", this, item, "it is processed after newer records or timers");
     } else {

@@ -157,7 +157,11 @@ export class Aggregate extends StoredTable {
   override receive(item: Item): void {
     if (!this.requireKey(item) || !this.requireValue(item)) return;
     const row = this.store.get(item.rawKey, "");
-    this.checkOrder(item, row?.time ?? 0, "the last record of its key, and is added after it");
+    this.checkAppliedOrder(
+      item,
+      row?.time ?? 0,
+      "the last record of its key, and is added after it",
+    );
     this.write(item, this.next(row, item), Math.max(item.time, row?.time ?? 0));
   }
 

@@ -119,8 +119,11 @@ export interface ProcessorHost {
    * calls of the processor.
    */
   wake(): void;
-  /** Called for each dropped record, so logging must be rate-limited. */
-  dropped?(record: DroppedRecord): void;
+  /**
+   * Called for each record that is late, skipped or failed, so logging must be rate-limited. `isApplied` marks a late
+   * record that has counted in full, only after newer ones.
+   */
+  dropped?(record: DroppedRecord, isApplied?: boolean): void;
   /** May be called for each record, so logging must be rate-limited. */
   readonly warn?: Warn | undefined;
   /** The key placements that the tasks of an instance share, so that they detect a key in two partitions. */

@@ -286,14 +286,18 @@ export class JobRunner implements TaskContext {
     });
   }
 
-  drop(kind: DroppedRecord["kind"], operator: Operator, item: Item, reason: string): void {
+  drop(
+    kind: DroppedRecord["kind"],
+    operator: Operator,
+    item: Item,
+    reason: string,
+    isApplied = false,
+  ): void {
     operator.counters[kind]++;
-    this.#options.host.dropped?.({
-      kind,
-      step: operator.place.id,
-      reason,
-      source: sourceOf(item.origin),
-    });
+    this.#options.host.dropped?.(
+      { kind, step: operator.place.id, reason, source: sourceOf(item.origin) },
+      isApplied,
+    );
   }
 
   wake(): void {

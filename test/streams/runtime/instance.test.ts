@@ -34,6 +34,32 @@ async function published({ kafka, name }: Parts) {
   return status && statusIn(status);
 }
 
+test("a record that is only reordered causes no warning, and does not hide a dropped one", async () => {
+  await using parts = await Parts.open(kit, "reordered");
+  const other = textTopic("reordered.other");
+  await parts.kafka.admin.ensure(other);
+  const plan = parts.plan((app, source) => {
+    const merged = app.stream(source).merge(app.stream(other));
+    const joined = { start: () => "", add: (all: string, value: string | null) => all + value };
+    merged.aggregate("all", joined);
+    merged.process("each", { onRecord() {} });
+    merged.window(tumbling({ sizeMs: 1_000, graceMs: 0 })).aggregate("windowed", joined);
+  });
+  const running = await startStreams(plan, parts.kafka);
+  let sent = 0;
+  const send = async (to: typeof other, timestamp: number): Promise<void> => {
+    await parts.kafka.producer().send(to, { key: "k", value: "v", timestamp });
+    sent++;
+    await until("the record is read", () => running.status().figures.records === sent);
+  };
+  await send(parts.source, 5_500);
+  await send(other, 5_400);
+  assert.deepEqual([running.status().figures.late, parts.takeWarnings()], [3, ""]);
+  await send(other, 10);
+  assert.match(parts.takeWarnings(), /^a record is counted as late .*its window has closed.*$/);
+  await running.close();
+});
+
 test("idle time closes a window after a repartition, and a close leaves final offsets", async () => {
   await using parts = await Parts.open(kit, "idle", 2);
   const { kafka } = parts;

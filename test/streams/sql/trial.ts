@@ -142,7 +142,9 @@ class Trial {
     const ignore = (): void => undefined;
     const warn = (message: string, fields?: { step?: unknown; reason?: unknown }): void =>
       void this.#warnings.add([message, fields?.step, fields?.reason].join(" "));
-    const logger = { debug: ignore, info: ignore, warn, error: ignore };
+    const info: typeof warn = (message, fields) =>
+      message.includes("counted as late") ? warn(message, fields) : undefined;
+    const logger = { debug: ignore, info, warn, error: ignore };
     const kafka = await this.#kit.connect({ clientId, logger, platform: { ...platform, clock } });
     return declareProgram(this.#scenario, clock).start(kafka, { commitMs });
   }

@@ -9,8 +9,10 @@ import { RefusedResults } from "../refused-results.ts";
 import type { GlobalTable } from "./global-table.ts";
 import { SPLIT_KEYS_WARNING } from "../../keys/placement-guard.ts";
 
-/** Minimum time between two warnings of one kind for one step. */
-const WARN_EVERY_MS = 10_000;
+/** Minimum time between two log lines of one kind for one step. */
+const LOG_EVERY_MS = 10_000;
+
+type Details = Record<string, string | number | undefined>;
 
 /** Creates the processors of an instance, logs the records that they drop, and sums their counters. */
 export class Processors {
@@ -22,7 +24,7 @@ export class Processors {
   readonly #open = new Set<Processor>();
   readonly #closedCounters = new Map<string, StepCounters>();
   readonly #keyPlacements: KeyPlacements = new Map();
-  readonly #warnedAtMs = new Map<string, number>();
+  readonly #loggedAtMs = new Map<string, number>();
 
   constructor(
     context: RuntimeContext,
@@ -62,7 +64,7 @@ export class Processors {
         checkOutput: (output) => this.refusedResults.check(output),
         topicIdOf: (topic) => program?.topicIdOf(topic),
         replacementOf: (source) => program?.replacementOf(source, partition),
-        dropped: (record) => this.#dropped(record),
+        dropped: (record, isApplied) => this.#dropped(record, isApplied),
         warn: (message, facts) =>
           this.#warn(`${message} ${facts["topic"] ?? facts["step"]}`, message, facts),
         keyPlacements: this.#keyPlacements,
@@ -94,7 +96,7 @@ export class Processors {
     return sums;
   }
 
-  #dropped({ kind, step, reason, source }: DroppedRecord): void {
+  #dropped({ kind, step, reason, source }: DroppedRecord, isApplied = false): void {
     const details = {
       step,
       reason,
@@ -102,16 +104,24 @@ export class Processors {
       partition: source?.partition,
       offset: source?.offset,
     };
-    this.#warn(`${kind} ${step}`, `a record is counted as ${kind}`, details);
+    // A healthy program reorders records after a merge, so that is no warning. It has its own rate limit, so that it
+    // cannot hide a record that the same step drops.
+    const level = isApplied ? "info" : "warn";
+    this.#log(level, `${kind} ${step}`, `a record is counted as ${kind}`, details);
   }
 
-  #warn(key: string, message: string, details: Record<string, string | number | undefined>): void {
+  #warn(key: string, message: string, details: Details): void {
     if (message === SPLIT_KEYS_WARNING) this.splitTopics.add(String(details["topic"]));
+    this.#log("warn", key, message, details);
+  }
+
+  #log(level: "info" | "warn", subject: string, message: string, details: Details): void {
+    const key = `${level} ${subject}`;
     const { cluster, plan } = this.#context;
     const nowMs = cluster.platform.clock.monotonicMs();
-    if (nowMs - (this.#warnedAtMs.get(key) ?? -Infinity) < WARN_EVERY_MS) return;
-    this.#warnedAtMs.set(key, nowMs);
-    cluster.logger.warn(message, { program: plan.name, ...details });
+    if (nowMs - (this.#loggedAtMs.get(key) ?? -Infinity) < LOG_EVERY_MS) return;
+    this.#loggedAtMs.set(key, nowMs);
+    cluster.logger[level](message, { program: plan.name, ...details });
   }
 }
 
