@@ -32,7 +32,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
 const foreignNames = new Set(Object.values(FOREIGN_NAMES).flatMap((names) => names.split(" ")));
 
 /** Fields of records and topics in examples, and names with a part that the user chooses. */
-const EXAMPLE_NAME = /^(?:value|headers|shop|config\.providers|moldau\.deadletter)\./;
+const EXAMPLE_NAME = /^(?:record|value|headers|shop|config\.providers|moldau\.deadletter)\./;
 
 /** These pages are generated from the declarations. */
 const GENERATED_PAGE = /^docs\/(?:reference\/api\/|internals\/formats)/;

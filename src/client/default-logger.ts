@@ -1,6 +1,5 @@
 import { messageOf } from "../core/errors.ts";
-import { createLogger, type LogFields } from "../logging/logger.ts";
-import type { LogMethods } from "./logger.ts";
+import { createLogger, type LogFields, type Logger } from "../logging/logger.ts";
 
 /** Begins each line, because the program has not asked for these lines and its reader must see where they come from. */
 const PREFIX = "moldau: ";
@@ -14,8 +13,8 @@ const LIMIT_NOTE = 'more such lines are left out for up to a minute; logger: "wa
  * The logger of a client that was given none. It writes warnings and errors to standard error at a bounded rate, so that
  * a topic full of bad records cannot fill a disk.
  */
-export class DefaultLogger implements LogMethods {
-  readonly #lines: LogMethods;
+export class DefaultLogger {
+  readonly #lines: Logger;
   readonly #nowMs: () => number;
   /** How often each message was written in this period. */
   readonly #written = new Map<string, number>();

@@ -1,4 +1,4 @@
-/** The recipes of docs/develop/client.md and failures.md, with the names that they leave to the reader. */
+/** The recipes of docs/develop/client.md and docs/develop/failures.md, with the names that they leave to the reader. */
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { DatabaseSync } from "node:sqlite";

@@ -1,3 +1,4 @@
+/* oxlint-disable typescript/no-misused-spread -- these tests show what a program gets if it spreads a record */
 import assert from "node:assert/strict";
 import { deepEqual as looselyEqual, notDeepEqual as looselyDifferent } from "node:assert";
 import { test } from "node:test";

@@ -152,13 +152,13 @@ export class Admin implements AsyncDisposable {
    * Ensures several topics, and returns their results in the same order. If some fail, the others are still ensured, and
    * the call rejects with the first error.
    */
-  ensure(topics: readonly AnyTopic[], options?: EnsureOptions): Promise<readonly EnsuredTopic[]>;
+  ensure(topic: readonly AnyTopic[], options?: EnsureOptions): Promise<readonly EnsuredTopic[]>;
   async ensure(
     topic: AnyTopic | readonly AnyTopic[],
     options: EnsureOptions = {},
   ): Promise<EnsuredTopic | readonly EnsuredTopic[]> {
     if (isList(topic)) {
-      check({ topics: topic, options }, listOf(kinds.typedTopic), ensureOptions);
+      check({ topic, options }, listOf(kinds.typedTopic), ensureOptions);
       return await ensureTopics(this.#cluster, topic, options);
     }
     check({ topic, options }, kinds.typedTopic, ensureOptions);

@@ -1,8 +1,8 @@
-import { bufferView } from "../../core/buffer-view.ts";
 import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
 import type { RecordCursor, RecordView } from "../../records/record-cursor.ts";
 import type { TimestampType } from "../../records/record-batch.ts";
 import { Headers } from "../topics/headers.ts";
+import { bufferView } from "./buffer-view.ts";
 
 /** The fields that all records of a batch share. */
 export interface RecordOrigin {
