@@ -20,12 +20,14 @@ test("methods without a counterpart in Kafka's Admin are listed", () => {
     "alterConfigs",
     "createPartitions",
     "createTopic",
+    "deadLetters",
     "deleteGroup",
     "deleteTopic",
     "describeConfigs",
     "describeGroup",
     "describeStreamProgram",
     "describeTopic",
+    "discardDeadLetters",
     // Declared topics.
     "ensure",
     // Methods that combine several responses.
@@ -34,6 +36,7 @@ test("methods without a counterpart in Kafka's Admin are listed", () => {
     "groupOffsets",
     "listStreamPrograms",
     "replicaSizes",
+    "rerunDeadLetters",
     "resetGroupOffsets",
     "topicOffsets",
     "topicOffsetsOf",

@@ -27,6 +27,9 @@ testConsumer(
   "a member warns only of the topics that are missing, and reads the others",
   async (scene) => {
     assert.equal(await polled(scene.consume({ group: "g" }, ["t", "u"])), "012345");
+    // A topic that was just created may still appear.
+    assert.deepEqual(scene.logged(/does not exist yet/), []);
+    await scene.pass(1_100);
     assert.deepEqual(scene.logged(/does not exist yet/), [{ topic: "u", remedy }]);
   },
 );
