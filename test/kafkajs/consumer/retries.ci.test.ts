@@ -40,6 +40,84 @@ for (const style of STYLES) {
   });
 }
 
+for (const commits of ["automatic", "when due", "named"] as const) {
+  for (const [order, failMs, succeedMs] of [
+    ["after", 3_000, 0],
+    ["before", 0, 200],
+  ] as const) {
+    test(`no commit passes a parallel record that fails ${order} a later one is resolved: ${commits}`, async () => {
+      await using scene = await startRetryScene(2);
+      await scene.produce(3, 0);
+      let attempts = 0;
+      await scene.run(scene.consumer({ failures }), {
+        autoCommit: commits === "automatic",
+        autoCommitThreshold: 1,
+        partitionsConsumedConcurrently: 2,
+        async eachBatch({ batch, resolveOffset, commitOffsetsIfNecessary }) {
+          const { topic, partition } = batch;
+          const work = batch.messages.map(async ({ offset }) => {
+            await scene.pass(offset === "1" ? failMs : succeedMs * Number(offset));
+            if (offset === "1") throw new Error(`attempt ${++attempts}`);
+            resolveOffset(offset);
+            const partitions = [{ partition, offset: String(Number(offset) + 1) }];
+            const named = { topics: [{ topic, partitions }] };
+            await commitOffsetsIfNecessary(commits === "named" ? named : undefined);
+          });
+          await Promise.all(work);
+        },
+      });
+      // The end of a batch of another partition commits all partitions.
+      await scene.produce(1, 1);
+      for (let offset = -1; offset < 3; await scene.pass(100)) {
+        offset = (await scene.committed())[0]!;
+        if (offset > 1) assert.deepEqual(await scene.letters(), ["0@1"]);
+        assert.ok(attempts <= 3);
+      }
+      assert.equal(attempts, 3);
+    });
+  }
+}
+
+for (const autoCommit of [true, false]) {
+  test(`a handler that resolves the last offset of each chunk runs once and commits: autoCommit ${autoCommit}`, async () => {
+    await using scene = await startRetryScene();
+    await scene.produce(6);
+    const sizes: number[] = [];
+    await scene.run(scene.consumer({ failures }), {
+      autoCommit,
+      eachBatchAutoResolve: false,
+      async eachBatch({ batch, resolveOffset, commitOffsetsIfNecessary, uncommittedOffsets }) {
+        sizes.push(batch.messages.length);
+        for (const last of ["2", "5"]) {
+          resolveOffset(last);
+          await commitOffsetsIfNecessary(uncommittedOffsets());
+        }
+      },
+    });
+    await scene.until("all is committed", async () => (await scene.committed())[0] === 6);
+    assert.deepEqual([sizes, await scene.letters()], [[6], []]);
+  });
+}
+
+for (const [style, count] of [
+  ["message", 0],
+  ["batch", 1],
+  ["manual message", 1],
+] as const) {
+  test(`a healthy group names its empty dead letter topic: ${style}, ${count} records`, async () => {
+    await using scene = await startRetryScene();
+    if (count > 0) await scene.produce(count);
+    const consumer = scene.consumer({ failures });
+    await scene.run(
+      consumer,
+      programOf(style, consumer, () => undefined),
+    );
+    await scene.pass(5_000);
+    const { topics, causes } = await scene.client.admin.deadLetters({ group: GROUP });
+    assert.deepEqual([topics, causes], [[DEAD], []]);
+  });
+}
+
 test("an outage costs giveUpMax letters, is reported in the commit, and delays no other partition, rebalance or stop", async () => {
   await using scene = await startRetryScene(2);
   await scene.produce(6, 0);

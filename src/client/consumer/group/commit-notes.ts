@@ -80,6 +80,9 @@ export class CommitNotes {
     const doneOffset = core.doneOffset(partition);
     const isManual = core.options.commit === "manual";
     const isCovered = partition.handledEnd <= Math.max(stored.offset, partition.askedEnd);
+    // An empty dead letter topic has no record that an automatic commit could follow.
+    const isFirstMark = !isManual && partition.topic === core.deadLetter && stored.offset < 0;
+    if (isFirstMark && doneOffset >= 0) return partition.offsetToCommit(doneOffset);
     // Without an interval, automatic commits follow only the program's records.
     const mayPass = isManual ? isCovered : core.options.commitEveryMs === 0;
     if (mayPass && doneOffset > stored.offset) {

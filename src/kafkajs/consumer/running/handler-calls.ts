@@ -11,6 +11,7 @@ import { CallRetries } from "./call-retries.ts";
 import { FetchedBatch, messageAgain, type TakenRecord } from "./fetched-batch.ts";
 import type { HandlerTurn } from "./handler-turn.ts";
 import type { OffsetLedger, Progress } from "./offset-ledger.ts";
+import { ResolvedRecords } from "./resolved-records.ts";
 import type { RunContext } from "./run-context.ts";
 
 /** How long handlers that never wait may run before the event loop gets a turn, which heartbeats need. */
@@ -132,17 +133,31 @@ export class HandlerCall {
     const batch = this.#batch;
     const progress = this.#progress;
     const records = batch.kept ?? [];
+    const { handledEnd } = this.#partition;
+    const resolve = this.#resolver();
+    const resolved = new ResolvedRecords(records);
+    let isOpen = true;
     try {
-      await this.#callBatch(handler, batch.forProgram(), this.#resolver());
+      await this.#callBatch(handler, batch.forProgram(), (offset) => {
+        resolve(offset);
+        if (this.#retries === undefined || !isOpen) return;
+        resolved.add(readOffset(offset));
+        progress.gap = resolved.gap;
+      });
     } catch (thrown) {
       if (this.#retries === undefined) throw thrown;
+      this.#ledger.takeBack(progress, resolved.firstOpen);
+      this.#partition.handledEnd = Math.max(handledEnd, (resolved.lastDone ?? -Infinity) + 1);
       if (await this.#retries.afterBatch(records, thrown))
         this.#ledger.resolve(progress, batch.end);
       return;
     }
+    isOpen = false;
+    progress.gap = Infinity;
     if (this.#resolvesBatch) this.#ledger.resolve(progress, batch.end);
     const last = records.findLast(({ record }) => record.offset < progress.resolved);
     if (last !== undefined) this.#succeeded(last.record.offset);
+    if (progress.heldBack !== undefined) await this.#ledger.commitHeldBack(this.#partition);
   }
 
   /** A handler that was advised to end may have left records out, and resolving them would lose them. */
@@ -160,18 +175,23 @@ export class HandlerCall {
     const ledger = this.#ledger;
     const source = { topic: batch.topic, partition: batch.partition };
     const firstOffset = Number(batch.firstOffset());
+    // Work that outlives a failed call must not pass the record that waits for its retry.
+    let isAbandoned = false;
     this.#hasRecords = true;
     try {
       await handler({
         batch,
         heartbeat: this.#heartbeat,
         pause: () => this.#pauseAt(source),
-        resolveOffset,
+        resolveOffset: (offset) => {
+          if (!isAbandoned) resolveOffset(offset);
+        },
         commitOffsetsIfNecessary: async (offsets) => {
+          if (isAbandoned) return;
           const given = offsets?.topics?.flatMap(({ topic, partitions }) =>
             partitions.map((one) => readPosition({ ...one, topic })),
           );
-          if (offsets || ledger.isDue(this.#nowMs())) await ledger.commit(given);
+          if (offsets || ledger.isDue(this.#nowMs())) await ledger.commit(ledger.holdBack(given));
         },
         uncommittedOffsets: () => ({ topics: ledger.uncommitted() }),
         isRunning: () => !this.#interruptIf(!controls.isRunning),
@@ -181,6 +201,7 @@ export class HandlerCall {
           ),
       });
     } catch (thrown) {
+      isAbandoned = this.#retries !== undefined;
       this.#logFailure("eachBatch", firstOffset, thrown, source);
       throw thrown;
     }

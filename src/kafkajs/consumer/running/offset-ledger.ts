@@ -38,6 +38,10 @@ export interface Progress {
   seeks: number;
   /** The offset that the running call of a handler had committed before its last transaction, or -1. */
   committedInCall: number;
+  /** With the option `failures`, the first record that a running `eachBatch` has left out when it resolved a later one. */
+  gap: number;
+  /** What `commitOffsetsIfNecessary` would have committed beyond the gap. */
+  heldBack: Position | undefined;
 }
 
 /**
@@ -84,8 +88,8 @@ export class OffsetLedger {
 
   /** The first offset that is not processed, if a handler has had the partition. */
   firstUndone(partition: AssignedPartition): number | undefined {
-    const resolved = this.#progress.get(partition)?.resolved;
-    return resolved === undefined ? undefined : Math.min(resolved, this.#waitingSeek(partition));
+    const progress = this.#progress.get(partition);
+    return progress && Math.min(progress.resolved, progress.gap, this.#waitingSeek(partition));
   }
 
   /**
@@ -115,6 +119,37 @@ export class OffsetLedger {
     this.#uncommitted += offset - progress.resolved;
     progress.resolved = offset;
     progress.isDirty = true;
+  }
+
+  /** `eachBatch` has thrown, so the records from this offset on are not known to be processed. */
+  takeBack(progress: Progress, offset: number): void {
+    this.resolve(progress, Math.min(progress.resolved, offset));
+    if (progress.owed !== undefined) progress.owed = Math.min(progress.owed, offset);
+    progress.gap = Infinity;
+    progress.heldBack = undefined;
+  }
+
+  /** Returns the offsets that pass no gap, and keeps the others for {@link commitHeldBack}. The default is the resolved ones. */
+  holdBack(given: readonly Position[] | undefined): readonly Position[] | undefined {
+    if (this.#run.retries === undefined) return given;
+    const free: Position[] = [];
+    for (const position of given ?? this.#news("resolved", true)) {
+      const known = this.#run.core.find(position.topic, position.partition);
+      const progress = known && this.#progress.get(known);
+      if (progress !== undefined && position.offset > progress.gap) progress.heldBack = position;
+      else free.push(position);
+    }
+    return given && free;
+  }
+
+  /** `eachBatch` has returned, so the records in its gaps are processed. */
+  async commitHeldBack(partition: AssignedPartition): Promise<void> {
+    const progress = this.progressOf(partition, partition.position);
+    const { heldBack, committed, resolvedMax } = progress;
+    progress.heldBack = undefined;
+    if (heldBack === undefined || partition.isGone) return;
+    const limit = Math.min(resolvedMax, this.#waitingSeek(partition));
+    if (heldBack.offset > committed && heldBack.offset <= limit) await this.commit([heldBack]);
   }
 
   /** The program has moved the position. As in kafkajs, the commit of a seek emits no event. */
@@ -168,7 +203,7 @@ export class OffsetLedger {
 
   /** The resolved offsets that are not committed. Partitions are strings at run time, as in kafkajs. */
   uncommitted(): TopicOffsets[] {
-    return byTopic(this.#news(), String);
+    return byTopic(this.#news("resolved", true), String);
   }
 
   /** Whether `autoCommitInterval` or `autoCommitThreshold` is reached. */
@@ -307,20 +342,24 @@ export class OffsetLedger {
       hasBegun: false,
       seeks: 0,
       committedInCall: -1,
+      gap: Infinity,
+      heldBack: undefined,
     };
     this.#progress.set(partition, progress);
     return progress;
   }
 
-  /** The offsets that differ from the committed ones. */
-  #news(kind: "resolved" | "owed" = "resolved"): OffsetToCommit[] {
+  /** The offsets that differ from the committed ones. A transaction needs those beyond gaps too, or its results would repeat. */
+  #news(kind: "resolved" | "owed" = "resolved", passesGaps = false): OffsetToCommit[] {
     const news: OffsetToCommit[] = [];
     for (const partition of this.#run.core.partitions.values()) {
       const progress = this.#progress.get(partition);
       const wanted = progress?.[kind];
       if (progress === undefined || wanted === undefined) continue;
+      // A gap does not undo a commit of the program.
+      const gap = passesGaps ? Infinity : Math.max(progress.gap, progress.committed);
       // A handler that seeks back has not processed the records from there on, so no commit passes a waiting seek.
-      const offset = Math.min(wanted, this.#waitingSeek(partition));
+      const offset = Math.min(wanted, gap, this.#waitingSeek(partition));
       if (offset !== progress.committed) news.push(partition.offsetToCommit(offset));
       else if (kind === "owed") progress.owed = undefined;
     }
