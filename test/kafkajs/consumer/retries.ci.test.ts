@@ -68,10 +68,11 @@ for (const commits of ["automatic", "when due", "named"] as const) {
       });
       // The end of a batch of another partition commits all partitions.
       await scene.produce(1, 1);
+      const beganMs = scene.clock.monotonicMs();
       for (let offset = -1; offset < 3; await scene.pass(100)) {
         offset = (await scene.committed())[0]!;
         if (offset > 1) assert.deepEqual(await scene.letters(), ["0@1"]);
-        assert.ok(attempts <= 3);
+        assert.ok(scene.clock.monotonicMs() - beganMs < 30_000, "the commit is stuck");
       }
       assert.equal(attempts, 3);
     });

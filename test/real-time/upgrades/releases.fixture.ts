@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import fc from "fast-check";
 import { root, run, runNpm, type Outcome } from "../../../scripts/lib.ts";
 import type * as client from "../../../src/index.ts";
+import type * as kafkajs from "../../../src/kafkajs/index.ts";
 import type * as streams from "../../../src/streams/index.ts";
 import type * as testing from "../../../src/testing/index.ts";
 
@@ -55,6 +56,7 @@ export async function install({ commit }: Release): Promise<string> {
 /** The entry points of one version. They have today's types, so a test must use only what that version has. */
 export interface Entries {
   readonly "index.ts": typeof client;
+  readonly "kafkajs/index.ts": typeof kafkajs;
   readonly "streams/index.ts": typeof streams;
   readonly "testing/index.ts": typeof testing;
 }
