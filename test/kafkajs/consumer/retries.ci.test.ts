@@ -232,6 +232,33 @@ for (const style of ["message", "manual message", "batch"] as const) {
   });
 }
 
+for (const type of ["REBALANCE_IN_PROGRESS", "UNKNOWN"]) {
+  test(`a chunk whose transaction is committed does not run again after an error: ${type}`, async () => {
+    await using scene = await startRetryScene();
+    await scene.produce(4);
+    const kafka = scene.kafka("copier");
+    const producer = kafka.producer({ transactionalId: "copier" });
+    const consumer = kafka.consumer({ groupId: GROUP, failures });
+    await using _ = {
+      [Symbol.asyncDispose]: () => consumer.disconnect().then(() => producer.disconnect()),
+    };
+    await producer.connect();
+    const starts: string[] = [];
+    await scene.run(consumer, {
+      async eachBatch({ batch, resolveOffset, uncommittedOffsets }) {
+        if (starts.push(batch.messages[0]!.offset) > 1) return;
+        const transaction = await producer.transaction();
+        resolveOffset("2");
+        await transaction.sendOffsets({ consumerGroupId: GROUP, ...uncommittedOffsets() });
+        await transaction.commit();
+        throw Object.assign(new Error("failed"), { type });
+      },
+    });
+    await scene.until("all is committed", async () => (await scene.committed())[0] === 4);
+    assert.deepEqual(starts, ["0", "3"]);
+  });
+}
+
 test("a fenced producer crashes the consumer, and gives no record up", async () => {
   await using scene = await startRetryScene();
   await scene.produce(1);

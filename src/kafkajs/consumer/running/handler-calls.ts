@@ -133,7 +133,8 @@ export class HandlerCall {
     const batch = this.#batch;
     const progress = this.#progress;
     const records = batch.kept ?? [];
-    const { handledEnd } = this.#partition;
+    const partition = this.#partition;
+    const { handledEnd, committedOffset } = partition;
     const resolve = this.#resolver();
     const resolved = new ResolvedRecords(records);
     let isOpen = true;
@@ -146,8 +147,12 @@ export class HandlerCall {
       });
     } catch (thrown) {
       if (this.#retries === undefined) throw thrown;
-      this.#ledger.takeBack(progress, resolved.firstOpen);
-      this.#partition.handledEnd = Math.max(handledEnd, (resolved.lastDone ?? -Infinity) + 1);
+      // Going back behind a committed transaction would repeat its results.
+      const hasTransaction =
+        partition.lastOffer !== undefined && partition.committedOffset !== committedOffset;
+      const kept = hasTransaction ? partition.committedOffset : -1;
+      this.#ledger.takeBack(progress, Math.max(resolved.firstOpen, kept));
+      partition.handledEnd = Math.max(handledEnd, (resolved.lastDone ?? -Infinity) + 1);
       if (await this.#retries.afterBatch(records, thrown))
         this.#ledger.resolve(progress, batch.end);
       return;
@@ -157,7 +162,7 @@ export class HandlerCall {
     if (this.#resolvesBatch) this.#ledger.resolve(progress, batch.end);
     const last = records.findLast(({ record }) => record.offset < progress.resolved);
     if (last !== undefined) this.#succeeded(last.record.offset);
-    if (progress.heldBack !== undefined) await this.#ledger.commitHeldBack(this.#partition);
+    if (progress.heldBack !== undefined) await this.#ledger.commitHeldBack(partition);
   }
 
   /** A handler that was advised to end may have left records out, and resolving them would lose them. */
