@@ -88,6 +88,7 @@ export type {
   RerunProgress,
   RerunResult,
 } from "./admin/dead-letters/act-on-letters.ts";
+export type { DeadLetterMessage } from "./admin/dead-letters/letter-messages.ts";
 export type {
   DeadLetterCause,
   DeadLetterExample,

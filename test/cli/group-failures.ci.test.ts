@@ -223,3 +223,33 @@ test("the text of an error neither controls a terminal nor becomes a formula", a
     assert.doesNotMatch(sheet, /[^']=marker/);
   }
 });
+
+test("a discard and the wide list count the different messages of one cause, up to a limit", async () => {
+  const codes = [400, 503, 503, ...Array.from({ length: 10 }, (_, index) => index)];
+  const { group } = await failedGroup(
+    codes.map((code, offset) => ({ offset, error: `status ${code}\u001B` })),
+  );
+  const lines =
+    /2 letters: status 503\n {2}1 letter: status 400\n[^]* 2 letters with other messages/;
+  assert.match(await moldau.ok(["group", "failures", group, "-o", "wide"]), lines);
+  for (const flags of [["--dry-run"], []])
+    assert.match((await moldau.run(["group", "discard", group, "--all", ...flags])).stderr, lines);
+});
+
+for (const groupProtocol of ["classic", "consumer"] as const) {
+  test(`rerun and failures say if no member reads the dead letter topic (${groupProtocol})`, async () => {
+    for (const isRead of [false, true]) {
+      const { group, topic, dead } = await failedGroup([{ offset: 0 }]);
+      await using member = kafka.consume(isRead ? [topic, dead] : [topic], {
+        group,
+        groupProtocol,
+        commit: "manual",
+      });
+      await member.ready();
+      for (const command of [["rerun", "--all"], ["failures"]]) {
+        const { stderr } = await moldau.run(["group", ...command, group]);
+        assert.equal(stderr.includes(`No member of the group reads ${dead}`), !isRead, stderr);
+      }
+    }
+  });
+}

@@ -78,6 +78,10 @@ test("a rerun takes the letters of its dry run, once and for one group, and a di
     dryRun: true,
   });
   assert.deepEqual([plan.letters, plan.applied], [2, false]);
+  assert.deepEqual(
+    plan.messages.map(({ letters }) => letters),
+    [1, 1],
+  );
   await cluster.kafka.producer().send("dead", letter({ offset: 4 }));
   for (const letters of [2, 0])
     assert.equal((await change(api, "rerun", { cause, before: plan.ends })).letters, letters);
@@ -247,6 +251,9 @@ test("with masks, no response has the message or the stack of an error", async (
     await api.text(LETTERS),
     await api.text("/api/topics/dead/dead-letters"),
     await api.text("/api/groups/billing"),
+    JSON.stringify(
+      (await api.ask("POST", `${LETTERS}/discard`, { all: true, dryRun: true })).value,
+    ),
     await first(`${LETTERS}?progress=true`, "progress", "Blocked"),
     await first("/api/live", "overview", "GatewayError"),
     await first("/api/live", "groups", "GatewayError"),
@@ -256,6 +263,7 @@ test("with masks, no response has the message or the stack of an error", async (
     await api.text("/api/topics/dead/messages"),
     await api.text("/api/topics/dead/messages.csv"),
   ];
+  records.push(JSON.stringify(await change(api, "discard", { all: true })));
   for (const text of [...withErrors, ...records]) assert.doesNotMatch(text, /Ada/);
 });
 

@@ -418,7 +418,10 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
       instanceId,
     };
     renewalLocks.set(metadata, this.#committer.queue.lock);
-    offsetWatchers.set(metadata, (offsets) => this.#transactionOffsets.watch(offsets));
+    offsetWatchers.set(metadata, (offsets) => {
+      this.#core.loop?.checkTransaction?.();
+      return this.#transactionOffsets.watch(offsets);
+    });
     return metadata;
   }
 
@@ -429,6 +432,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
    */
   positionsToCommit(): readonly OffsetToCommit[] {
     this.#inGroup();
+    this.#core.loop?.checkTransaction?.();
     if (this.#core.options.commit !== "manual") {
       throw clientError(
         "INVALID_ARGUMENT",

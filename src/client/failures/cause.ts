@@ -6,6 +6,8 @@ export const CAUSE_MESSAGE_LENGTH_MAX = 200;
 export const CAUSE_NAME_LENGTH_MAX = 100;
 /** Only this much of a message is read, which bounds the time for a long one. */
 const READ_LENGTH_MAX = 2_000;
+/** How far `error.cause` is followed. This also ends a cycle. */
+const CHAIN_LENGTH_MAX = 5;
 
 /** A quote without an end hides the rest, because the message may have been cut. An apostrophe in a word begins no quote. */
 const QUOTED =
@@ -27,7 +29,7 @@ export interface Cause {
 
 /** The cause of anything that a handler can throw. */
 export function causeOf(thrown: unknown): Cause {
-  return causeFrom({ name: errorNameOf(thrown), message: errorMessageOf(thrown) });
+  return causeFrom({ name: errorNameOf(thrown), message: messageWithCausesOf(thrown) });
 }
 
 /** The cause of an error whose name and whole message are known, for example from the headers of a dead letter. */
@@ -59,6 +61,33 @@ export function errorMessageOf(thrown: unknown): string {
   } catch {
     return "";
   }
+}
+
+/** The message of an error, followed by those of `error.cause` and its causes that add something. Never throws. */
+export function messageWithCausesOf(thrown: unknown): string {
+  let text = errorMessageOf(thrown).slice(0, READ_LENGTH_MAX);
+  try {
+    let inner = innerErrorOf(thrown);
+    for (let depth = 0; depth < CHAIN_LENGTH_MAX && inner !== undefined; depth++) {
+      const message = isObject(inner) ? inner["message"] : inner;
+      const part = typeof message === "string" ? message.slice(0, READ_LENGTH_MAX) : "";
+      if (!text.includes(part)) text = text === "" ? part : `${text}: ${part}`;
+      inner = innerErrorOf(inner);
+    }
+  } catch {
+    // A getter of the program's error has thrown, so the chain ends here.
+  }
+  return text;
+}
+
+/** If a host has several addresses, Node.js reports a refused connection as an `AggregateError` without a message. */
+function innerErrorOf(error: unknown): unknown {
+  if (error instanceof AggregateError) return error.cause ?? error.errors[0];
+  return isObject(error) ? error["cause"] : undefined;
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null;
 }
 
 /** Replaces control characters, because terminals show the result. */

@@ -1,4 +1,3 @@
-import { messageOf } from "../../core/errors.ts";
 import {
   DEAD_LETTER_FORMS,
   needsSmallerForm,
@@ -10,14 +9,14 @@ import {
 import { backoffMs } from "../../wire/backoff.ts";
 import { describeConfigs } from "../admin/configs.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { clientError, isKafkaError, type KafkaError } from "../errors.ts";
+import { clientError, isKafkaError, kafkaError, type KafkaError } from "../errors.ts";
 import { WRITE_LARGE_RECORDS } from "../options/topic-limits.ts";
 import type { CloseOptions } from "../producer/engine/engine.ts";
 import { Producer } from "../producer/producer.ts";
 import type { RawRecord } from "../producer/records/producer-record.ts";
 import type { HeaderValue } from "../topics/headers.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
-import { errorMessageOf, errorNameOf } from "./cause.ts";
+import { errorNameOf, messageWithCausesOf } from "./cause.ts";
 import {
   LETTER_HEADERS,
   splitLetterHeaders,
@@ -33,6 +32,10 @@ const SHORT_FACT_LENGTH_MAX = 250;
 const WRITE_BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
 /** How long a write may still take once its record is no longer wanted. After that the record may get a second letter. */
 const WRITE_GRACE_MS = 3_000;
+const WRITE_DENIALS: ReadonlySet<string> = new Set([
+  "CLUSTER_AUTHORIZATION_FAILED",
+  "TOPIC_AUTHORIZATION_FAILED",
+]);
 
 type Header = readonly [name: string, value: HeaderValue];
 
@@ -68,10 +71,15 @@ export function isRerun({ topic, origin }: LetterSource): boolean {
 /** The facts of a record that a group has given up. */
 export function failureFacts(group: string, attempts: number, thrown: unknown): LetterFacts {
   if (thrown instanceof RecordDecodeError) {
-    const error = errorMessageOf(thrown.cause);
+    const error = messageWithCausesOf(thrown.cause);
     return { group, attempts, part: thrown.part, error, errorName: errorNameOf(thrown) };
   }
-  const facts = { group, attempts, error: errorMessageOf(thrown), errorName: errorNameOf(thrown) };
+  const facts = {
+    group,
+    attempts,
+    error: messageWithCausesOf(thrown),
+    errorName: errorNameOf(thrown),
+  };
   return { ...facts, errorStack: thrown instanceof Error ? thrown.stack : undefined };
 }
 
@@ -150,7 +158,7 @@ export class DeadLetterTopic {
   }
 
   send({ record, part, cause }: RecordDecodeError): Promise<void> {
-    return this.#send(record, { part, error: messageOf(cause) }, undefined);
+    return this.#send(record, { part, error: messageWithCausesOf(cause) }, undefined);
   }
 
   /** Retries until the letter is acknowledged, and then resolves with true. Resolves with false once it is no longer wanted. */
@@ -238,8 +246,20 @@ export class DeadLetterTopic {
       // A producer that was refused its id stays unusable, even after the user is allowed to write.
       if (this.#producers.get(compression) === producer) this.#producers.delete(compression);
       void producer.close().catch(() => undefined);
-      throw thrown;
+      throw this.#explain(thrown);
     }
+  }
+
+  /** A user who may write no topic at all gets no producer id, and that refusal names only the cluster. */
+  #explain(thrown: unknown): unknown {
+    if (!isKafkaError(thrown) || !WRITE_DENIALS.has(thrown.code)) return thrown;
+    const topic = this.#topic;
+    return kafkaError(`the permission Write on the dead letter topic ${topic} is missing`, {
+      code: thrown.code,
+      cause: thrown,
+      context: { topic },
+      remedy: "Give the consumer's user that permission.",
+    });
   }
 }
 

@@ -17,6 +17,8 @@ export interface RecordLoop<P> {
   readonly callerPartition?: P | undefined;
   /** Where that transaction stops, if the loop has taken later records of the partition. */
   readonly callerEndOffset?: number | undefined;
+  /** Throws, and ends the loop, if no transaction can commit the offsets of its records. */
+  checkTransaction?(): void;
   /** Whether the program is processing records of the partition. Without this method, all records that are not processed count. */
   isAtWorkOn?(partition: P): boolean;
   /** Records of the partition that wait for a retry stay unfinished, because of a seek or a revocation. */

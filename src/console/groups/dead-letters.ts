@@ -20,7 +20,9 @@ export async function listCauses(
   const { topics, causes, unlisted, unrecognized } = await state.kafka.admin.deadLetters(options);
   const { group, topic = "" } = options;
   const owners = new Set(group === undefined ? await groupsRerunningFrom(state, topic) : [group]);
-  const rows = causes.map((cause): CauseRow => {
+  const rows = causes.map((listed): CauseRow => {
+    // The page gets the whole messages with a dry run, which applies the masks.
+    const { messages: _, ...cause } = listed;
     const canRerun = cause.writer === "moldau" && cause.group !== null && owners.has(cause.group);
     if (state.masks === undefined) return { ...cause, canRerun };
     const hidden = { message: HIDDEN_ERROR };

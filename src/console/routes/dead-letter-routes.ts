@@ -6,6 +6,7 @@ import { isDryRun, planned } from "../http/dry-run.ts";
 import type { EventStream } from "../http/event-stream.ts";
 import { problemOf } from "../http/problem.ts";
 import { readBody } from "../http/request.ts";
+import { HIDDEN_ERROR } from "../messages/masks.ts";
 import type { LetterProgress, ListProgress } from "../shared/dead-letter-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 
@@ -57,7 +58,10 @@ async function act(
   const choice = readChoice(await readBody<Record<string, unknown>>(context));
   if (isDryRun(context)) {
     const { signal } = context.req.raw;
-    return planned(context, await change({ ...choice, dryRun: true, signal }));
+    const plan = await change({ ...choice, dryRun: true, signal });
+    if (state.masks === undefined || plan.letters === 0) return planned(context, plan);
+    const messages = [{ message: HIDDEN_ERROR, letters: plan.letters }];
+    return planned(context, { ...plan, messages });
   }
   const out = state.streams.open();
   const { signal } = out;
@@ -65,12 +69,12 @@ async function act(
   let progress: LetterProgress = { letters: 0, shortened: 0, tooLarge: 0, share: 0, done: false };
   const run = async (): Promise<void> => {
     try {
-      const { ends: _, ...counts } = await change({
+      const { letters, shortened, tooLarge } = await change({
         ...choice,
         signal,
         onProgress: (now) => report((progress = { ...now, done: false })),
       });
-      progress = { ...counts, share: 1, done: true };
+      progress = { letters, shortened, tooLarge, share: 1, done: true };
     } catch (thrown) {
       if (!signal.aborted) throw afterChanges(progress.letters, thrown);
     }

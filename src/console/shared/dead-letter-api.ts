@@ -89,6 +89,8 @@ export interface LetterCounts {
 export interface LetterPlan extends LetterCounts {
   readonly applied: false;
   readonly ends: readonly RecordPosition[];
+  /** The first ten different whole messages of the letters, the most frequent first. */
+  readonly messages: readonly { readonly message: string; readonly letters: number }[];
 }
 
 export interface LetterProgress extends LetterCounts {

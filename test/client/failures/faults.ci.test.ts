@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { failureOfCommit } from "../../../src/client/failures/commit-note.ts";
 import { topic, type ConsumeOptions, type Kafka } from "../../../src/index.ts";
-import { silentLogger } from "../../../src/logging/logger.ts";
+import { silentLogger, type LogFields } from "../../../src/logging/logger.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
 import { KitScene } from "../kit-scene.fixture.ts";
 
@@ -21,7 +21,9 @@ async function open(values: string, options: TestBrokerOptions = {}) {
   ).produce(...values.split("").map((value) => ({ value })));
   const warnings: string[] = [];
   const note = (message: string): void => void warnings.push(message);
-  const logger = { ...silentLogger, warn: note, error: note };
+  const error = (message: string, fields?: LogFields): void =>
+    note(`${message}: ${JSON.stringify(fields?.["reason"])}`);
+  const logger = { ...silentLogger, warn: note, error };
   const connect = (username = "root"): Promise<Kafka> =>
     scene.connect({
       clientId: username,
@@ -64,6 +66,7 @@ test("if a letter is refused, its partition waits and only the write is retried"
   });
   await shop.scene.pause(60_000);
   assert.deepEqual([calls, (await shop.failure()).heldBy], ["X", "deadLetter"]);
+  assert.match(shop.warnings.join(), /permission Write on the dead letter topic dead/);
   shop.broker.faults.heal();
   await running;
   assert.deepEqual([calls, await shop.letters()], ["Xa", "X"]);
@@ -221,6 +224,7 @@ test("the permissions of the manual suffice, and each missing one shows", async 
     complete: user("read", "write", "describeConfigs"),
     blind: user("read", "write"),
     writer: user("write", "describeConfigs"),
+    reader: user("read", "describeConfigs"),
     stranger: user(),
   };
   await using shop = await open("X", { users });
@@ -235,6 +239,15 @@ test("the permissions of the manual suffice, and each missing one shows", async 
   assert.match(await run("blind"), /not known whether the dead letter topic keeps/);
   await assert.rejects(run("writer"), { code: "TOPIC_AUTHORIZATION_FAILED" });
   await assert.rejects(run("stranger"), { code: "TOPIC_AUTHORIZATION_FAILED" });
+  const reader = (await shop.connect("reader")).consume(orders, {
+    ...GROUP,
+    retry: { attempts: 1 },
+  });
+  const waiting = reader.forEach(failsForX);
+  await shop.scene.pause(5_000);
+  await reader.close();
+  await waiting;
+  assert.match(shop.warnings.join(), /permission Write on the dead letter topic dead/);
 });
 
 test("without the options, a failure causes no request and no note", async () => {

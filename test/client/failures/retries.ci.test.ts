@@ -365,3 +365,65 @@ async function readAll<T>(records: AsyncIterable<T>): Promise<T[]> {
   for await (const record of records) all.push(record);
   return all;
 }
+
+test("letters and notes have the messages of an error's causes", async () => {
+  const scene = await open("a");
+  const refused = new Error("connect ECONNREFUSED ::1:80");
+  const error = new TypeError("fetch failed", { cause: new AggregateError([refused]) });
+  refused.cause = error;
+  const running = scene.consume({ retry: { attempts: 2, delayMs: 2_000 } }).forEach(() => {
+    throw error;
+  });
+  assert.match((await scene.failure()).message ?? "", /^fetch failed: connect ECONNREFUSED \D*$/);
+  await running;
+  const letter = readLetterEntry((await scene.entries())[0]!.headers);
+  assert.equal(letter?.error, "fetch failed: connect ECONNREFUSED ::1:80");
+});
+
+for (const way of ["commit", "transaction"] as const) {
+  test(`the mark of the dead letter topic survives the program's metadata in a ${way}`, async () => {
+    const scene = await open("Xa");
+    const run = async (work: (record: { readonly value: unknown }) => void): Promise<void> => {
+      await using consumer = scene.consume({ commit: "manual", retry: { attempts: 1 } });
+      await consumer.forEach(async (record) => {
+        work(record);
+        const { topic, partition, offset } = record;
+        const offsets = [{ topic, partition, offset: offset + 1, metadata: "own" }];
+        if (way === "commit") await consumer.commit(offsets);
+        else
+          await kafka.transaction(scene.group, (one) =>
+            one.commitOffsets({ metadata: consumer.groupMetadata(), offsets }),
+          );
+      });
+    };
+    await run(handler());
+    await scene.rerun();
+    await run(() => undefined);
+    const commit = await scene.commitOf(scene.dead.name);
+    assert.deepEqual(
+      [commit?.offset, marksDeadLetterTopic(commit?.metadata), (await scene.commitOf())?.metadata],
+      [2, true, "own"],
+    );
+  });
+}
+
+for (const concurrency of ["key", 2] as const) {
+  for (const isChosen of [false, true]) {
+    test(`offsets in a transaction end a loop with concurrency ${concurrency} (chosen: ${isChosen})`, async () => {
+      const scene = await open("a");
+      await using consumer = scene.consume({ commit: "manual", retry: { attempts: 1 } });
+      const running = consumer.forEach(
+        ({ topic, partition }) =>
+          kafka.transaction(scene.group, (one) => {
+            const offsets = [{ topic, partition, offset: 1 }];
+            return one.commitOffsets(
+              isChosen ? { metadata: consumer.groupMetadata(), offsets } : consumer,
+            );
+          }),
+        { concurrency },
+      );
+      await assert.rejects(running, { code: "INVALID_ARGUMENT", message: /with concurrency/ });
+      assert.deepEqual([await scene.letters(), await scene.commitOf()], ["", undefined]);
+    });
+  }
+}

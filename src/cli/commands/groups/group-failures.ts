@@ -12,6 +12,7 @@ import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { printItems, readByPeople } from "../../output/listing.ts";
 import { renderTable, type Column } from "../../output/table.ts";
+import { checkReaders, messageLines } from "../../resources/dead-letters.ts";
 import { namingMissingGroup } from "../../resources/groups.ts";
 import { partitionNumbersOf } from "../../resources/topics.ts";
 import type { FailureRow } from "../../shapes/group.ts";
@@ -52,13 +53,26 @@ export function run(
       const causes = items.filter(({ kind }) => kind === "dead-letters");
       const table =
         causes.length === 0 ? "" : renderTable(terminal, { items: causes, columns }, wide);
-      return [lines, table].filter(Boolean).join("\n");
+      const messages = wide ? list.causes.map(differingMessages) : [];
+      return [lines, table, ...messages].filter(Boolean).join("\n");
     });
     await printWarnings(terminal, warningsOf(list));
+    // A topic that the user has named may be that of a group which never runs requests.
+    const own = list.causes.filter(({ queued }) => topic === undefined || (queued ?? 0) > 0);
+    if (group !== undefined && own.length > 0) {
+      const topics = own.map((cause) => cause.topic);
+      await printWarnings(terminal, (await checkReaders(cluster, group, topics)).warnings);
+    }
     if (readByPeople(terminal, options))
       await write(terminal.stderr, `${advice(list, group, topic)}\n`);
     return ExitCode.ok;
   });
+}
+
+function differingMessages({ id, messages, dead }: DeadLetterCause): string {
+  return messages.length < 2
+    ? ""
+    : `Cause ${id} has these messages:\n${messageLines(messages, dead)}`;
 }
 
 function positionText({ topic, partition, offset }: Position): string {
@@ -155,7 +169,7 @@ function advice({ topics, causes }: DeadLetterList, group?: string, topic?: stri
     return "The group names no dead letter topic. For a share group, a stream program or another client, give it with --topic.";
   if (causes.length === 0) return "There are no dead letters.";
   if (causes.every(({ dead }) => dead === 0))
-    return "Queued letters run while the group has members.";
+    return "Queued letters run while a member of the group reads the dead letter topic.";
   if (group !== undefined && topic === undefined)
     return `Run them again with: moldau group rerun ${shellWord(group)} --cause CAUSE`;
   return (

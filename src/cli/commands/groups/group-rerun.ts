@@ -5,13 +5,13 @@ import {
   type RerunOptions,
   type RerunResult,
 } from "../../../client/admin/dead-letters/act-on-letters.ts";
-import { describeGroups } from "../../../client/admin/describe-groups.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../../client/errors.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { shellWord } from "../../../core/shell-word.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { parseCauseId, parseRecordPosition } from "../../parsing/dead-letter-choice.ts";
+import { checkReaders, messageLines } from "../../resources/dead-letters.ts";
 import { namingMissingGroup } from "../../resources/groups.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupRerun } from "../../specs/group.ts";
@@ -20,7 +20,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { confirmPlan, difference, reportOutcomes, type Change } from "../change-plan.ts";
 
@@ -63,6 +63,10 @@ function runAction(
     const needsPlan = options["dry-run"] || (what.action === "discard" && !options.yes);
     if (!needsPlan) return await apply(run, choice);
     const planned = await call(run, { ...choice, dryRun: true });
+    if (what.action === "discard" && planned.letters > 0) {
+      const lines = messageLines(planned.messages, planned.letters);
+      await write(terminal.stderr, `The chosen letters have these messages:\n${lines}`);
+    }
     const early = await confirmPlan(terminal, options, {
       changes: [changeOf(run, planned)],
       warnings: options["dry-run"] ? await warningsOf(run, planned) : [],
@@ -112,10 +116,11 @@ async function apply(run: Run, choice: RerunOptions): Promise<ExitCode> {
   let counts: RerunCounts = { letters: 0, shortened: 0, tooLarge: 0 };
   let error: unknown;
   try {
-    counts = await withStop((signal) =>
+    const result = await withStop((signal) =>
       call(run, { ...choice, signal, onProgress: (progress) => void (counts = progress) }),
     );
-    await printWarnings(terminal, await warningsOf(run, counts));
+    counts = result;
+    await printWarnings(terminal, await warningsOf(run, result));
   } catch (thrown) {
     const isStopped = isKafkaError(thrown) && thrown.code === "CANCELLED";
     const message = `stopped after ${countText(counts.letters, "letter")}`;
@@ -136,8 +141,8 @@ function changeOf({ action, group }: LetterAction, { letters }: RerunCounts): Ch
     : { ...change, differences: [difference("letters", null, letters)] };
 }
 
-async function warningsOf({ cluster, action, group }: Run, counts: RerunCounts): Promise<string[]> {
-  const { letters, shortened, tooLarge } = counts;
+async function warningsOf({ cluster, action, group }: Run, result: RerunResult): Promise<string[]> {
+  const { letters, shortened, tooLarge, ends } = result;
   const warnings: string[] = [];
   if (letters + shortened + tooLarge === 0)
     warnings.push(
@@ -151,9 +156,11 @@ async function warningsOf({ cluster, action, group }: Run, counts: RerunCounts):
     warnings.push(
       `The dead letter topic refused ${countText(tooLarge, "letter")}. Raise its max.message.bytes, and repeat the command.`,
     );
-  if (action === "rerun" && letters > 0) {
-    const [described] = await describeGroups(cluster, [group]).catch(() => []);
-    if (described?.value?.members.length === 0)
+  if (action === "rerun") {
+    const topics = ends.map(({ topic }) => topic);
+    const readers = await checkReaders(cluster, group, topics);
+    warnings.push(...readers.warnings);
+    if (readers.isEmpty && letters > 0)
       warnings.push("The group has no members. Its queued letters run when you start one.");
   }
   return warnings;

@@ -15,6 +15,7 @@ import { declareData, declareOptions, invalidArgument } from "../../options/opti
 import { check } from "../arguments.ts";
 import { PartitionIndex } from "../requests/partition-index.ts";
 import { EntryWriter } from "./entry-writer.ts";
+import { withMessage, type DeadLetterMessage } from "./letter-messages.ts";
 import { deadLetterTopicsOf } from "./letter-offsets.ts";
 import { LetterScan } from "./letter-scan.ts";
 import {
@@ -78,6 +79,8 @@ export interface RerunProgress extends RerunCounts {
 export interface RerunResult extends RerunCounts {
   /** The offsets up to which the dead letter topics were read. */
   readonly ends: readonly Position[];
+  /** The first ten different whole messages of the chosen letters, the most frequent first. A rerun leaves out shortened letters. */
+  readonly messages: readonly DeadLetterMessage[];
 }
 
 export interface LetterAction {
@@ -148,6 +151,7 @@ async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<R
   const { action, group, bounds, writer } = run;
   const call = { timeoutMs: options.timeoutMs, signal: options.signal };
   const counts = { letters: 0, shortened: 0, tooLarge: 0 };
+  let messages: readonly DeadLetterMessage[] = [];
   let share = 0;
   const onProgress = (now: number): void =>
     options.onProgress?.({ ...counts, share: (share = now) });
@@ -163,6 +167,7 @@ async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<R
     );
     const usable = chosen.filter(({ letter }) => action === "discard" || !letter?.isShortened);
     counts.shortened += chosen.length - usable.length;
+    for (const { letter } of usable) messages = withMessage(messages, letter?.message ?? "");
     for (let at = 0; at < usable.length; at += ENTRIES_PER_TRANSACTION_MAX) {
       cluster.deadline({ ...call, timeoutMs: Infinity }).check();
       const records = usable.slice(at, at + ENTRIES_PER_TRANSACTION_MAX).map((one) => one.record);
@@ -174,7 +179,7 @@ async function act(cluster: Cluster, run: Run, options: RerunOptions): Promise<R
     }
   }
   const ends = bounds.map(({ topic, partition, end }) => ({ topic, partition, offset: end }));
-  return { ...counts, ends };
+  return { ...counts, ends, messages };
 }
 
 /** Only a letter with an identity has a state that an entry can change. */

@@ -15,6 +15,7 @@ import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { Position } from "../../consumer/consumer-options.ts";
 import { check } from "../arguments.ts";
 import { PartitionIndex } from "../requests/partition-index.ts";
+import { shorten, withMessage, type DeadLetterMessage } from "./letter-messages.ts";
 import { deadLetterTopicsOf } from "./letter-offsets.ts";
 import { LetterScan } from "./letter-scan.ts";
 import { checkExists, commitsOf, committedBounds } from "./letter-topics.ts";
@@ -22,8 +23,6 @@ import { checkExists, commitsOf, committedBounds } from "./letter-topics.ts";
 /** Causes in one list. The letters of further causes are only counted. */
 const CAUSES_MAX = 1_000;
 const SOURCE_TOPICS_MAX = 100;
-/** Maximum length of a string from a header. */
-const TEXT_LENGTH_MAX = 2_000;
 
 export const deadLettersOptions = declareOptions({
   ...callFields,
@@ -76,6 +75,8 @@ export interface DeadLetterCause {
   readonly firstMs: number;
   readonly lastMs: number;
   readonly example: DeadLetterExample;
+  /** The first ten different whole messages of the letters that `dead` counts, the most frequent first. */
+  readonly messages: readonly DeadLetterMessage[];
 }
 
 /** What fails now, and what has failed. */
@@ -157,11 +158,13 @@ function count(
     if (causes.size >= CAUSES_MAX) return false;
     const counts = { dead: 0, shortened: 0, queued, firstMs: timestamp, lastMs: timestamp };
     const example = exampleOf(record, letter);
-    tally = { ...cause, topic, group, writer, sourceTopics: [], ...counts, example };
+    tally = { ...cause, topic, group, writer, sourceTopics: [], ...counts, example, messages: [] };
     causes.set(key, tally);
   }
-  if (letter.kind === "letter") tally.dead++;
-  else tally.queued = (tally.queued ?? 0) + 1;
+  if (letter.kind === "letter") {
+    tally.dead++;
+    tally.messages = withMessage(tally.messages, letter.message);
+  } else tally.queued = (tally.queued ?? 0) + 1;
   if (letter.isShortened || isAnonymous(letter)) tally.shortened++;
   tally.firstMs = Math.min(tally.firstMs, timestamp);
   if (timestamp >= tally.lastMs) {
@@ -182,10 +185,4 @@ function exampleOf(record: ConsumerRecord, letter: DeadLetter): DeadLetterExampl
     origin: isLocated ? { topic: shorten(letter.topic), partition, offset } : null,
     message: shorten(letter.message),
   };
-}
-
-/** The result is a copy, because a slice would keep the whole string in memory. */
-function shorten(whole: string): string {
-  if (whole.length <= TEXT_LENGTH_MAX) return whole;
-  return Buffer.from(whole.slice(0, TEXT_LENGTH_MAX)).toString();
 }

@@ -26,6 +26,11 @@ export class CommitNotes {
       : startNoteOf(this.#core, topic);
   }
 
+  /** The metadata for a commit. **The mark of the dead letter topic replaces that of a program**, because tools find the topic by it. */
+  metadataOf({ topic, metadata }: OffsetToCommit): string | undefined {
+    return (topic === this.#core.deadLetter ? undefined : metadata) ?? this.plainNoteOf(topic);
+  }
+
   /** Adds the partition's failures to the metadata of an offset. **A note never replaces the metadata of a program.** */
   withFailures(offset: OffsetToCommit): OffsetToCommit {
     const failures = this.#core.find(offset.topic, offset.partition)?.handlerFailures;
@@ -68,7 +73,9 @@ export class CommitNotes {
     const before = stored.metadata === "" ? undefined : stored.metadata;
     const isMoved = place.offset !== stored.offset;
     const note = before === undefined ? {} : parseCommitNote(before);
-    if (note === undefined) return isMoved ? { ...place, metadata: before } : undefined;
+    // A transaction with offsets that the program has chosen commits no mark.
+    if (note === undefined && partition.topic !== this.#core.deadLetter)
+      return isMoved ? { ...place, metadata: before } : undefined;
     const update = this.withFailures({ ...place, metadata: this.plainNoteOf(partition.topic) });
     const isSame = withoutStart(update.metadata) === withoutStart(before);
     return isSame && !isMoved ? undefined : update;

@@ -93,7 +93,7 @@ export class CommitQueue {
    */
   bind(offsets: readonly OffsetToCommit[]): OffsetToCommit[] {
     return offsets.flatMap(({ topicId, ...offset }) => {
-      const metadata = offset.metadata ?? this.#notes.plainNoteOf(offset.topic);
+      const metadata = this.#notes.metadataOf(offset);
       return (
         this.#withTopicId(metadata === undefined ? offset : { ...offset, metadata }, topicId) ?? []
       );

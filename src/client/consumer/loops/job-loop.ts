@@ -1,3 +1,4 @@
+import { clientError } from "../../errors.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import type { Named, TypeOf } from "../../options/kind.ts";
 import { oneOf } from "../../options/kinds.ts";
@@ -104,6 +105,19 @@ export class JobLoop implements ConsumerLoop {
 
   get callerEndOffset(): number | undefined {
     return this.#runner.calls.own?.endOffset;
+  }
+
+  /** An offset cannot say which records are done if they end in any order, so their results would be repeated or lost. */
+  checkTransaction(): void {
+    if (this.#hasEnded || isOrdered(this.#limits)) return;
+    const concurrency = JSON.stringify(this.#limits.concurrency);
+    const error = clientError(
+      "INVALID_ARGUMENT",
+      `a transaction cannot commit the offsets of a loop with concurrency ${concurrency}`,
+      { remedy: 'Use a concurrency of 1 or "partition".' },
+    );
+    this.#runner.fail(error);
+    throw error;
   }
 
   limitCommit(partition: AssignedPartition, named: NamedOffsets): OffsetToCommit | undefined {

@@ -225,7 +225,7 @@ export class JobRunner {
     const { retries } = this.#context;
     const record = job.records[job.index]!;
     const failures = job.jobs.partition.handlerFailures;
-    if (retries === undefined || failures === undefined) return this.#fail(failed?.thrown);
+    if (retries === undefined || failures === undefined) return this.fail(failed?.thrown);
     this.offsets.reopen(job.jobs.partition, record.offset);
     this.#park(job);
     const signal = this.#signalOf(job);
@@ -266,9 +266,9 @@ export class JobRunner {
   /** Whether an error of the function counts as a failed attempt. */
   async #judge(job: Job, count: number, thrown: unknown, signal: AbortSignal): Promise<Attempt> {
     // A retry would fence the process that has taken over.
-    if (isKafkaError(thrown) && FENCED.has(thrown.code)) return this.#fail(thrown);
+    if (isKafkaError(thrown) && FENCED.has(thrown.code)) return this.fail(thrown);
     if (job.isStale) return "cancelled";
-    if (!isOrdered(this.#limits)) return { thrown };
+    if (!isOrdered(this.#limits)) return this.failure === undefined ? { thrown } : "cancelled";
     const { partition } = job.jobs;
     const committed = await this.#context.transactions.committedByLastCall(partition, signal);
     if (committed === undefined) return "cancelled";
@@ -291,7 +291,8 @@ export class JobRunner {
     return "succeeded";
   }
 
-  #fail(thrown: unknown): "cancelled" {
+  /** Ends the loop with this error. */
+  fail(thrown: unknown): "cancelled" {
     this.failure ??= { thrown };
     this.endWaits();
     this.#onIdle();

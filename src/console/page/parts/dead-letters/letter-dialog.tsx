@@ -189,6 +189,7 @@ function StepText({ step, action }: { step: Step; action: LetterAction }): JSX.E
         </strong>{" "}
         {step.kind === "planned" && letters > 0 ? words.about : ""}
       </p>
+      {step.kind === "planned" && letters > 0 ? <Messages plan={step.plan} /> : null}
       {shortened === 0 ? null : (
         <p>Letters that stay dead, because they lack their record: {format.count(shortened)}.</p>
       )}
@@ -199,5 +200,20 @@ function StepText({ step, action }: { step: Step; action: LetterAction }): JSX.E
         </p>
       )}
     </>
+  );
+}
+
+/** One cause can cover errors that differ only in a number, such as a status code. */
+function Messages({ plan: { messages, letters } }: { plan: LetterPlan }): JSX.Element {
+  const others = messages.reduce((rest, one) => rest - one.letters, letters);
+  return (
+    <ul class="cause-text small" aria-label="Messages of the letters">
+      {messages.map((one) => (
+        <li key={one.message}>
+          {format.plural(one.letters, "letter")}: {one.message}
+        </li>
+      ))}
+      {others === 0 ? null : <li>{format.plural(others, "letter")} with other messages</li>}
+    </ul>
   );
 }
