@@ -388,7 +388,9 @@ for (const way of ["commit", "transaction"] as const) {
       await consumer.forEach(async (record) => {
         work(record);
         const { topic, partition, offset } = record;
-        const offsets = [{ topic, partition, offset: offset + 1, metadata: "own" }];
+        const offsets = [
+          { topic, partition, offset: offset + 1, leaderEpoch: -1, metadata: "own" },
+        ];
         if (way === "commit") await consumer.commit(offsets);
         else
           await kafka.transaction(scene.group, (one) =>
@@ -415,7 +417,7 @@ for (const concurrency of ["key", 2] as const) {
       const running = consumer.forEach(
         ({ topic, partition }) =>
           kafka.transaction(scene.group, (one) => {
-            const offsets = [{ topic, partition, offset: 1 }];
+            const offsets = [{ topic, partition, offset: 1, leaderEpoch: -1 }];
             return one.commitOffsets(
               isChosen ? { metadata: consumer.groupMetadata(), offsets } : consumer,
             );
