@@ -13,6 +13,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldauOnMachine, startBroker, type Ready } from "../cli/process.fixture.ts";
+import { reservePort } from "../ports.fixture.ts";
 import {
   WAIT_MS,
   act,
@@ -411,8 +412,12 @@ test("after the loss of all disks the restored shop has the totals that --dry-ru
 });
 
 test("where no broker answers it says so, and ends", async () => {
-  await assert.rejects(open(["--port", "0", "--bootstrap", "127.0.0.1:1"]), (error: Error) => {
-    assert.match(error.message, /it ended with 1: no broker answers/);
+  const bootstrap = `127.0.0.1:${await reservePort()}`;
+  await assert.rejects(open(["--port", "0", "--bootstrap", bootstrap]), (error: Error) => {
+    assert.match(
+      error.message,
+      /^it ended with 1: moldau: \S+ warn +no broker answers: .*; trying again for \d+ s\nno broker answers/,
+    );
     assert.doesNotMatch(error.message, /\n\s+at /);
     return true;
   });

@@ -18,10 +18,25 @@ let browser: Browser;
 let page: Page;
 const dates = new Intl.DateTimeFormat("en", { timeZone: "Europe/Prague" });
 const firstDay = dates.format();
-const problems: string[] = [];
+/** The standard error of the shop, and the errors of its page. */
+let printed = "";
 
 /** Of all topics of the shop. */
 const PARTITIONS = 25;
+
+/** The warnings that each failure of these tests causes. */
+const OUTAGE_WARNINGS = [
+  /^a (batch failed, so|record failed and is retried) .*group=shop\.payments .*error="the gateway does not answer"$/,
+];
+const POISON_WARNINGS = [
+  /^a (batch failed, so|record went to the dead letter topic) .*group=shop\.payments .*error="the voucher \S+ is not registered"$/,
+];
+const KILLED_BROKER_WARNINGS = [
+  /^a broker is unavailable, and the client keeps trying /,
+  /^partitions have no leader, and the client keeps trying /,
+  /^a commit failed, so its tasks continue from their committed offsets /,
+  /^[^=]+ fails and is retried .*program=shop\./,
+];
 
 before(async () => {
   const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
@@ -29,19 +44,19 @@ before(async () => {
   const args = ["--import", hooks, file, "--port", "0", "--broker-port", "0"];
   store = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
-  store.stderr?.on("data", (bytes: Buffer) => problems.push(bytes.toString()));
+  store.stderr?.on("data", (bytes: Buffer) => (printed += bytes.toString()));
   const address = await new Promise<string>((resolve, reject) => {
     store.stdout?.on("data", (bytes: Buffer) => {
       output += bytes.toString();
       const match = /The shop is open: (\S+)/.exec(output);
       if (match?.[1] !== undefined) resolve(match[1]);
     });
-    store.on("exit", (code) => reject(new Error(`it ended with ${code}: ${problems.join("")}`)));
+    store.on("exit", (code) => reject(new Error(`it ended with ${code}: ${printed}`)));
   });
   browser = await launchBrowser();
   page = await browser.newPage();
   page.setDefaultTimeout(WAIT_MS);
-  page.on("pageerror", (error) => problems.push(error.message));
+  page.on("pageerror", (error) => (printed += `${error.message}\n`));
   await page.goto(address);
 });
 
@@ -54,6 +69,17 @@ after(async () => {
 });
 
 const click = (name: string | RegExp) => page.getByRole("button", { name }).click();
+
+/** Removes the complete lines that the shop has printed, and fails if one is not among these warnings. */
+function takeWarnings(expected: readonly RegExp[]): void {
+  const lines = printed.split("\n");
+  printed = lines.pop() ?? "";
+  const unexpected = lines.filter((line) => {
+    const warning = /^moldau: \S+ warn +(.*)/.exec(line)?.[1];
+    return warning === undefined || !expected.some((pattern) => pattern.test(warning));
+  });
+  assert.deepEqual(unexpected, []);
+}
 
 async function numberOf(id: string): Promise<number> {
   return Number((await page.locator(`#${id}`).innerText()).replaceAll(",", ""));
@@ -155,7 +181,7 @@ test("a slow gateway holds up payments alone", async () => {
 });
 
 test("the shop prints nothing while no handler and no broker has failed", () => {
-  assert.deepEqual(problems, []);
+  assert.equal(printed, "");
 });
 
 test("an outage of the gateway is retried and named, and makes no dead letter", async () => {
@@ -198,6 +224,7 @@ test("poison orders become dead letters, and the counts agree after their rerun 
   await verdict.getByText("placed = paid").waitFor();
   await group.getByText("There are no dead letters.").waitFor();
   await group.close();
+  takeWarnings([...OUTAGE_WARNINGS, ...POISON_WARNINGS]);
   await setTraffic(20);
 });
 
@@ -261,10 +288,6 @@ test("placed = paid = shipped = counted, and a replay comes to the same", async 
   await replay.waitFor();
   assert.equal(Number(await replay.getAttribute("data-orders")), sums[0]);
   assert.equal(Number(await replay.getAttribute("data-revenue")) / 100, revenue);
-  // The client has warned of the failures that these tests caused.
-  const lines = problems.flatMap((text) => text.split("\n"));
-  assert.deepEqual(
-    lines.filter((line) => line !== "" && !/^moldau: \S+ warn /.test(line)),
-    [],
-  );
+  takeWarnings(KILLED_BROKER_WARNINGS);
+  assert.equal(printed, "");
 });
