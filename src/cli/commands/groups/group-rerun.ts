@@ -15,6 +15,7 @@ import { checkReaders, messageLines } from "../../resources/dead-letters.ts";
 import { namingMissingGroup } from "../../resources/groups.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupRerun } from "../../specs/group.ts";
+import { pushAll } from "../../../core/lists.ts";
 import { givenOf } from "../../specs/option.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
@@ -159,7 +160,7 @@ async function warningsOf({ cluster, action, group }: Run, result: RerunResult):
   if (action === "rerun") {
     const topics = ends.map(({ topic }) => topic);
     const readers = await checkReaders(cluster, group, topics);
-    warnings.push(...readers.warnings);
+    pushAll(warnings, readers.warnings);
     if (readers.isEmpty && letters > 0)
       warnings.push("The group has no members. Its queued letters run when you start one.");
   }
