@@ -649,11 +649,12 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
         core.fail(error);
       },
     );
-    core.membership = await this.#createMembership(core.cluster, options, assignment);
+    const membership = await this.#createMembership(core.cluster, options, assignment);
+    // Nothing would end a member that joins after `close`, so it would keep its partitions.
+    if (core.isStopping) return;
+    core.membership = membership;
     assignment.onJoining();
-    await core.membership.join(
-      core.cluster.deadline({ timeoutMs: Infinity, signal: core.closing }),
-    );
+    await membership.join(core.cluster.deadline({ timeoutMs: Infinity, signal: core.closing }));
     if (!core.isDrained) this.#committer.start();
   }
 

@@ -265,6 +265,44 @@ test("without the options, a failure causes no request and no note", async () =>
   assert.deepEqual([shop.warnings, await shop.letters()], [[], ""]);
 });
 
+test("a consumer that is closed at any step of its start leaves no member behind", async () => {
+  await using shop = await open("a");
+  for (const groupProtocol of ["consumer", "classic"] as const) {
+    for (let steps = 0; steps < 15; steps++) {
+      const group = `${groupProtocol} ${steps}`;
+      const consumer = shop.consume({
+        group,
+        groupProtocol,
+        deadLetter: undefined,
+        until: undefined,
+      });
+      const running = consumer.forEach(() => undefined);
+      for (let step = 0; step < steps; step++) await Promise.resolve();
+      await consumer.close();
+      await running;
+    }
+  }
+  await shop.scene.pause(5_000);
+  const groups = await shop.kafka.admin.listGroups();
+  assert.deepEqual(
+    groups.filter(({ state }) => state !== "Empty"),
+    [],
+  );
+});
+
+test("a batch that is committed by one transaction for each record causes a warning", async () => {
+  await using shop = await open("ab");
+  const consumer = shop.consume({ commit: "manual" });
+  await consumer.forEachBatch(async (batch) => {
+    for (const _ of batch) await shop.kafka.transaction("t", (one) => one.commitOffsets(consumer));
+  });
+  await consumer.close();
+  assert.match(
+    shop.warnings.join("\n"),
+    /^an earlier transaction has committed the whole batch.*$/,
+  );
+});
+
 test("a share group takes a declared topic, and a limit for each error", async () => {
   await using shop = await open("XY");
   const attempts = (error: unknown): number => (error instanceof TypeError ? 1 : 3);

@@ -56,6 +56,7 @@ export class TransactionOffsets {
     for (const chosen of offsets) {
       const partition = core.find(chosen.topic, chosen.partition);
       if (partition === undefined) continue;
+      this.#warnIfRepeated(partition, chosen.offset);
       const offer = { offset: chosen, beforeOffset: partition.committedOffset, isCommitted: false };
       partition.lastOffer = offer;
       offers.set(partition, offer);
@@ -109,6 +110,20 @@ export class TransactionOffsets {
   /** Where the records of the calling transaction begin. */
   #doneOffset(partition: AssignedPartition): number {
     return TransactionReads.current?.firstOf(partition) ?? this.#core.doneOffset(partition);
+  }
+
+  /** This shows the mistake in the first batch of a program, before a failure loses the rest of a batch. */
+  #warnIfRepeated({ name, lastOffer, runningCall }: AssignedPartition, offset: number): void {
+    const isRepeated = lastOffer?.isCommitted === true && lastOffer.offset.offset === offset;
+    if (runningCall === undefined || !isRepeated) return;
+    this.#core.cluster.logger.warn(
+      "an earlier transaction has committed the whole batch or record of this call, so a failure would not run the rest again",
+      {
+        group: this.#core.options.group,
+        partition: name,
+        remedy: "Use one transaction for each batch, or forEach with one for each record.",
+      },
+    );
   }
 
   #warnIfBehind(partition: AssignedPartition, offset: number): void {

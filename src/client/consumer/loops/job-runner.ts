@@ -286,6 +286,7 @@ export class JobRunner {
       group: options.group,
       partition: partition.name,
       offset,
+      records: count,
       error: thrown instanceof Error ? thrown : undefined,
     });
     return "succeeded";
