@@ -125,6 +125,11 @@ async function runPlan({ style, concurrency, steps }: Plan): Promise<void> {
   );
   await checkCommits(scene, handlers);
   await scene.pass(3_000);
+  // A rerun that failed before the repair stays queued while its new letter is refused, and `rerun` skips queued letters.
+  await scene.until("the earlier reruns have ended", async () => {
+    const { causes } = await admin.deadLetters({ group: GROUP });
+    return causes.every(({ queued }) => queued === 0);
+  });
   await rerun();
   const count = ends.reduce((sum, end) => sum + end);
   await scene.until("all records have succeeded", () => handlers.succeeded.size === count);
