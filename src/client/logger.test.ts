@@ -89,3 +89,12 @@ test("a value that is no logger is refused with the accepted kinds", () => {
     });
   }
 });
+
+test("the default logger and a program's own one work where the console has no class Console", (t) => {
+  t.mock.property(console, "Console", undefined);
+  const messages: string[] = [];
+  const note = (message: string): void => void messages.push(message);
+  loggerOf({ error: note, warn: note, info: note, debug: note }).warn("late");
+  assert.deepEqual(messages, ["late"]);
+  assert.doesNotThrow(() => loggerOf(undefined));
+});

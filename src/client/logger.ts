@@ -122,7 +122,9 @@ class MethodLogger implements Logger {
 
 /** `console.trace` prints a stack trace, so it is not used for `console`. */
 function plainWriter(given: LogMethods): Writer {
-  const isConsole = given === console || given instanceof console.Console;
+  // The console of Vitest and of Deno lacks this class.
+  const hasClass = typeof console.Console === "function";
+  const isConsole = given === console || (hasClass && given instanceof console.Console);
   const trace = !isConsole && hasMethod(given, "trace") ? given : undefined;
   return {
     isEnabled: (level) => level !== "silent" && (level !== "trace" || trace !== undefined),

@@ -23,7 +23,7 @@ export function declarationsOf(entry: string): Files {
     files[`types/moldau/${module}.d.ts`] = text
       .replaceAll('"@standard-schema/spec"', `"${up}standard-schema.js"`)
       // With this line a class would refuse the instances of `moldau`, such as a client of the test kit.
-      .replaceAll(/^ *#private;\n/gm, "");
+      .replaceAll(/^ *(?:#private|private readonly \S+);\n/gm, "");
   }
   // `export type *` would promise this constant, which the drop-in does not export.
   const events = "types/moldau/kafkajs/consumer/events.d.ts";
