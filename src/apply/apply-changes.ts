@@ -13,8 +13,8 @@ import {
 import { registryFor, schemaTextOf, type Target } from "./observe.ts";
 import { isRace, requestTopicChanges } from "./topic-requests.ts";
 import { waitForAcls, waitForSchema, waitForTopics } from "./visibility.ts";
-import { aclSteps } from "../client/admin/risks/acl-order.ts";
-import { readAclState } from "../client/admin/risks/acl-state.ts";
+import { aclSteps } from "../changes/risks/acl-order.ts";
+import { readAclState } from "../changes/risks/acl-state.ts";
 import { listAcls } from "../client/admin/requests/list-acls.ts";
 
 /** Makes the changes that belong to one step, and records their outcomes. */

@@ -1,6 +1,6 @@
 import type { AclBinding } from "../client/admin/acls.ts";
-import type { AclEdit } from "../client/admin/risks/acl-state.ts";
-import type { MinInsyncRaise } from "../client/admin/risks/blocked-writes.ts";
+import type { AclEdit } from "../changes/risks/acl-state.ts";
+import type { MinInsyncRaise } from "../changes/risks/blocked-writes.ts";
 import type { MoldauError } from "../core/errors.ts";
 import type { CompatibilityLevel } from "../schemas/registry-client.ts";
 import type { Acl, DeclaredSubject, DeclaredTopic } from "./declaration.ts";

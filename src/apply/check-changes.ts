@@ -21,10 +21,10 @@ import { placeOf } from "./declaration.ts";
 import { registryFor, schemaTextOf, type Target } from "./observe.ts";
 import { unknownRemoval } from "./plan-topic.ts";
 import { isRace, requestTopicChanges, type TopicResponse } from "./topic-requests.ts";
-import { aclSteps } from "../client/admin/risks/acl-order.ts";
-import { readAclState } from "../client/admin/risks/acl-state.ts";
+import { aclSteps } from "../changes/risks/acl-order.ts";
+import { readAclState } from "../changes/risks/acl-state.ts";
 import { listAcls } from "../client/admin/requests/list-acls.ts";
-import { isOnCluster, losesForCertain } from "../client/admin/risks/cluster-access.ts";
+import { isOnCluster, losesForCertain } from "../changes/risks/cluster-access.ts";
 
 /** The level of `metadata.version` (4.4-IV1) from which the host of an ACL can be a CIDR range. */
 const HOST_RANGES_LEVEL = 32;

@@ -1,6 +1,6 @@
 import type { ConfigEntry } from "../client/admin/config-values.ts";
 import { isSameValue } from "../client/admin/ensure.ts";
-import { nameList } from "../client/admin/risks/name-list.ts";
+import { nameList } from "../changes/risks/name-list.ts";
 
 /** Brokers can have these settings in other units, and then report any value as the default. */
 const KAFKA_DEFAULTS: ReadonlyMap<string, string> = new Map([

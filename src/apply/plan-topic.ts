@@ -1,5 +1,5 @@
 import { isSameValue } from "../client/admin/ensure.ts";
-import { raiseOf } from "../client/admin/risks/blocked-writes.ts";
+import { raiseOf } from "../changes/risks/blocked-writes.ts";
 import type { MoldauError } from "../core/errors.ts";
 import { nearest } from "../core/nearest-word.ts";
 import { countText } from "../core/quantity-text.ts";
@@ -14,7 +14,7 @@ import {
   topicRisks,
   valuesOfTopic,
   WRITE_LIMITS,
-} from "../client/admin/risks/setting-risks.ts";
+} from "../changes/risks/setting-risks.ts";
 import {
   FOLLOWER_REPLICAS,
   LEADER_REPLICAS,

@@ -9,7 +9,7 @@ import { observeTopics } from "./observe.ts";
 import { planTopic } from "./plan-topic.ts";
 import { aclKey } from "../client/admin/names/acl-text.ts";
 import { listAcls } from "../client/admin/requests/list-acls.ts";
-import { nameList } from "../client/admin/risks/name-list.ts";
+import { nameList } from "../changes/risks/name-list.ts";
 import { placeOf } from "./declaration.ts";
 import { assert } from "../core/assert.ts";
 

@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { Readable, Writable } from "node:stream";
 import { test } from "node:test";
 import { clientError } from "../../client/errors.ts";
-import { carryOut, difference, type Change, type Outcome, type Plan } from "./change-plan.ts";
+import { carryOut } from "./change-plan.ts";
 import type { ChangeOptions } from "../specs/common.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
 import { offlinePlatform } from "../terminal/terminal.fixture.ts";
+import { difference, type Change, type Outcome, type Plan } from "../../changes/plan.ts";
 
 class Collected extends Writable {
   text = "";

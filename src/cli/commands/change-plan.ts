@@ -4,70 +4,31 @@ import type { ChangeOptions } from "../specs/common.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { printItems, readByPeople, type Listing } from "../output/listing.ts";
 import { printProblem, problemOf, usageProblem, type Problem } from "../terminal/problem.ts";
-import type { ChangeAction, ChangeItem, ChangeResult, Difference } from "../shapes/change.ts";
+import type { ChangeItem, ChangeResult } from "../shapes/change.ts";
 import { displayWidth } from "../output/table.ts";
 import { paintFor, write, type Paint, type Terminal } from "../terminal/terminal.ts";
 import { noteDryRun } from "../terminal/dry-run.ts";
 import { printWarnings } from "../terminal/warnings.ts";
+import {
+  lossesOf,
+  notesOf,
+  openChanges,
+  warningsOf,
+  type Change,
+  type Outcome,
+  type Plan,
+  type ChangeAction,
+  type Difference,
+} from "../../changes/plan.ts";
 
-/** A planned change of one thing. */
-export interface Change {
-  readonly kind: string;
-  readonly name: string;
-  readonly action: ChangeAction;
-  readonly differences: readonly Difference[];
-  /** Further fields of the item in the formats that programs read. */
-  readonly details?: Readonly<Record<string, unknown>>;
-  /** Says what the change destroys beyond its own name. Such a change always needs a confirmation. */
-  readonly loss?: string | readonly string[] | undefined;
-  /** Risks that are printed like a loss, but need no confirmation. */
-  readonly warnings?: readonly string[];
-  /** A side effect that needs no confirmation. It is left out of the formats that programs read. */
-  readonly note?: string | undefined;
-  /** A result that is known in advance: nothing to change, or an error. */
-  readonly settled?: { readonly result: "unchanged" | "failed"; readonly error?: unknown };
-}
-
-/** The outcome of a change; successful if there is no error. */
-export interface Outcome {
-  readonly error?: unknown;
-  /** There was nothing to change. */
-  readonly unchanged?: boolean;
-  /** Differences that are only known afterwards. */
-  readonly differences?: readonly Difference[];
-  readonly undoCommands?: readonly string[];
-}
-
-/** The changes that a command is going to make. */
-export interface Plan<C extends Change = Change> {
-  readonly changes: readonly C[];
-  /** A question to confirm changes that lose data; `--yes` confirms it. */
-  readonly question?: string;
-  /** The risks of all changes together. They need no confirmation. */
-  readonly warnings?: readonly string[];
+/** A plan with the details of its presentation in a terminal. */
+export interface CommandPlan<C extends Change = Change> extends Plan<C> {
   /** Runs after the confirmation. If it resolves with false, nothing is changed. */
   readonly prepare?: () => Promise<boolean>;
-  /** Makes the changes that are not settled; resolves with their outcomes in the same order. */
-  readonly apply: (changes: readonly C[]) => Promise<readonly Outcome[]>;
   /** Shows the plan before the changes are made, also with `--yes`. */
   readonly isShownFirst?: boolean;
   /** A table to show instead of the list of differences. */
   readonly view?: (wide: boolean) => string;
-  /** The preview has figures that count offsets instead of records. */
-  readonly countsOffsets?: boolean;
-  /** The message if there are no changes. */
-  readonly empty?: string;
-}
-
-/** A difference with its values as text. */
-export function difference(
-  field: string,
-  before: string | number | boolean | null | undefined,
-  after: string | number | boolean | null | undefined,
-): Difference {
-  const text = (value: typeof before): string | null =>
-    value === null || value === undefined ? null : String(value);
-  return { field, before: text(before), after: text(after) };
 }
 
 /**
@@ -77,7 +38,7 @@ export function difference(
 export async function carryOut<C extends Change>(
   terminal: Terminal,
   options: ChangeOptions,
-  plan: Plan<C>,
+  plan: CommandPlan<C>,
 ): Promise<ExitCode> {
   const early = await confirmPlan(terminal, options, plan);
   if (early !== undefined) return early;
@@ -86,11 +47,7 @@ export async function carryOut<C extends Change>(
   return reportOutcomes(terminal, options, plan, open.length === 0 ? [] : await plan.apply(open));
 }
 
-type ShownPlan<C extends Change> = Omit<Plan<C>, "apply" | "prepare">;
-
-function openChanges<C extends Change>({ changes }: ShownPlan<C>): C[] {
-  return changes.filter(({ settled }) => settled === undefined);
-}
+type ShownPlan<C extends Change> = Omit<CommandPlan<C>, "apply" | "prepare">;
 
 /** Shows a plan and asks for confirmation if needed. Returns an exit code if the command ends here. */
 export async function confirmPlan<C extends Change>(
@@ -100,16 +57,11 @@ export async function confirmPlan<C extends Change>(
 ): Promise<ExitCode | undefined> {
   const open = openChanges(plan);
   const forPeople = readByPeople(terminal, options);
-  const losses = new Set(open.flatMap(({ loss }) => loss ?? []));
   const { yellow } = paintFor(terminal, terminal.stderr);
-  await printWarnings(terminal, [
-    ...losses,
-    ...open.flatMap(({ warnings = [] }) => warnings),
-    ...(plan.warnings ?? []),
-  ]);
-  const notes = new Set(forPeople ? open.flatMap(({ note }) => note ?? []) : []);
+  await printWarnings(terminal, warningsOf(plan));
+  const notes = forPeople ? notesOf(plan) : [];
   for (const note of notes) await write(terminal.stderr, `${yellow("note:")} ${note}\n`);
-  const question = plan.question ?? (losses.size > 0 ? "Change it anyway?" : undefined);
+  const question = plan.question ?? (lossesOf(plan).length > 0 ? "Change it anyway?" : undefined);
   if (options["dry-run"]) {
     const items = plan.changes.map((change) => itemOf(change, "planned", {}));
     await showItems(terminal, options, { items, empty: plan.empty }, (wide) =>

@@ -7,7 +7,7 @@ import {
   type PreparedUndo,
   type UndoObstacle,
   type UndoSubject,
-} from "../../client/admin/undo.ts";
+} from "../../changes/undo.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
@@ -18,38 +18,28 @@ import { escapeMessage } from "../terminal/control-characters.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
-import { carryOut, type Change, type Plan } from "./change-plan.ts";
+import { carryOut, type CommandPlan } from "./change-plan.ts";
 import { Problem } from "../terminal/problem.ts";
+import { openChanges, ownSubject, type Change, type Plan } from "../../changes/plan.ts";
 
 const BRIEF_CONNECT = { timeoutMs: 5000, patienceMs: 200 };
 const CENTURY_MS = 100 * 365 * 86_400_000;
-
-export interface UndoablePlan<C extends Change> extends Plan<C> {
-  /** The topics and groups that a change harms. By default, that is the topic or group that it names. */
-  readonly subjectsOf?: (change: C) => readonly UndoSubject[];
-  /** An everyday change, which does not mention that a cluster has no backup at all. */
-  readonly isRoutine?: boolean;
-}
-
-export function ownSubject({ kind, name }: Change): UndoSubject[] {
-  return kind === "topic" || kind === "group" ? [{ kind, name }] : [];
-}
 
 /** Like {@link carryOut}. The point is made after the question, so that it has all records up to the change. */
 export async function carryOutWithUndo<C extends Change>(
   terminal: Terminal,
   options: ChangeOptions,
   cluster: Cluster,
-  plan: UndoablePlan<C>,
+  plan: CommandPlan<C>,
 ): Promise<ExitCode> {
   const { subjectsOf = ownSubject } = plan;
-  const subjects = plan.changes.filter(({ settled }) => settled === undefined).flatMap(subjectsOf);
+  const subjects = openChanges(plan).flatMap(subjectsOf);
   const isAsked = !options.yes && canAsk(terminal);
   const forPeople = plan.isRoutine !== true && (isAsked || readByPeople(terminal, options));
   let undo = await prepareUndo(cluster, isAsked || options["dry-run"] ? subjects : [], {
     isDryRun: true,
   });
-  await tellObstacle(terminal, undo.obstacle, forPeople);
+  await tellObstacle(terminal, undo.obstacle ?? plan.undoObstacle, forPeople);
   let isInterrupted = false;
   let harmed: readonly UndoSubject[] = [];
   const commandsFor = (some: readonly UndoSubject[]): string[] =>

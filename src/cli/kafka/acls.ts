@@ -21,8 +21,8 @@ import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { oneAction, withKafkaCluster } from "./options.ts";
 import { noteDryRun } from "../terminal/dry-run.ts";
-import { assessAcls } from "../../client/admin/risks/acl-risks.ts";
-import { orUnknown } from "../../client/admin/risks/optional-reads.ts";
+import { assessAcls } from "../../changes/risks/acl-risks.ts";
+import { orUnknown } from "../../changes/risks/optional-reads.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 
 type Pattern = "literal" | "prefixed" | "any" | "match";

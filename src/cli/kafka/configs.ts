@@ -34,10 +34,10 @@ import { write, type Terminal } from "../terminal/terminal.ts";
 import { oneAction, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { withUndo } from "../commands/undo.ts";
-import { assessSettings } from "../../client/admin/risks/assess-settings.ts";
+import { assessSettings } from "../../changes/risks/assess-settings.ts";
 import { printWarnings } from "../terminal/warnings.ts";
-import { assessLogins } from "../../client/admin/risks/login-risks.ts";
-import { quotaRisks } from "../../client/admin/risks/client-limits.ts";
+import { assessLogins } from "../../changes/risks/login-risks.ts";
+import { quotaRisks } from "../../changes/risks/client-limits.ts";
 
 /** Types of entities with settings, by their names in this tool. */
 const RESOURCE_TYPES: Readonly<Record<string, ConfigResourceType>> = {

@@ -24,7 +24,7 @@ import {
   withKafkaCluster,
   type KafkaColumn,
 } from "./options.ts";
-import { subjectsOf } from "../../client/admin/undo.ts";
+import { subjectsOf } from "../../changes/undo.ts";
 import { withUndo } from "../commands/undo.ts";
 
 const ACTIONS = [

@@ -22,9 +22,9 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { column, kafkaTable, oneAction, warn } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { offsetsSubject, subjectsOf } from "../../client/admin/undo.ts";
+import { offsetsSubject, subjectsOf } from "../../changes/undo.ts";
 import { withUndo } from "../commands/undo.ts";
-import { offsetRisks } from "../../client/admin/risks/copy-risks.ts";
+import { offsetRisks } from "../../changes/risks/copy-risks.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 
 /** The topics that the flags of a tool name. */

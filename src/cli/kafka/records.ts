@@ -16,7 +16,7 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { subjectsOf } from "../../client/admin/undo.ts";
+import { subjectsOf } from "../../changes/undo.ts";
 import { withUndo } from "../commands/undo.ts";
 
 const TIMES: Readonly<Record<string, OffsetPlace>> = {

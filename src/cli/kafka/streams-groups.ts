@@ -20,7 +20,7 @@ import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll, planDeletion } from "./group-deletion.ts";
 import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import { column, kafkaTable, oneAction, onlyOne, warn, withKafkaCluster } from "./options.ts";
-import { subjectsOf } from "../../client/admin/undo.ts";
+import { subjectsOf } from "../../changes/undo.ts";
 import { withUndo } from "../commands/undo.ts";
 
 const ACTIONS = ["list", "describe", "delete", "reset-offsets", "delete-offsets"] as const;

@@ -18,14 +18,14 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, oneAction, warn, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { subjectsOf } from "../../client/admin/undo.ts";
+import { subjectsOf } from "../../changes/undo.ts";
 import { withUndo } from "../commands/undo.ts";
 import {
   withTargets,
   type TargetedPartition,
   type TargetedTopic,
 } from "../../client/admin/placement/target-replicas.ts";
-import { morePartitionsRisk } from "../../client/admin/risks/setting-risks.ts";
+import { morePartitionsRisk } from "../../changes/risks/setting-risks.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 
 /** Filters of `--describe`. */

@@ -9,25 +9,7 @@ import {
   text,
   type ItemOf,
 } from "./shape.ts";
-
-export const CHANGE_ACTIONS = [
-  "create",
-  "alter",
-  "delete",
-  "empty",
-  "set",
-  "unset",
-  "reset",
-  "seek",
-  "abort",
-  "use",
-  "rename",
-  "add",
-  "remove",
-  "restore",
-  "rerun",
-  "discard",
-] as const;
+import { CHANGE_ACTIONS } from "../../changes/plan.ts";
 
 export const CHANGE_RESULTS = ["planned", "done", "unchanged", "failed"] as const;
 
@@ -55,6 +37,4 @@ export const changeShape = shape("Change", "one change, done or planned", {
 });
 
 export type ChangeItem = ItemOf<typeof changeShape>;
-export type ChangeAction = (typeof CHANGE_ACTIONS)[number];
 export type ChangeResult = (typeof CHANGE_RESULTS)[number];
-export type Difference = ChangeItem["differences"][number];

@@ -4,7 +4,7 @@ import {
   undoCommands,
   type UndoObstacle,
   type UndoSubject,
-} from "../../client/admin/undo.ts";
+} from "../../changes/undo.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { UndoAdvice } from "../shared/backup-api.ts";
 import { isDryRun } from "./dry-run.ts";

@@ -10,7 +10,7 @@ import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import { BadRequest, wholeIn } from "../http/request.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
-import { ExpiringRecords } from "../../client/admin/risks/copy-risks.ts";
+import { ExpiringRecords } from "../../changes/risks/copy-risks.ts";
 import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;

@@ -7,7 +7,7 @@ import type { BulkAction, BulkResults } from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
 import { checkGroupDeletion } from "../groups/check-deletion.ts";
-import { subjectsOf } from "../../client/admin/undo.ts";
+import { subjectsOf } from "../../changes/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
 
 const CALL_MAX_MS = 15_000;

@@ -6,7 +6,7 @@ import type { ConfigPatch } from "../shared/api.ts";
 import { CALL_MAX_MS, checkChanges, configRows } from "./config-rows.ts";
 import { isDryRun, planned } from "../http/dry-run.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
-import { assessSettings } from "../../client/admin/risks/assess-settings.ts";
+import { assessSettings } from "../../changes/risks/assess-settings.ts";
 import { warned } from "../shared/warned.ts";
 
 export interface ConfigRoutesOptions {

@@ -16,9 +16,9 @@ import { groupOffsets } from "../groups/group-positions.ts";
 import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
 import { checkGroupDeletion } from "../groups/check-deletion.ts";
-import { offsetsSubject, subjectsOf } from "../../client/admin/undo.ts";
+import { offsetsSubject, subjectsOf } from "../../changes/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
-import { offsetRisks } from "../../client/admin/risks/copy-risks.ts";
+import { offsetRisks } from "../../changes/risks/copy-risks.ts";
 import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;

@@ -12,7 +12,7 @@ import {
 import type { CompatibilityChange, SubjectList } from "../shared/schema-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, plannedOrDone, treatAsDryRun } from "../http/dry-run.ts";
-import { registrySubjects, UNSAVED_REGISTRY } from "../../client/admin/undo.ts";
+import { registrySubjects, UNSAVED_REGISTRY } from "../../changes/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
 
 /** The subjects of the schema registry, and their versions. */

@@ -31,10 +31,10 @@ import { countRecords, type CountedLog } from "../../client/admin/counting/recor
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/message-reader.ts";
-import { subjectsOf } from "../../client/admin/undo.ts";
+import { subjectsOf } from "../../changes/undo.ts";
 import { prepareRouteUndo } from "../http/undo.ts";
 import { replicationOf, withTargets } from "../../client/admin/placement/target-replicas.ts";
-import { morePartitionsRisk } from "../../client/admin/risks/setting-risks.ts";
+import { morePartitionsRisk } from "../../changes/risks/setting-risks.ts";
 import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;

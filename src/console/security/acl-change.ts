@@ -4,7 +4,7 @@ import type { Kafka } from "../../client/kafka.ts";
 import { list, object, text } from "../http/request.ts";
 import type { AclChange, AclInfo, SecurityPlan } from "../shared/security-api.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
-import { assessAcls } from "../../client/admin/risks/acl-risks.ts";
+import { assessAcls } from "../../changes/risks/acl-risks.ts";
 import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;

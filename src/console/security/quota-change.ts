@@ -3,7 +3,7 @@ import { quotaEntityText } from "../../client/admin/quotas.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { object } from "../http/request.ts";
 import type { QuotaChange, SecurityPlan } from "../shared/security-api.ts";
-import { quotaRisks } from "../../client/admin/risks/client-limits.ts";
+import { quotaRisks } from "../../changes/risks/client-limits.ts";
 import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;

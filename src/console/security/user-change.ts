@@ -5,7 +5,7 @@ import { NEW_USER_ITERATIONS } from "../../core/scram-iterations.ts";
 import { BadRequest, list, text } from "../http/request.ts";
 import type { SecurityPlan, UserChange, UserInfo } from "../shared/security-api.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
-import { assessLogins } from "../../client/admin/risks/login-risks.ts";
+import { assessLogins } from "../../changes/risks/login-risks.ts";
 import { warned } from "../shared/warned.ts";
 
 const CALL_MAX_MS = 15_000;

@@ -2,6 +2,8 @@
 export interface Warned {
   /** Says what the change deletes or whom it locks out. It is missing if there is no such risk. */
   readonly warnings?: readonly string[];
+  /** The warnings about damage beyond the named thing, which need a confirmation. */
+  readonly losses?: readonly string[];
 }
 
 export function warned(warnings: readonly string[]): Warned {

@@ -21,9 +21,10 @@ import { readNodeConfiguration } from "../../start/node-configuration.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import { printWait } from "../nodes/restore-report.ts";
 import { openBucket } from "../nodes/restore.ts";
+import { difference } from "../../../changes/plan.ts";
 
 const ACCEPT_MS_MAX = 30_000;
 const ACCEPT_CHECK_MS = 500;

@@ -3,13 +3,13 @@ import { countText } from "../../../core/quantity-text.ts";
 import { BackupAction, type DescribedPoint } from "../../../protocol/backup-request.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
-import type { Difference } from "../../shapes/change.ts";
 import type { backupForget } from "../../specs/backup.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import { difference, type Difference } from "../../../changes/plan.ts";
 
 type ForgetOptions = Options<typeof backupForget>;
 

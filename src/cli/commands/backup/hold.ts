@@ -9,7 +9,8 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import { difference } from "../../../changes/plan.ts";
 
 const DEFAULT_NAME = "manual";
 const HOLD_MS_MAX = 36_500 * 24 * 3_600_000;

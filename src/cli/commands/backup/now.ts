@@ -6,7 +6,8 @@ import type { backupNow } from "../../specs/backup.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import { difference } from "../../../changes/plan.ts";
 
 /** `moldau backup now`. */
 export function run(

@@ -10,7 +10,8 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, type Change } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import type { Change } from "../../../changes/plan.ts";
 
 interface Writing extends Change {
   readonly text: string;

@@ -23,12 +23,12 @@ import type { Options } from "../../specs/command-spec.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, problemOf, usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import type { Change } from "../change-plan.ts";
-import { carryOutWithUndo, ownSubject } from "../undo.ts";
-import { assessAcls } from "../../../client/admin/risks/acl-risks.ts";
-import { blockedWriteWarnings } from "../../../client/admin/risks/blocked-writes.ts";
+import { carryOutWithUndo } from "../undo.ts";
+import { assessAcls } from "../../../changes/risks/acl-risks.ts";
+import { blockedWriteWarnings } from "../../../changes/risks/blocked-writes.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { collectGarbageEarly } from "../../start/v8-options.ts";
+import { type Change, ownSubject } from "../../../changes/plan.ts";
 
 const LARGE_FILE_BYTES = 128 * 1024;
 const MANY_ITEMS = 5000;

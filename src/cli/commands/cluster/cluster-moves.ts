@@ -21,7 +21,8 @@ import type { clusterCancel, clusterMoves } from "../../specs/cluster.ts";
 import type { PartitionMoveRow } from "../../shapes/cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 
 /** `moldau cluster moves`. */
 export function runMoves(

@@ -9,7 +9,6 @@ import type { ConfigEntry } from "../../../client/admin/config-values.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { pushAll } from "../../../core/lists.ts";
-import { difference, type Change } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { ChangeOptions, ConnectionOptions } from "../../specs/common.ts";
 import type { brokerConfigs } from "../../specs/cluster.ts";
@@ -36,8 +35,9 @@ import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { lossBySettings } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import { assessSettings } from "../../../client/admin/risks/assess-settings.ts";
-import { newValue } from "../../../client/admin/risks/setting-risks.ts";
+import { assessSettings } from "../../../changes/risks/assess-settings.ts";
+import { newValue } from "../../../changes/risks/setting-risks.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 /** `moldau config describe`. */
 export function runDescribe(

@@ -15,8 +15,8 @@ import {
 import { isFetching, voterOf } from "../../../client/admin/placement/loop/voter-steps.ts";
 import type { BrokerLoad } from "../../../client/admin/placement/plan/plan-types.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
-import { difference, type Change } from "../change-plan.ts";
 import { voterChangeOf } from "./quorum-change.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 export function changeOf(step: Step): Change {
   const altered =

@@ -19,8 +19,9 @@ import type { quorumAdd, quorumRemove } from "../../specs/cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import { isSilent } from "../../../client/admin/health/quorum-health.ts";
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 
 interface VoterChange extends Change {
   readonly replica: QuorumReplica;

@@ -9,8 +9,9 @@ import { readNodeConfiguration } from "../../start/node-configuration.ts";
 import { startProblem } from "../../start/start-problem.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import { DryRunDisk } from "../../../platform/dry-run-disk.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 /** Partitions that are named for people; the others are counted. */
 const NAMED_MAX = 10;

@@ -12,7 +12,7 @@ import {
 } from "../../../client/admin/transactions.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type {
   txnAbort,
@@ -34,6 +34,7 @@ import type { Column } from "../../output/table.ts";
 import { paintFor, write, type Paint, type Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import { assignmentText } from "../groups/group-describe.ts";
+import { difference } from "../../../changes/plan.ts";
 
 /** Default of the broker's `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MAX_MS = 900_000;

@@ -9,7 +9,6 @@ import {
 } from "../../../client/admin/share-offsets.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
-import { difference, type Change } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupDelete, groupDeleteOffsets } from "../../specs/group.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -20,6 +19,7 @@ import { parsePartitions } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 /** `moldau group delete`. */
 export function runDelete(

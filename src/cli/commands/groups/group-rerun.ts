@@ -23,7 +23,8 @@ import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
-import { confirmPlan, difference, reportOutcomes, type Change } from "../change-plan.ts";
+import { confirmPlan, reportOutcomes } from "../change-plan.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 type CommandOptions = Options<typeof groupRerun>;
 

@@ -11,7 +11,6 @@ import {
 } from "../../../client/admin/share-offsets.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
-import { difference, type Change } from "../change-plan.ts";
 import { deleteInternalTopics, internalTopicsByGroup, topicDeletion } from "./internal-topics.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { ChangeOptions } from "../../specs/common.ts";
@@ -35,8 +34,9 @@ import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { renderTable } from "../../output/table.ts";
 import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
-import { carryOutWithUndo, ownSubject } from "../undo.ts";
-import { offsetRisks } from "../../../client/admin/risks/copy-risks.ts";
+import { carryOutWithUndo } from "../undo.ts";
+import { offsetRisks } from "../../../changes/risks/copy-risks.ts";
+import { difference, type Change, ownSubject } from "../../../changes/plan.ts";
 
 /** `moldau group reset`. */
 export function runReset(

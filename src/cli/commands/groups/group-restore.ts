@@ -1,5 +1,5 @@
 import { planGroupRestore, restoreGroup } from "../../../client/admin/restore/group-restore.ts";
-import { offsetsSubject } from "../../../client/admin/undo.ts";
+import { offsetsSubject } from "../../../changes/undo.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -8,10 +8,10 @@ import { escapeMessage } from "../../terminal/control-characters.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { difference } from "../change-plan.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { refuseMembers } from "./group-reset.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
+import { difference } from "../../../changes/plan.ts";
 
 /** `moldau group restore`. */
 export function run(

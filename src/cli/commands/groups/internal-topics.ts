@@ -4,7 +4,7 @@ import { describeGroups } from "../../../client/admin/describe-groups.ts";
 import { internalTopicsOf } from "../../../client/admin/streams-groups.ts";
 import { deleteTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { difference, type Change, type Outcome } from "../change-plan.ts";
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 
 /** The internal topics of the streams groups among these, by group. */
 export async function internalTopicsByGroup(

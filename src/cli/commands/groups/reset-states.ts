@@ -1,5 +1,5 @@
 import type { StepReset } from "../../../client/admin/stream-programs/reset-steps.ts";
-import { difference, type Change } from "../change-plan.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 interface StateReport {
   readonly changes: readonly Change[];

@@ -12,10 +12,10 @@ import {
 } from "../../../client/admin/stream-programs/reset-program.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import type { Change, Outcome } from "../change-plan.ts";
 import { groupDeletions } from "./group-delete.ts";
 import { deleteInternalTopics, internalTopicsByGroup, topicDeletion } from "./internal-topics.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import type { Change, Outcome } from "../../../changes/plan.ts";
 
 const TYPE = "Streams";
 

@@ -1,5 +1,4 @@
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import type { Change } from "../change-plan.ts";
 import { topicDeletion } from "./internal-topics.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { streamsReset } from "../../specs/streams.ts";
@@ -33,9 +32,10 @@ import { planStepReset, resetSteps } from "../../../client/admin/stream-programs
 import { readStoredManifest } from "../../../client/admin/stream-programs/stored-manifest.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { describeStates } from "./reset-states.ts";
-import { carryOutWithUndo, ownSubject } from "../undo.ts";
+import { carryOutWithUndo } from "../undo.ts";
 import { manifestTopicOf } from "../../../client/admin/stream-programs/program-names.ts";
-import { offsetRisks } from "../../../client/admin/risks/copy-risks.ts";
+import { offsetRisks } from "../../../changes/risks/copy-risks.ts";
+import { type Change, ownSubject } from "../../../changes/plan.ts";
 
 /** `moldau streams reset`. */
 export function run(

@@ -1,6 +1,5 @@
 import { deleteRecords } from "../../../client/admin/offsets.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
-import { difference, type Change } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { recordDelete } from "../../specs/record.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -20,6 +19,7 @@ import { partitionsOf } from "../../resources/topics.ts";
 import { lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { carryOutWithUndo } from "../undo.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 interface Deletion extends Change, TopicPartition {
   readonly before: number;

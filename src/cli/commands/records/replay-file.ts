@@ -4,7 +4,7 @@ import { Producer } from "../../../client/producer/producer.ts";
 import { returnDeadLetter } from "../../../client/producer/copying/dead-letter-return.ts";
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
 import { headersToWrite } from "../../../client/topics/headers.ts";
-import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { replay } from "../../specs/record.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -18,9 +18,10 @@ import { withStop } from "../../terminal/stop-signal.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { producerOptions } from "./produce.ts";
 import { withLetterFilter } from "../../records/letter-filter.ts";
-import { copyReaderWarnings } from "../../../client/admin/risks/copy-readers.ts";
-import { ExpiringRecords } from "../../../client/admin/risks/copy-risks.ts";
+import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
+import { ExpiringRecords } from "../../../changes/risks/copy-risks.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 
 /** `moldau replay --from-file`: sends the records of a file of ndjson to a topic. */
 export function fromFile(

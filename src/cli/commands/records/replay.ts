@@ -9,7 +9,7 @@ import {
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
 import { copyOfRecord } from "../../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../../client/producer/copying/topic-writer.ts";
-import { carryOut, difference, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import { givenOf } from "../../specs/option.ts";
 import type { replay } from "../../specs/record.ts";
@@ -28,9 +28,10 @@ import { producerOptions } from "./produce.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
 import { isFiltered } from "../../records/filter.ts";
 import { withLetterFilter } from "../../records/letter-filter.ts";
-import { copyReaderWarnings } from "../../../client/admin/risks/copy-readers.ts";
-import { ExpiringRecords, ShiftedOffsets } from "../../../client/admin/risks/copy-risks.ts";
+import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
+import { ExpiringRecords, ShiftedOffsets } from "../../../changes/risks/copy-risks.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
+import { difference, type Outcome } from "../../../changes/plan.ts";
 
 /** Flags that only apply to a topic, not to a file. */
 const TOPIC_FLAGS = ["from", "until", "partition", "uncommitted", "follow"] as const;

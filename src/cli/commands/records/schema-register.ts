@@ -23,7 +23,8 @@ import type { schemaCheck, schemaRegister } from "../../specs/schema.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 
 type FileOptions = Options<typeof schemaCheck | typeof schemaRegister>;
 

@@ -13,9 +13,9 @@ import type { LevelRow, SchemaRow, SubjectRow } from "../../shapes/schema.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, writesToFile, type Terminal } from "../../terminal/terminal.ts";
-import { difference } from "../change-plan.ts";
 import { parseExactJson } from "../../../core/exact-json.ts";
 import { noteDryRun } from "../../terminal/dry-run.ts";
+import { difference } from "../../../changes/plan.ts";
 
 /** Requests at the same time. */
 const REQUESTS_MAX = 20;

@@ -16,7 +16,7 @@ import {
   principalOf,
 } from "../../../apply/acl-words.ts";
 import { aclRow, filterFor } from "../../resources/acls.ts";
-import { carryOut, type Change } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { aclCreate, aclDelete, aclList } from "../../specs/security.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -27,7 +27,8 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { AclRow } from "../../shapes/security.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { aclName, resourceText } from "../../../client/admin/names/acl-text.ts";
-import { assessAcls } from "../../../client/admin/risks/acl-risks.ts";
+import { assessAcls } from "../../../changes/risks/acl-risks.ts";
+import type { Change } from "../../../changes/plan.ts";
 
 /** `moldau acl list`. */
 export function runList(

@@ -7,7 +7,7 @@ import {
   type QuotaFilter,
 } from "../../../client/admin/quotas.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { quotaList, quotaSet, quotaUnset } from "../../specs/security.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -19,7 +19,8 @@ import type { QuotaRow } from "../../shapes/security.ts";
 import { BYTE_UNITS } from "../../../core/byte-units.ts";
 import { nearest } from "../../../core/nearest-word.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { quotaRisks } from "../../../client/admin/risks/client-limits.ts";
+import { quotaRisks } from "../../../changes/risks/client-limits.ts";
+import { difference } from "../../../changes/plan.ts";
 
 type EntityType = keyof QuotaEntity;
 

@@ -14,7 +14,8 @@ import type { tokenCreate, tokenDelete, tokenList, tokenRenew } from "../../spec
 import type { TokenRow } from "../../shapes/security.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 
 /** A principal; names without a type are users. */
 function principalOf(text: string): string {

@@ -5,7 +5,7 @@ import {
 } from "../../../client/admin/scram-users.ts";
 import { NEW_USER_ITERATIONS } from "../../../core/scram-iterations.ts";
 import { askSecret } from "../../terminal/prompt.ts";
-import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import { alterCredentials } from "../../resources/scram-credentials.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { userDelete, userList, userSet } from "../../specs/security.ts";
@@ -19,7 +19,8 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { UserRow } from "../../shapes/security.ts";
 import { SCRAM_MECHANISMS } from "../../parsing/choices.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { assessLogins } from "../../../client/admin/risks/login-risks.ts";
+import { assessLogins } from "../../../changes/risks/login-risks.ts";
+import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
 
 /** `moldau user list`. */
 export function runList(

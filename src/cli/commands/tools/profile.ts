@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type {
   profileCreate,
@@ -27,6 +27,7 @@ import type { ProfileRow } from "../../shapes/profile.ts";
 import { nearest } from "../../../core/nearest-word.ts";
 import { renderTable } from "../../output/table.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 type Properties = ReadonlyMap<string, string>;
 

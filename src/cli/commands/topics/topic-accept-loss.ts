@@ -8,13 +8,13 @@ import { topicPartitionName, type TopicPartition } from "../../../core/topic-par
 import type { LossRequest, LossResponse } from "../../../protocol/damage-report.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { partitionsOf } from "../../resources/topics.ts";
-import type { Difference } from "../../shapes/change.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { topicAcceptLoss } from "../../specs/topic.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import { difference, type Change, type Outcome, type Difference } from "../../../changes/plan.ts";
 
 /** A group without its offsets starts again by its reset policy, and with `latest` it skips intact records. */
 const COORDINATOR_WARNINGS: ReadonlyMap<string, string> = new Map([

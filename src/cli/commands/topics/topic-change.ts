@@ -11,7 +11,7 @@ import {
   type NewTopic,
 } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { topicAlter, topicCreate, topicDelete, topicEmpty } from "../../specs/topic.ts";
 import { explainSetting, valueWithout } from "../../resources/configs.ts";
@@ -20,15 +20,15 @@ import type { ExitCode } from "../../terminal/exit-code.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import type { Difference } from "../../shapes/change.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { lossBySettings, lossOf } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import type { UndoSubject } from "../../../client/admin/undo.ts";
-import { assessSettings } from "../../../client/admin/risks/assess-settings.ts";
-import { morePartitionsRisk } from "../../../client/admin/risks/setting-risks.ts";
+import type { UndoSubject } from "../../../changes/undo.ts";
+import { assessSettings } from "../../../changes/risks/assess-settings.ts";
+import { morePartitionsRisk } from "../../../changes/risks/setting-risks.ts";
+import { difference, type Change, type Outcome, type Difference } from "../../../changes/plan.ts";
 
 const UNKNOWN = "unknown";
 

@@ -10,16 +10,16 @@ import { undoReplaceCommand } from "../../../core/restored-topic.ts";
 import type { TopicRestorePlan } from "../../../protocol/topic-restore.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
-import type { Difference } from "../../shapes/change.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { topicRestore } from "../../specs/topic.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
 import { replacesDamaged } from "../../../client/admin/restore/restore-creation.ts";
+import { difference, type Difference } from "../../../changes/plan.ts";
 
 /** `moldau topic restore`. */
 export function run(

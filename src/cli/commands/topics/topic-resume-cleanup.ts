@@ -11,7 +11,8 @@ import type { topicResumeCleanup } from "../../specs/topic.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { carryOut } from "../change-plan.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 
 /** `moldau topic resume-cleanup`. */
 export function run(

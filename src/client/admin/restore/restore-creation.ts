@@ -10,7 +10,7 @@ import { createTopics } from "../topics.ts";
 import { changeSeal, TopicSeal, type AskBrokers } from "./topic-seal.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { differenceOf, type RestoreDifference } from "../../../protocol/restore-difference.ts";
-import { damageMessage, requestUndoPoint } from "../undo.ts";
+import { damageMessage, requestUndoPoint } from "./undo-point.ts";
 
 /** A replacement can be undone for this long, even if the backup has a shorter retention. */
 const UNDO_MS_MIN = 3_600_000;

@@ -1,5 +1,5 @@
-import { pushAll } from "../../../core/lists.ts";
-import type { AclBinding } from "../acls.ts";
+import { pushAll } from "../../core/lists.ts";
+import type { AclBinding } from "../../client/admin/acls.ts";
 import { AclPatterns } from "./acl-patterns.ts";
 import { aclsAfter, type AclEdit, type AclState } from "./acl-state.ts";
 

@@ -1,7 +1,7 @@
 /** A setting of brokers has the risks of the topics' setting, for all topics without a value of their own. */
-import type { Cluster } from "../../cluster/cluster.ts";
-import type { ConfigChange, ConfigResource } from "../configs.ts";
-import { listTopics } from "../describe-topics.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import type { ConfigChange, ConfigResource } from "../../client/admin/configs.ts";
+import { listTopics } from "../../client/admin/describe-topics.ts";
 import { blockedWriteRisks, MIN_INSYNC, raiseOf } from "./blocked-writes.ts";
 import { nameList } from "./name-list.ts";
 import { BRIEFLY, liveBrokers, orUnknown, readSettings, type Settings } from "./optional-reads.ts";

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimRandom } from "../../../platform/simulated/random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import {
   AclOperation,
   AclPermissionType,
   PatternType,
   ResourceType,
-} from "../../../protocol/constants.ts";
-import { StandardAuthorizer } from "../../../security/authorizer/standard-authorizer.ts";
-import type { AclBinding } from "../acls.ts";
-import { aclOperations } from "../names/acl-operations.ts";
-import { aclKey, aclName, resourceText } from "../names/acl-text.ts";
+} from "../../protocol/constants.ts";
+import { StandardAuthorizer } from "../../security/authorizer/standard-authorizer.ts";
+import type { AclBinding } from "../../client/admin/acls.ts";
+import { aclOperations } from "../../client/admin/names/acl-operations.ts";
+import { aclKey, aclName, resourceText } from "../../client/admin/names/acl-text.ts";
 import { aclSteps, REQUEST_ACLS_MAX } from "./acl-order.ts";
 import { aclRisks } from "./acl-risks.ts";
 import { aclsAfter, aclsWithout, type AclEdit, type AclState } from "./acl-state.ts";

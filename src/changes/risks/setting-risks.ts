@@ -1,8 +1,8 @@
 /** Finds the changes of a topic's settings after which brokers can delete, lose or refuse records that they keep today. */
-import type { ConfigEntry } from "../config-values.ts";
-import type { ConfigChange } from "../configs.ts";
-import { isSameValue } from "../ensure.ts";
-import { bytesText } from "../../../core/quantity-text.ts";
+import type { ConfigEntry } from "../../client/admin/config-values.ts";
+import type { ConfigChange } from "../../client/admin/configs.ts";
+import { isSameValue } from "../../client/admin/ensure.ts";
+import { bytesText } from "../../core/quantity-text.ts";
 
 /** The value of a setting; `undefined` if the broker does not tell. */
 export type ValueOf = (name: string) => string | undefined;

@@ -1,5 +1,5 @@
-import type { Cluster } from "../../cluster/cluster.ts";
-import type { ConfigChange, ConfigResource } from "../configs.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import type { ConfigChange, ConfigResource } from "../../client/admin/configs.ts";
 import { subjectsOf, type UndoSubject } from "../undo.ts";
 import { overrideRisks } from "./address-limits.ts";
 import { blockedWriteRisks, raiseOf } from "./blocked-writes.ts";

@@ -1,7 +1,7 @@
-import { parseConnectionOverrides } from "../../../core/connection-overrides.ts";
-import { parseIpAddress } from "../../../core/ip-address.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
-import type { ConfigChange, ConfigResource } from "../configs.ts";
+import { parseConnectionOverrides } from "../../core/connection-overrides.ts";
+import { parseIpAddress } from "../../core/ip-address.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import type { ConfigChange, ConfigResource } from "../../client/admin/configs.ts";
 import { sentenceAbout } from "./name-list.ts";
 import { liveBrokers, readSettings } from "./optional-reads.ts";
 

@@ -1,11 +1,11 @@
 /** A copy reaches every group that reads its topic, also those that have processed the original. */
-import { shellWord } from "../../../core/shell-word.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
-import { deadLetterTopicsOf } from "../dead-letters/letter-offsets.ts";
-import { describeGroups } from "../describe-groups.ts";
-import { listGroupOffsets } from "../group-offsets.ts";
-import { listGroups } from "../groups.ts";
-import { listShareGroupOffsets } from "../share-offsets.ts";
+import { shellWord } from "../../core/shell-word.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { deadLetterTopicsOf } from "../../client/admin/dead-letters/letter-offsets.ts";
+import { describeGroups } from "../../client/admin/describe-groups.ts";
+import { listGroupOffsets } from "../../client/admin/group-offsets.ts";
+import { listGroups } from "../../client/admin/groups.ts";
+import { listShareGroupOffsets } from "../../client/admin/share-offsets.ts";
 import { BRIEFLY, orUnknown } from "./optional-reads.ts";
 
 export interface Copy {

@@ -1,5 +1,8 @@
-import { ownLoginOf, type Cluster } from "../../cluster/cluster.ts";
-import { describeUserScramCredentials, type ScramAlteration } from "../scram-users.ts";
+import { ownLoginOf, type Cluster } from "../../client/cluster/cluster.ts";
+import {
+  describeUserScramCredentials,
+  type ScramAlteration,
+} from "../../client/admin/scram-users.ts";
 import { sentenceAbout } from "./name-list.ts";
 import { BRIEFLY, orUnknown } from "./optional-reads.ts";
 

@@ -1,9 +1,9 @@
 /** Quotas and limits of connections that can lock clients out. */
-import { bytesText } from "../../../core/quantity-text.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
-import type { ConfigChange, ConfigResource } from "../configs.ts";
-import { isMisspeltUser } from "../names/acl-spelling.ts";
-import type { QuotaAlteration } from "../quotas.ts";
+import { bytesText } from "../../core/quantity-text.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import type { ConfigChange, ConfigResource } from "../../client/admin/configs.ts";
+import { isMisspeltUser } from "../../client/admin/names/acl-spelling.ts";
+import type { QuotaAlteration } from "../../client/admin/quotas.ts";
 import { liveBrokers, readSettings } from "./optional-reads.ts";
 
 /** About the largest batch that a broker accepts by default. */

@@ -1,8 +1,8 @@
 /** An assessment must neither fail nor hold up a change, so its reads are brief and can have no result. */
-import { MoldauError } from "../../../core/errors.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
-import type { ConfigEntry } from "../config-values.ts";
-import { describeConfigs, type ConfigResource } from "../configs.ts";
+import { MoldauError } from "../../core/errors.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import type { ConfigEntry } from "../../client/admin/config-values.ts";
+import { describeConfigs, type ConfigResource } from "../../client/admin/configs.ts";
 
 export const BRIEFLY = { timeoutMs: 5000 } as const;
 

@@ -1,24 +1,17 @@
 /** Makes a recovery point before a change that destroys data, and finds the commands that undo the change. */
-import { MoldauError } from "../../core/errors.ts";
-import { shellWord } from "../../core/shell-word.ts";
-import {
-  BackupAction,
-  type BackupRequest,
-  type DescribedPoint,
-} from "../../protocol/backup-request.ts";
-import type { RegistryClient } from "../../schemas/registry-client.ts";
-import type { CallOptions, Cluster } from "../cluster/cluster.ts";
-import { AuthorizationError } from "../errors.ts";
-import { requestBackup } from "./backup.ts";
-import { describeTopics } from "./describe-topics.ts";
-import type { TopicPartition } from "../../core/topic-partition.ts";
-import { SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
+import { MoldauError } from "../core/errors.ts";
+import { shellWord } from "../core/shell-word.ts";
+import type { DescribedPoint } from "../protocol/backup-request.ts";
+import type { RegistryClient } from "../schemas/registry-client.ts";
+import type { Cluster } from "../client/cluster/cluster.ts";
+import { AuthorizationError } from "../client/errors.ts";
+import { describeTopics } from "../client/admin/describe-topics.ts";
+import type { TopicPartition } from "../core/topic-partition.ts";
+import { SCHEMAS_TOPIC } from "../core/registered-schemas.ts";
+import { damageMessage, requestUndoPoint } from "../client/admin/restore/undo-point.ts";
 
 /** A bucket that hangs must not keep an operator from deleting a topic that fills the disks. */
 const WAIT_MS_MAX = 20_000;
-
-/** Every undo reads the state of groups. */
-const GROUP_TOPICS = ["__consumer_offsets", "__share_group_state"];
 
 /** A topic that loses records, or a group that loses offsets. Without `topics`, it loses all. */
 export type UndoSubject =
@@ -97,30 +90,6 @@ export async function prepareUndo(
   } finally {
     timer.cancel();
   }
-}
-
-/** Makes a point, and has the broker check that the bucket has all objects of the topics and of the groups. */
-export async function requestUndoPoint(
-  cluster: Cluster,
-  request: Pick<BackupRequest, "topics"> & Partial<Pick<BackupRequest, "isDryRun" | "reason">>,
-  options: CallOptions = {},
-): Promise<{ readonly point: DescribedPoint | undefined; readonly damaged: readonly string[] }> {
-  const topics = [...request.topics, ...GROUP_TOPICS];
-  const { points, damagedTopics } = await requestBackup(
-    cluster,
-    { ...request, action: BackupAction.MAKE_POINT, topics },
-    options,
-  );
-  if (damagedTopics.some((topic) => GROUP_TOPICS.includes(topic)))
-    throw new MoldauError("the bucket has lost the offsets of groups that were just saved", {
-      code: "BACKUP_DAMAGED",
-      remedy: "Stop the rule or program that deletes objects.",
-    });
-  return { point: points[0], damaged: damagedTopics };
-}
-
-export function damageMessage(topics: readonly string[]): string {
-  return `This change cannot be undone in full, because objects of ${topics.join(", ")} are missing or damaged in the bucket. To repair them first, follow "moldau cluster health".`;
 }
 
 /** One command for each subject. Groups come last, because their offsets need the topics. */

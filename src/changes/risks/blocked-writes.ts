@@ -1,6 +1,6 @@
 /** A higher `min.insync.replicas` loses no records, but it can lock producers out. */
-import type { Cluster } from "../../cluster/cluster.ts";
-import { listTopics } from "../describe-topics.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { listTopics } from "../../client/admin/describe-topics.ts";
 import { sentenceAbout } from "./name-list.ts";
 import { BRIEFLY, orUnknown } from "./optional-reads.ts";
 import type { SettingRisk, ValueOf } from "./setting-risks.ts";

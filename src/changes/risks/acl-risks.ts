@@ -1,19 +1,19 @@
-import type { Cluster } from "../../cluster/cluster.ts";
-import type { AclBinding } from "../acls.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import type { AclBinding } from "../../client/admin/acls.ts";
 import {
   hasMisspeltHost,
   hasMisspeltPrincipal,
   hasMisspeltResource,
-} from "../names/acl-spelling.ts";
-import { aclName, ALL_USERS, resourceText } from "../names/acl-text.ts";
-import { canMatch } from "../names/resource-operations.ts";
+} from "../../client/admin/names/acl-spelling.ts";
+import { aclName, ALL_USERS, resourceText } from "../../client/admin/names/acl-text.ts";
+import { canMatch } from "../../client/admin/names/resource-operations.ts";
 import { isDenial, overlappingGroups, REQUEST_ACLS_MAX } from "./acl-order.ts";
 import { AclPatterns } from "./acl-patterns.ts";
 import { aclsAfter, aclsWithout, readAclState, type AclEdit, type AclState } from "./acl-state.ts";
 import { clusterLosers } from "./cluster-access.ts";
 import { sentenceAbout } from "./name-list.ts";
 import { BRIEFLY, orUnknown } from "./optional-reads.ts";
-import { listAcls } from "../requests/list-acls.ts";
+import { listAcls } from "../../client/admin/requests/list-acls.ts";
 
 const IF_OPEN = "If the brokers have allow.everyone.if.no.acl.found=true";
 

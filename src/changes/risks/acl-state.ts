@@ -1,6 +1,6 @@
-import { ownLoginOf, type Cluster } from "../../cluster/cluster.ts";
-import type { AclBinding } from "../acls.ts";
-import { aclKey } from "../names/acl-text.ts";
+import { ownLoginOf, type Cluster } from "../../client/cluster/cluster.ts";
+import type { AclBinding } from "../../client/admin/acls.ts";
+import { aclKey } from "../../client/admin/names/acl-text.ts";
 import { liveBrokers, readSettings } from "./optional-reads.ts";
 
 /** The facts that decide on access, as far as a client can know them. */

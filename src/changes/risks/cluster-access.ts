@@ -1,8 +1,8 @@
 /** Finds the users who lose a permission on the cluster, such as the one to change ACLs. */
-import type { AclBinding } from "../acls.ts";
-import type { AclOperation } from "../names/acl-operations.ts";
-import { ALL_USERS } from "../names/acl-text.ts";
-import { concernsOperation } from "../names/resource-operations.ts";
+import type { AclBinding } from "../../client/admin/acls.ts";
+import type { AclOperation } from "../../client/admin/names/acl-operations.ts";
+import { ALL_USERS } from "../../client/admin/names/acl-text.ts";
+import { concernsOperation } from "../../client/admin/names/resource-operations.ts";
 import { aclsAfter, type AclEdit, type AclState } from "./acl-state.ts";
 
 /** A client does not know from which address the brokers see a user. */

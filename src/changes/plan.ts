@@ -1,0 +1,137 @@
+import type { UndoObstacle, UndoSubject } from "./undo.ts";
+
+export const CHANGE_ACTIONS = [
+  "create",
+  "alter",
+  "delete",
+  "empty",
+  "set",
+  "unset",
+  "reset",
+  "seek",
+  "abort",
+  "use",
+  "rename",
+  "add",
+  "remove",
+  "restore",
+  "rerun",
+  "discard",
+] as const;
+
+export type ChangeAction = (typeof CHANGE_ACTIONS)[number];
+
+/** A changed field. A value is `null` if the field is missing on that side. */
+export interface Difference {
+  readonly field: string;
+  readonly before: string | null;
+  readonly after: string | null;
+}
+
+/** A planned change of one thing. */
+export interface Change {
+  readonly kind: string;
+  readonly name: string;
+  readonly action: ChangeAction;
+  readonly differences: readonly Difference[];
+  /** Further fields of the item in the formats that programs read. */
+  readonly details?: Readonly<Record<string, unknown>>;
+  /** Says what the change destroys beyond its own name. Such a change always needs a confirmation. */
+  readonly loss?: string | readonly string[] | undefined;
+  /** Risks that are printed like a loss, but need no confirmation. */
+  readonly warnings?: readonly string[];
+  /** A side effect that needs no confirmation. It is left out of the formats that programs read. */
+  readonly note?: string | undefined;
+  /** A result that is known in advance: nothing to change, or an error. */
+  readonly settled?: { readonly result: "unchanged" | "failed"; readonly error?: unknown };
+}
+
+/** The outcome of a change; successful if there is no error. */
+export interface Outcome {
+  readonly error?: unknown;
+  /** There was nothing to change. */
+  readonly unchanged?: boolean;
+  /** Differences that are only known afterwards. */
+  readonly differences?: readonly Difference[];
+  readonly undoCommands?: readonly string[];
+}
+
+/** The changes that a request is going to make. Planning changes nothing. */
+export interface Plan<C extends Change = Change> {
+  readonly changes: readonly C[];
+  /** A question to confirm changes that lose data. */
+  readonly question?: string;
+  /** The risks of all changes together. They need no confirmation. */
+  readonly warnings?: readonly string[];
+  /** Makes the changes that are not settled; resolves with their outcomes in the same order. */
+  readonly apply: (changes: readonly C[]) => Promise<readonly Outcome[]>;
+  /** The topics and groups that a change harms. A recovery point saves them first. */
+  readonly subjectsOf?: (change: C) => readonly UndoSubject[];
+  /** A reason, known in advance, why no recovery point can undo the changes. */
+  readonly undoObstacle?: UndoObstacle | undefined;
+  /** An everyday change, which does not mention that a cluster has no backup at all. */
+  readonly isRoutine?: boolean;
+  /** The preview has numbers that count offsets instead of records. */
+  readonly countsOffsets?: boolean;
+  /** The message if there are no changes. */
+  readonly empty?: string;
+}
+
+/** A difference with its values as text. */
+export function difference(
+  field: string,
+  before: string | number | boolean | null | undefined,
+  after: string | number | boolean | null | undefined,
+): Difference {
+  const text = (value: typeof before): string | null =>
+    value === null || value === undefined ? null : String(value);
+  return { field, before: text(before), after: text(after) };
+}
+
+/** The changes that `apply` must make. */
+export function openChanges<C extends Change>({ changes }: Pick<Plan<C>, "changes">): C[] {
+  return changes.filter(({ settled }) => settled === undefined);
+}
+
+export function lossesOf(plan: Pick<Plan, "changes">): string[] {
+  return [...new Set(openChanges(plan).flatMap(({ loss }) => loss ?? []))];
+}
+
+/** The sentences that every front end shows before the change. The losses come first. */
+export function warningsOf(plan: Pick<Plan, "changes" | "warnings">): string[] {
+  const ofChanges = openChanges(plan).flatMap(({ warnings = [] }) => warnings);
+  return [...new Set([...lossesOf(plan), ...ofChanges, ...(plan.warnings ?? [])])];
+}
+
+export function notesOf(plan: Pick<Plan, "changes">): string[] {
+  return [...new Set(openChanges(plan).flatMap(({ note }) => note ?? []))];
+}
+
+/** The `subjectsOf` of a plan whose changes harm the topic or group that they name. */
+export function ownSubject({ kind, name }: Change): UndoSubject[] {
+  return kind === "topic" || kind === "group" ? [{ kind, name }] : [];
+}
+
+/** A change together with its outcome. */
+export interface Result<C extends Change = Change> extends Outcome {
+  readonly change: C;
+}
+
+/** One result for each change of the plan, from the outcomes of the open changes. A dry run has no outcomes. */
+export function resultsOf<C extends Change>(
+  { changes }: Pick<Plan<C>, "changes">,
+  outcomes: readonly Outcome[] = [],
+): Result<C>[] {
+  let next = 0;
+  return changes.map((change) => {
+    const { settled } = change;
+    if (settled === undefined) return { ...outcomes[next++], change };
+    return { change, error: settled.error, unchanged: settled.result === "unchanged" };
+  });
+}
+
+/** Makes the open changes. The caller has shown the warnings, and has made the recovery point. */
+export async function applyPlan<C extends Change>(plan: Plan<C>): Promise<Result<C>[]> {
+  const open = openChanges(plan);
+  return resultsOf(plan, open.length === 0 ? [] : await plan.apply(open));
+}
