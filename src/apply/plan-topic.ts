@@ -19,7 +19,7 @@ import {
   FOLLOWER_REPLICAS,
   LEADER_REPLICAS,
   parseThrottleList,
-} from "../client/admin/placement/throttles/throttle-list.ts";
+} from "../changes/placement/throttles/throttle-list.ts";
 
 /** The change that makes a topic as declared. `program` is the stream program that owns the topic. */
 export function planTopic(

@@ -11,7 +11,7 @@ import { aclEditOf, needsConfirmation } from "./change.ts";
 import {
   formatThrottleList,
   LEADER_REPLICAS,
-} from "../client/admin/placement/throttles/throttle-list.ts";
+} from "../changes/placement/throttles/throttle-list.ts";
 
 /** A present setting: the topic's own value, or `null`, and the broker's value if the broker lists it. */
 type Present = readonly [own: string | null, inherited?: string];

@@ -3,7 +3,7 @@ import { bytesText, countText } from "../../core/quantity-text.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { PartitionOffset } from "../../client/admin/log-positions.ts";
-import type { OffsetMove } from "../../client/admin/offset-moves.ts";
+import type { OffsetMove } from "../groups/offset-moves.ts";
 import { sentenceAbout } from "./name-list.ts";
 import { readSettings, type Settings } from "./optional-reads.ts";
 import { limitText } from "./setting-risks.ts";

@@ -23,7 +23,7 @@ import {
   type ScramMechanism,
 } from "../../client/admin/scram-users.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { alterCredentials } from "../resources/scram-credentials.ts";
+import { alterCredentials } from "../../changes/security/scram-credentials.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaConfigs } from "../specs/kafka.ts";
 import { ownSource } from "../resources/configs.ts";

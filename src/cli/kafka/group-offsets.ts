@@ -6,7 +6,7 @@ import {
   planOffsetMoves,
   type OffsetMove,
   type OffsetTarget,
-} from "../../client/admin/offset-moves.ts";
+} from "../../changes/groups/offset-moves.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { committedOf, wantedIn } from "../commands/groups/group-reset.ts";

@@ -5,10 +5,7 @@ import {
 } from "../../client/admin/describe-topics.ts";
 import { describeLogDirs, type ReplicaMove } from "../../client/admin/log-dirs.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
-import {
-  throttleLogDirs,
-  throttleMoves,
-} from "../../client/admin/placement/replication-throttle.ts";
+import { throttleLogDirs, throttleMoves } from "../../changes/placement/replication-throttle.ts";
 import {
   alterPartitionReassignments,
   electLeaders,

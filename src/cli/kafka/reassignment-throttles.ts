@@ -2,7 +2,7 @@ import type { Replica } from "../../client/admin/log-dirs.ts";
 import {
   clearBrokerThrottles,
   clearTopicThrottles,
-} from "../../client/admin/placement/replication-throttle.ts";
+} from "../../changes/placement/replication-throttle.ts";
 import { listPartitionReassignments } from "../../client/admin/reassignments.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";

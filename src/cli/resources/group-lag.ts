@@ -5,7 +5,7 @@ import type { GroupSelector } from "../../client/admin/describe-groups.ts";
 import { groupLagOf, type GroupLag, type GroupPartitionLag } from "../../client/admin/lag.ts";
 import type { Outcome } from "../../client/admin/outcome.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { beginningAtEarliest } from "../../console/groups/share-start.ts";
+import { beginningAtEarliest } from "../../changes/groups/share-start.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 
 /** Marks a lag that counts offsets, some of which may hold no record. */

@@ -10,7 +10,7 @@ import { sleep } from "../../platform/waiting.ts";
 import { scramMechanisms } from "../../security/sasl/scram-mechanisms.ts";
 import type { RunningNode } from "../../server/node.ts";
 import type { Platform } from "../../platform/platform.ts";
-import { alterCredentials } from "../resources/scram-credentials.ts";
+import { alterCredentials } from "../../changes/security/scram-credentials.ts";
 import { MECHANISM, passwordOf } from "./client-files.ts";
 import type { SecureFolder } from "./secure-folder.ts";
 

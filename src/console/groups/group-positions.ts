@@ -3,7 +3,7 @@ import type { PartitionOffset } from "../../client/admin/log-positions.ts";
 import { only, type Outcome } from "../../client/admin/outcome.ts";
 import type { CallOptions } from "../../client/cluster/cluster.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import { beginningAtEarliest } from "./share-start.ts";
+import { beginningAtEarliest } from "../../changes/groups/share-start.ts";
 
 /** How far a group is in a partition: its committed offset, or the start offset of a share group. */
 export interface GroupPosition extends PartitionOffset, CommitReport {

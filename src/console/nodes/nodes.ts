@@ -8,19 +8,19 @@ import {
   movesUnderWay,
   type MoveRequest,
   type MovingPartition,
-} from "../../client/admin/placement/partition-moves.ts";
+} from "../../changes/placement/partition-moves.ts";
 import {
   clearBrokerThrottles,
   clearTopicThrottles,
   throttleOf,
-} from "../../client/admin/placement/replication-throttle.ts";
-import { revertMoves } from "../../client/admin/placement/revert-moves.ts";
-import { JobRunner } from "../../client/admin/placement/loop/job-runner.ts";
-import { stepsOf } from "../../client/admin/placement/loop/job.ts";
-import { runningTransfers } from "../../client/admin/placement/loop/observation.ts";
-import { isBroker } from "../../client/admin/placement/loop/decide-job.ts";
-import { Observer } from "../../client/admin/placement/loop/observer.ts";
-import { MoveThrottles } from "../../client/admin/placement/throttles/move-throttles.ts";
+} from "../../changes/placement/replication-throttle.ts";
+import { revertMoves } from "../../changes/placement/revert-moves.ts";
+import { JobRunner } from "../../changes/placement/loop/job-runner.ts";
+import { stepsOf } from "../../changes/placement/loop/job.ts";
+import { runningTransfers } from "../../changes/placement/loop/observation.ts";
+import { isBroker } from "../../changes/placement/loop/decide-job.ts";
+import { Observer } from "../../changes/placement/loop/observer.ts";
+import { MoveThrottles } from "../../changes/placement/throttles/move-throttles.ts";
 import type { QuorumReplica } from "../../client/admin/quorum.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { DENIAL_KEPT_MS } from "../sessions/user-rights.ts";

@@ -4,7 +4,7 @@ import {
 } from "../../client/admin/dead-letters/letter-offsets.ts";
 import type { Context, Hono } from "hono";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
-import { planOffsetMoves, type OffsetTarget } from "../../client/admin/offset-moves.ts";
+import { planOffsetMoves, type OffsetTarget } from "../../changes/groups/offset-moves.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { OffsetsPlan, OffsetsReset } from "../shared/group-api.ts";

@@ -1,5 +1,5 @@
 import type { Hono } from "hono";
-import type { MoveRequest } from "../../client/admin/placement/partition-moves.ts";
+import type { MoveRequest } from "../../changes/placement/partition-moves.ts";
 import { BadRequest, list, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
 import type { NewMoves } from "../shared/cluster-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";

@@ -1,5 +1,5 @@
 import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
-import { noteForReset } from "../../client/admin/stream-programs/reset-program.ts";
+import { noteForReset } from "../../client/admin/stream-programs/write-manifest.ts";
 import type { Manifest } from "./manifest.ts";
 import type { Preparation } from "./preparation.ts";
 import { readGroup } from "./program-group.ts";

@@ -2,7 +2,7 @@
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { latestValues } from "../../client/admin/stream-programs/latest-values.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
-import { writeKeys } from "../../client/admin/stream-programs/reset-program.ts";
+import { writeKeys } from "../../client/admin/stream-programs/write-manifest.ts";
 import { notedTopicId, SOURCE_NOTES } from "../../client/admin/stream-programs/stored-manifest.ts";
 import type { TopicSource } from "../../core/restored-topic.ts";
 import type { KnownTopic } from "./manifest.ts";

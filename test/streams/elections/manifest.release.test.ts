@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
-import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
+import { resetProgram } from "../../../src/changes/stream-programs/reset-program.ts";
 import { streams } from "../../../src/streams/index.ts";
 import { input, Scene } from "../runtime/scene.fixture.ts";
 import { elect, SETTINGS } from "./check.fixture.ts";

@@ -3,10 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
-import {
-  planStepReset,
-  resetSteps,
-} from "../../../src/client/admin/stream-programs/reset-steps.ts";
+import { planStepReset, resetSteps } from "../../../src/changes/stream-programs/reset-steps.ts";
 import { streams } from "../../../src/streams/index.ts";
 import type { TestBroker } from "../../../src/testing/index.ts";
 import { openBroker, pack, START_MS } from "../state/sample-files.fixture.ts";

@@ -2,11 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
 import { STATUS_EVERY_MS } from "../../../src/client/admin/stream-programs/program-status.ts";
-import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
-import {
-  planStepReset,
-  resetSteps,
-} from "../../../src/client/admin/stream-programs/reset-steps.ts";
+import { resetProgram } from "../../../src/changes/stream-programs/reset-program.ts";
+import { planStepReset, resetSteps } from "../../../src/changes/stream-programs/reset-steps.ts";
 import { json, topic } from "../../../src/client/index.ts";
 import { streams, type StartOptions } from "../../../src/streams/index.ts";
 import { CAUGHT_UP_EVERY_MS } from "../../../src/streams/runtime/tasks/tombstone-watch.ts";

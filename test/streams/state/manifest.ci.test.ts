@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
-import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
+import { resetProgram } from "../../../src/changes/stream-programs/reset-program.ts";
 import type { Kafka } from "../../../src/client/index.ts";
 import {
   counting,

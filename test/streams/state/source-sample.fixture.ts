@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
-import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
+import { resetProgram } from "../../../src/changes/stream-programs/reset-program.ts";
 import { streams } from "../../../src/streams/index.ts";
 import type { TestBroker } from "../../../src/testing/index.ts";
 import { CLEANING, rowsIn } from "../runtime/scene.fixture.ts";

@@ -1,5 +1,5 @@
-import { isBroker } from "../../../client/admin/placement/loop/decide-job.ts";
-import { Observer } from "../../../client/admin/placement/loop/observer.ts";
+import { isBroker } from "../../../changes/placement/loop/decide-job.ts";
+import { Observer } from "../../../changes/placement/loop/observer.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { notFound } from "../../parsing/name-patterns.ts";

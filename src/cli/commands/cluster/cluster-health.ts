@@ -1,8 +1,8 @@
 import { ANSWER_MS_MAX, clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
 import { healthOf } from "../../../client/admin/health/cluster-health.ts";
 import { checkWith, type HealthProblem } from "../../../client/admin/health/health-check.ts";
-import { leftoversOf } from "../../../client/admin/placement/leftovers.ts";
-import { isTransientFailure, Observer } from "../../../client/admin/placement/loop/observer.ts";
+import { leftoversOf } from "../../../changes/placement/leftovers.ts";
+import { isTransientFailure, Observer } from "../../../changes/placement/loop/observer.ts";
 import { expectedError } from "../../../client/admin/requests/settle.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { KafkaError } from "../../../client/errors.ts";

@@ -1,16 +1,16 @@
-import { movesUnderWay } from "../../../client/admin/placement/partition-moves.ts";
-import { revertMoves } from "../../../client/admin/placement/revert-moves.ts";
+import { movesUnderWay } from "../../../changes/placement/partition-moves.ts";
+import { revertMoves } from "../../../changes/placement/revert-moves.ts";
 import { brokersText, named } from "../../../client/admin/health/health-check.ts";
 import { listPartitionReassignments } from "../../../client/admin/reassignments.ts";
 import { alterReplicaLogDirs } from "../../../client/admin/log-dirs.ts";
-import { leftoversOf } from "../../../client/admin/placement/leftovers.ts";
+import { leftoversOf } from "../../../changes/placement/leftovers.ts";
 import {
   nameOf,
   runningLogDirMoves,
   type Observation,
-} from "../../../client/admin/placement/loop/observation.ts";
-import { Observer } from "../../../client/admin/placement/loop/observer.ts";
-import { MoveThrottles } from "../../../client/admin/placement/throttles/move-throttles.ts";
+} from "../../../changes/placement/loop/observation.ts";
+import { Observer } from "../../../changes/placement/loop/observer.ts";
+import { MoveThrottles } from "../../../changes/placement/throttles/move-throttles.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";

@@ -1,7 +1,7 @@
 /** Runs a job that moves replicas or changes nodes: its plan, the confirmation, the progress and the result. */
-import type { Copy } from "../../../client/admin/placement/loop/job-progress.ts";
-import { JobRunner, type JobResult } from "../../../client/admin/placement/loop/job-runner.ts";
-import { stepsOf, type Job, type Step } from "../../../client/admin/placement/loop/job.ts";
+import type { Copy } from "../../../changes/placement/loop/job-progress.ts";
+import { JobRunner, type JobResult } from "../../../changes/placement/loop/job-runner.ts";
+import { stepsOf, type Job, type Step } from "../../../changes/placement/loop/job.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { parseBytes } from "../../../core/byte-units.ts";
 import { bytesText } from "../../../core/quantity-text.ts";

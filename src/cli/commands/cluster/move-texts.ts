@@ -1,19 +1,10 @@
 /** The words for the plan and the result of a job that moves replicas or changes nodes. */
-import { isBroker, replicasOn } from "../../../client/admin/placement/loop/decide-job.ts";
-import type { JobResult } from "../../../client/admin/placement/loop/job-runner.ts";
-import {
-  stepsOf,
-  type Job,
-  type JobPlan,
-  type Step,
-} from "../../../client/admin/placement/loop/job.ts";
-import {
-  brokerOf,
-  nameOf,
-  type Observation,
-} from "../../../client/admin/placement/loop/observation.ts";
-import { isFetching, voterOf } from "../../../client/admin/placement/loop/voter-steps.ts";
-import type { BrokerLoad } from "../../../client/admin/placement/plan/plan-types.ts";
+import { isBroker, replicasOn } from "../../../changes/placement/loop/decide-job.ts";
+import type { JobResult } from "../../../changes/placement/loop/job-runner.ts";
+import { stepsOf, type Job, type JobPlan, type Step } from "../../../changes/placement/loop/job.ts";
+import { brokerOf, nameOf, type Observation } from "../../../changes/placement/loop/observation.ts";
+import { isFetching, voterOf } from "../../../changes/placement/loop/voter-steps.ts";
+import type { BrokerLoad } from "../../../changes/placement/plan/plan-types.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { voterChangeOf } from "./quorum-change.ts";
 import { difference, type Change } from "../../../changes/plan.ts";

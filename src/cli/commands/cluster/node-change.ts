@@ -1,4 +1,4 @@
-import type { Job, JoiningNode } from "../../../client/admin/placement/loop/job.ts";
+import type { Job, JoiningNode } from "../../../changes/placement/loop/job.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { nodeAdd } from "../../specs/cluster.ts";
 import type { Options } from "../../specs/command-spec.ts";

@@ -6,10 +6,7 @@ import {
   type QuorumDescription,
   type QuorumReplica,
 } from "../../../client/admin/quorum.ts";
-import {
-  removeVoterSafely,
-  voterKeyOf,
-} from "../../../client/admin/placement/loop/remove-voter.ts";
+import { removeVoterSafely, voterKeyOf } from "../../../changes/placement/loop/remove-voter.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { QuorumVoter } from "../../../config/listeners.ts";
 import { ZERO_UUID } from "../../../core/uuid.ts";

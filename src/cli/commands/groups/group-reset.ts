@@ -27,7 +27,7 @@ import {
   type OffsetMove,
   type OffsetTarget,
   type WantedOffset,
-} from "../../../client/admin/offset-moves.ts";
+} from "../../../changes/groups/offset-moves.ts";
 import { groupsWithLag, refuseOtherTypes } from "../../resources/groups.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";

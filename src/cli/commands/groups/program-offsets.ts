@@ -1,6 +1,6 @@
 import { describeTopics } from "../../../client/admin/describe-topics.ts";
 import type { PartitionOffset } from "../../../client/admin/log-positions.ts";
-import type { OffsetTarget, WantedOffset } from "../../../client/admin/offset-moves.ts";
+import type { OffsetTarget, WantedOffset } from "../../../changes/groups/offset-moves.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
 import type { FoundProgram } from "../../../client/admin/stream-programs/find-programs.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";

@@ -6,10 +6,7 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { streamsDelete } from "../../specs/streams.ts";
 import { programsAmong, streamsNames } from "../../resources/stream-programs.ts";
 import type { FoundProgram } from "../../../client/admin/stream-programs/find-programs.ts";
-import {
-  deleteProgram,
-  topicsOfProgram,
-} from "../../../client/admin/stream-programs/reset-program.ts";
+import { deleteProgram, topicsOfProgram } from "../../../changes/stream-programs/reset-program.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { groupDeletions } from "./group-delete.ts";

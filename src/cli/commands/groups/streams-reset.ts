@@ -7,14 +7,14 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { readInput } from "../../files/read-file.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { noOffsets } from "../../files/offsets-csv.ts";
-import { planOffsetMoves, type OffsetTarget } from "../../../client/admin/offset-moves.ts";
+import { planOffsetMoves, type OffsetTarget } from "../../../changes/groups/offset-moves.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import type { FoundProgram } from "../../../client/admin/stream-programs/find-programs.ts";
 import {
   offsetsBeforeReset,
   resetProgram,
-} from "../../../client/admin/stream-programs/reset-program.ts";
+} from "../../../changes/stream-programs/reset-program.ts";
 import { programsAmong } from "../../resources/stream-programs.ts";
 import { programTargets } from "./program-offsets.ts";
 import {
@@ -27,11 +27,11 @@ import {
   targetOf,
   wantedIn,
 } from "./group-reset.ts";
-import { findLosses } from "../../../client/admin/stream-programs/reset-losses.ts";
-import { planStepReset, resetSteps } from "../../../client/admin/stream-programs/reset-steps.ts";
+import { findLosses } from "../../../changes/stream-programs/reset-losses.ts";
+import { planStepReset, resetSteps } from "../../../changes/stream-programs/reset-steps.ts";
 import { readStoredManifest } from "../../../client/admin/stream-programs/stored-manifest.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import { describeStates } from "./reset-states.ts";
+import { describeStates } from "../../../changes/stream-programs/reset-states.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { manifestTopicOf } from "../../../client/admin/stream-programs/program-names.ts";
 import { offsetRisks } from "../../../changes/risks/copy-risks.ts";

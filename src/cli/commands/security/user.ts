@@ -6,7 +6,7 @@ import {
 import { NEW_USER_ITERATIONS } from "../../../core/scram-iterations.ts";
 import { askSecret } from "../../terminal/prompt.ts";
 import { carryOut } from "../change-plan.ts";
-import { alterCredentials } from "../../resources/scram-credentials.ts";
+import { alterCredentials } from "../../../changes/security/scram-credentials.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { userDelete, userList, userSet } from "../../specs/security.ts";
 import { passwordIn } from "../../connection/secure.ts";

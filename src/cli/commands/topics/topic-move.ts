@@ -1,4 +1,4 @@
-import type { MoveRequest } from "../../../client/admin/placement/partition-moves.ts";
+import type { MoveRequest } from "../../../changes/placement/partition-moves.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
 import type { Options } from "../../specs/command-spec.ts";

@@ -1,0 +1,195 @@
+/** Finds the states that a reset deletes although the remaining input cannot rebuild them. */
+import { countText } from "../../core/quantity-text.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { ConfigResourceType } from "../../client/admin/config-values.ts";
+import { describeConfigs } from "../../client/admin/configs.ts";
+import { describeTopics } from "../../client/admin/describe-topics.ts";
+import { logBounds } from "../../client/admin/log-positions.ts";
+import type { OffsetMove } from "../groups/offset-moves.ts";
+import type { FoundProgram } from "../../client/admin/stream-programs/find-programs.ts";
+import type { OutlineStep } from "../../client/admin/stream-programs/rebuild-format.ts";
+import {
+  notedTopicId,
+  offsetCopy,
+  offsetCopyKey,
+  SOURCE_NOTES,
+  type StoredManifest,
+} from "../../client/admin/stream-programs/stored-manifest.ts";
+import { dataIn } from "../../client/admin/stream-programs/latest-values.ts";
+import { describeRestored } from "../../client/admin/restored-topics.ts";
+
+/** The rows of these steps follow from the current rows of their input tables. */
+const DERIVED = [
+  "regroup",
+  "tableJoin",
+  "foreignKeyJoin",
+  "subscriptions",
+  "send",
+  "receive",
+  "filter",
+  "map",
+];
+
+export interface SourceGaps {
+  /** Why records are missing for every reader. */
+  readonly records: readonly string[];
+  /** Why the earlier values of keys may be missing. */
+  readonly history: readonly string[];
+}
+
+/** Maps each state of a program to the reasons for which it cannot be rebuilt from these offsets on. */
+export async function findLosses(
+  cluster: Cluster,
+  program: FoundProgram,
+  manifest: StoredManifest | undefined,
+  moves: readonly OffsetMove[],
+): Promise<Map<string, string[]>> {
+  const gaps = new Map<string, SourceGaps>();
+  for (const topic of program.sources) {
+    gaps.set(
+      topic,
+      await findGaps(
+        cluster,
+        topic,
+        manifest,
+        moves.filter((move) => move.topic === topic),
+      ),
+    );
+  }
+  return new Map([
+    ...decideLosses(guessOutline(program, manifest), gaps),
+    ...decideLosses(manifest?.steps ?? [], gaps),
+  ]);
+}
+
+async function findGaps(
+  cluster: Cluster,
+  topic: string,
+  manifest: StoredManifest | undefined,
+  moves: readonly OffsetMove[],
+): Promise<SourceGaps> {
+  const [described] = await describeTopics(cluster, [topic]);
+  const found = described?.value;
+  const topicId = manifest?.inputs.find((input) => input.topic === topic)?.topicId;
+  const wasDeleted = { records: [`the topic ${topic} was deleted`], history: [] };
+  if (found === undefined) return wasDeleted;
+  const compactedId = notedTopicId(manifest?.values.get(SOURCE_NOTES.compacted + topic));
+  const gaps = await findLogGaps(cluster, topic, moves, compactedId === (topicId ?? found.topicId));
+  if (found.topicId === (topicId ?? found.topicId)) return gaps;
+  const [restored] = await describeRestored(cluster, [topic]);
+  const sources = restored?.value?.sources ?? [];
+  if (sources.length === 0) return wasDeleted;
+  const ends = sources.find((source) => source.topicId === topicId)?.endOffsets;
+  const lacking = ends === undefined ? NaN : countUnrestored(manifest!, moves, ends);
+  if (lacking === 0) return gaps;
+  const loss = Number.isNaN(lacking)
+    ? "may lack processed records"
+    : `lacks ${countText(lacking, "processed offset")}`;
+  return { ...gaps, records: [`${topic} was restored, and ${loss}`, ...gaps.records] };
+}
+
+/** Returns NaN unless the program was closed cleanly, because the restore has replaced the offsets of its group. */
+function countUnrestored(
+  { values }: StoredManifest,
+  moves: readonly OffsetMove[],
+  ends: readonly number[],
+): number {
+  return moves.reduce((sum, move) => {
+    const copy = dataIn(values.get(offsetCopyKey(move)), offsetCopy);
+    return copy?.isFinal === true
+      ? sum + Math.max(0, copy.offset - (ends[move.partition] ?? 0))
+      : NaN;
+  }, 0);
+}
+
+async function findLogGaps(
+  cluster: Cluster,
+  topic: string,
+  moves: readonly OffsetMove[],
+  wasCompacted: boolean,
+): Promise<SourceGaps> {
+  const read = moves.filter(({ committed, end }) => (committed ?? end) > 0);
+  if (read.length === 0) return { records: [], history: [] };
+  const bounds = await logBounds(cluster, read, {});
+  let [deleted, skipped] = [0, 0];
+  for (const [index, { committed, offset, end }] of read.entries()) {
+    const { first } = bounds[index]!;
+    const processed = committed ?? end;
+    deleted += Math.min(first, processed) + Math.max(0, processed - end);
+    skipped += Math.max(0, Math.min(offset, processed) - first);
+  }
+  const [settings] = await describeConfigs(
+    cluster,
+    [{ type: ConfigResourceType.topic, name: topic }],
+    { names: ["cleanup.policy"] },
+  );
+  const isCompacted = settings?.value?.[0]?.value?.includes("compact");
+  const otherwise = wasCompacted ? "was compacted" : "has a cleanup.policy that cannot be read";
+  const compacted = isCompacted ? "is compacted" : otherwise;
+  return {
+    records: [
+      ...(deleted > 0
+        ? [`${topic} no longer has the records of ${countText(deleted, "offset")}`]
+        : []),
+      ...(skipped > 0 ? [`the reset skips ${countText(skipped, "offset")} of ${topic}`] : []),
+    ],
+    history:
+      isCompacted === false && !wasCompacted
+        ? []
+        : [`${topic} ${compacted}, so earlier records of its keys may be gone`],
+  };
+}
+
+export function decideLosses(
+  outline: readonly OutlineStep[],
+  gaps: ReadonlyMap<string, SourceGaps>,
+): Map<string, string[]> {
+  const ofSteps = new Map<string, SourceGaps & { readonly rows: readonly string[] }>();
+  const losses = new Map<string, string[]>();
+  for (const { id, kind, name, topic = "", inputs, stores, isVersioned } of outline) {
+    const inherited = (field: "records" | "history" | "rows"): string[] => [
+      ...new Set(inputs.flatMap((input) => ofSteps.get(input)?.[field] ?? [])),
+    ];
+    let own: SourceGaps = { records: inherited("records"), history: inherited("history") };
+    if (kind === "source") own = gaps.get(topic) ?? own;
+    if (kind === "globalTable")
+      own = { records: [], history: [`the table ${name} has only its current rows`] };
+    // Compaction keeps the current rows of a topic, so it does no harm to `app.table`.
+    const isSourceTable = kind === "table" && gaps.has(name ?? "") && isVersioned !== true;
+    const rows = isSourceTable ? [] : DERIVED.includes(kind) ? inherited("rows") : own.history;
+    ofSteps.set(id, { ...own, rows });
+    if (name !== undefined && stores.length > 0 && kind !== "globalTable")
+      losses.set(name, [...own.records, ...rows]);
+  }
+  return losses;
+}
+
+/** The states that a manifest does not describe. Each of them may depend on every source. */
+function guessOutline(
+  { name: program, sources, internalTopics }: FoundProgram,
+  manifest: StoredManifest | undefined,
+): OutlineStep[] {
+  const listed = manifest && [...(manifest.steps ? [] : manifest.topics), ...manifest.suspended];
+  const topics =
+    listed ??
+    internalTopics.map((topic) => ({
+      topic,
+      step: topic.slice(program.length + 1, topic.lastIndexOf("-")),
+    }));
+  const states = topics
+    .filter(({ topic }) => topic.endsWith("-changelog"))
+    .map(({ topic, step }) => {
+      const isTable = sources.includes(step);
+      return {
+        id: topic,
+        kind: isTable ? "table" : "aggregate",
+        name: step,
+        inputs: isTable ? [step] : sources,
+        stores: [topic],
+      };
+    });
+  return [
+    ...sources.map((topic) => ({ id: topic, kind: "source", topic, inputs: [], stores: [] })),
+    ...states,
+  ];
+}
