@@ -4,7 +4,11 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { aclDigest, readAppliedAcls, rememberAcls } from "../../src/apply/applied-acls.ts";
+import {
+  aclDigest,
+  readAppliedAcls,
+  rememberAcls,
+} from "../../src/changes/security/applied-acls.ts";
 import type { Change } from "../../src/apply/change.ts";
 import { planAclCreations } from "../../src/apply/plan-acls.ts";
 import { readDeclaration } from "../../src/apply/read-declaration.ts";

@@ -5,7 +5,6 @@ import { listGroups, type GroupListing } from "../../client/admin/groups.ts";
 import { groupLagOf, type GroupLag } from "../../client/admin/lag.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import { assignmentText } from "../commands/groups/group-describe.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaConsumerGroups } from "../specs/kafka.ts";
@@ -26,6 +25,7 @@ import {
 } from "./options.ts";
 import { subjectsOf } from "../../changes/undo.ts";
 import { withUndo } from "../commands/undo.ts";
+import { assignmentText } from "../../client/admin/names/assignment-text.ts";
 
 const ACTIONS = [
   "list",

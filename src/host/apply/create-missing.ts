@@ -1,4 +1,4 @@
-import { appliedAcls, presentDigests, rememberAcls } from "../../apply/applied-acls.ts";
+import { appliedAcls, rememberAcls } from "../../changes/security/applied-acls.ts";
 import { applyChanges } from "../../apply/apply-changes.ts";
 import type { Change } from "../../apply/change.ts";
 import { checkChanges } from "../../apply/check-changes.ts";
@@ -13,6 +13,7 @@ import { sleep } from "../../platform/waiting.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import { awaitBrokers, type BrokersWait } from "./await-brokers.ts";
 import { describe, findSkips, skipDependents } from "./start-changes.ts";
+import { presentDigests } from "../../apply/present-acls.ts";
 
 const RETRY_MS = 250;
 /** How often the log says why the start still waits. */

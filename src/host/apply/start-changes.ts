@@ -1,5 +1,5 @@
 /** Decides which changes of a plan a start makes, and why it leaves the others out. */
-import { aclDigest } from "../../apply/applied-acls.ts";
+import { aclDigest } from "../../changes/security/applied-acls.ts";
 import type { Change } from "../../apply/change.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 

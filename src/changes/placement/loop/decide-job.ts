@@ -33,11 +33,13 @@ import {
 } from "./observation.ts";
 import { pausedWriteNotes } from "./paused-writes.ts";
 import {
+  AUTO_JOIN,
   isFetching,
   joinsByItself,
   joinSteps,
   leaveStep,
   quorumWarnings,
+  rejoinWarnings,
   voterOf,
 } from "./voter-steps.ts";
 
@@ -126,7 +128,7 @@ function decideVoters(observed: Observation, { joining, leaving }: NodesJob): Pa
   }
   const grown = { ...quorum, voters: [...quorum.voters, ...added] };
   const removal = leaveStep(grown, voter);
-  const warnings = quorumWarnings(grown, id);
+  const warnings = quorumWarnings(grown, [id]);
   // A dead voter only raises the majority, so it goes before the moves, which can take hours.
   if (!isFetching(quorum, id)) {
     const notes = added.map(
@@ -135,8 +137,13 @@ function decideVoters(observed: Observation, { joining, leaving }: NodesJob): Pa
     );
     return { first: [...joins, removal], waits, warnings, notes };
   }
-  const removals = joinsByItself(brokerOf(observed, id)) ? [] : [removal];
-  return { first, waits, warnings, last: [...last, ...removals] };
+  const broker = brokerOf(observed, id);
+  if (joinsByItself(broker)) {
+    const notes = [`Node ${id} has ${AUTO_JOIN}=true, so it keeps its vote until it has stopped.`];
+    return { first, waits, warnings, notes, last };
+  }
+  const notes = rejoinWarnings(id, broker?.settings);
+  return { first, waits, warnings, notes, last: [...last, removal] };
 }
 
 /** A broker that was unregistered can still have replicas. */

@@ -14,7 +14,7 @@ import { listOf, type BrokerState } from "./observation.ts";
 const ROLES = "process.roles";
 const LISTENER_NAMES = "controller.listener.names";
 const LISTENERS = ["advertised.listeners", "listeners"];
-const AUTO_JOIN = "controller.quorum.auto.join.enable";
+export const AUTO_JOIN = "controller.quorum.auto.join.enable";
 export const ROLE_SETTINGS: readonly string[] = [ROLES, LISTENER_NAMES, ...LISTENERS, AUTO_JOIN];
 /** A leader holds a fetch for up to 500 ms, and may count it again when it answers. */
 const LATE_FETCH_MS_MAX = 750;
@@ -47,6 +47,22 @@ export function hasFetchedSince(
 /** Whether a running node would make itself a voter again. */
 export function joinsByItself(broker: BrokerState | undefined): boolean {
   return settingOf(broker, AUTO_JOIN).includes("true");
+}
+
+/** A warning if a running voter would undo its removal, or if its settings are unknown. */
+export function rejoinWarnings(
+  id: number,
+  settings: BrokerState["settings"] | undefined,
+): string[] {
+  const effect = "makes itself a voter again within seconds";
+  if ((settings?.size ?? 0) === 0)
+    return [
+      `The settings of node ${id} are unknown. If it has ${AUTO_JOIN}=true, it ${effect}, unless you stop it first.`,
+    ];
+  if (settings?.get(AUTO_JOIN)?.value !== "true") return [];
+  return [
+    `Node ${id} has ${AUTO_JOIN}=true, so it ${effect}. Stop it first, or restart it without that setting.`,
+  ];
 }
 
 /** The steps that make a node a voter, if it is a controller. */
@@ -118,13 +134,17 @@ export function requireMajority(
   );
 }
 
-/** A warning if the quorum survives no failure without this voter. */
-export function quorumWarnings(quorum: QuorumDescription, leavingId: number): string[] {
-  const staying = quorum.voters.filter(({ replicaId }) => replicaId !== leavingId);
+/** A warning if the quorum survives no failure without these voters. */
+export function quorumWarnings(quorum: QuorumDescription, leaving: readonly number[]): string[] {
+  const staying = quorum.voters.filter(({ replicaId }) => !leaving.includes(replicaId));
   const running = staying.filter((voter) => voterStateOf(quorum, voter) === "in-sync").length;
   if ((running - 1) * 2 > staying.length) return [];
+  const effect =
+    running * 2 > staying.length
+      ? "will not survive the failure of another controller"
+      : "would have no majority";
   return [
-    `With ${running} of ${countText(staying.length, "voter")} running, the quorum will not survive the failure of another controller.`,
+    `With ${running} of ${countText(staying.length, "voter")} running, the quorum ${effect}.`,
   ];
 }
 

@@ -1,4 +1,4 @@
-import { presentDigests, readAppliedAcls, rememberAcls } from "../../../apply/applied-acls.ts";
+import { readAppliedAcls, rememberAcls } from "../../../changes/security/applied-acls.ts";
 import { applyChanges } from "../../../apply/apply-changes.ts";
 import {
   aclEditOf,
@@ -29,6 +29,7 @@ import { blockedWriteWarnings } from "../../../changes/risks/blocked-writes.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { collectGarbageEarly } from "../../start/v8-options.ts";
 import { type Change, ownSubject } from "../../../changes/plan.ts";
+import { presentDigests } from "../../../apply/present-acls.ts";
 
 const LARGE_FILE_BYTES = 128 * 1024;
 const MANY_ITEMS = 5000;

@@ -33,8 +33,8 @@ import type { HangingRow, ProducerRow, TransactionItem } from "../../shapes/tran
 import type { Column } from "../../output/table.ts";
 import { paintFor, write, type Paint, type Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
-import { assignmentText } from "../groups/group-describe.ts";
 import { difference } from "../../../changes/plan.ts";
+import { assignmentText } from "../../../client/admin/names/assignment-text.ts";
 
 /** Default of the broker's `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MAX_MS = 900_000;

@@ -21,6 +21,7 @@ import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { programText } from "./program-text.ts";
 import { lagBound, lagNote } from "../../resources/group-lag.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
+import { assignmentText } from "../../../client/admin/names/assignment-text.ts";
 
 type Member = GroupDescriptionItem["members"][number];
 type Subtopology = NonNullable<GroupDescriptionItem["subtopologies"]>[number];
@@ -275,17 +276,6 @@ const memberColumns: readonly Column<Member>[] = [
   },
   { title: "member", field: "memberId", of: ({ memberId }) => memberId, wide: true },
 ];
-
-/** Formats an assignment, such as `orders:0,1 users:3`. */
-export function assignmentText(assignment: readonly TopicPartition[]): string {
-  const topics = new Map<string, number[]>();
-  for (const { topic, partition } of assignment) {
-    topics.set(topic, [...(topics.get(topic) ?? []), partition]);
-  }
-  return [...topics]
-    .map(([topic, partitions]) => `${topic}:${partitions.sort((a, b) => a - b).join(",")}`)
-    .join(" ");
-}
 
 const subtopologyColumns: readonly Column<Subtopology>[] = [
   { title: "subtopology", field: "subtopologyId", of: ({ subtopologyId }) => subtopologyId },

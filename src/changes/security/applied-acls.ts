@@ -3,12 +3,11 @@
  * once. Otherwise the restart of any node would give back a permission that an operator has revoked.
  */
 import { hash } from "node:crypto";
-import type { AclBinding } from "../client/admin/acls.ts";
-import { alterConfigs, describeConfigs } from "../client/admin/configs.ts";
-import { valuesOf } from "../client/admin/outcome.ts";
-import type { Cluster } from "../client/cluster/cluster.ts";
-import { ALL_APPLIED_ACLS, APPLIED_ACLS_PREFIX } from "../core/applied-acls-setting.ts";
-import type { Change, ChangeOutcome } from "./change.ts";
+import type { AclBinding } from "../../client/admin/acls.ts";
+import { alterConfigs, describeConfigs } from "../../client/admin/configs.ts";
+import { valuesOf } from "../../client/admin/outcome.ts";
+import type { Cluster, CallOptions } from "../../client/cluster/cluster.ts";
+import { ALL_APPLIED_ACLS, APPLIED_ACLS_PREFIX } from "../../core/applied-acls-setting.ts";
 
 const BROKER_DEFAULTS = { type: "broker", name: "" } as const;
 /** Moldau never refuses to describe the broker defaults with these errors, but a managed service can. */
@@ -17,7 +16,7 @@ const DIGEST_LENGTH = 16;
 /** The value of a setting has at most 32,767 characters. */
 const DIGESTS_PER_SETTING_MAX = 1000;
 
-/** The stored name of an ACL. README.md describes this format, which must not change. */
+/** The stored name of an ACL. src/apply/README.md describes this format, which must not change. */
 export function aclDigest(acl: AclBinding): string {
   const { principal, host, resourceType, patternType, resourceName, operation, permission } = acl;
   const fields = [principal, host, resourceType, patternType, resourceName, operation, permission];
@@ -36,28 +35,19 @@ export function appliedAcls(
 }
 
 /** Reads the digests as a client; `undefined` if the cluster keeps no such records, as Apache Kafka does not. */
-export async function readAppliedAcls(cluster: Cluster): Promise<ReadonlySet<string> | undefined> {
+export async function readAppliedAcls(
+  cluster: Cluster,
+  call: CallOptions = {},
+): Promise<ReadonlySet<string> | undefined> {
   // During a move to Moldau, a Kafka broker can respond. It lists existing records without their values.
   for (const options of [{ names: [ALL_APPLIED_ACLS] }, {}]) {
-    const outcomes = await describeConfigs(cluster, [BROKER_DEFAULTS], options);
+    const outcomes = await describeConfigs(cluster, [BROKER_DEFAULTS], { ...call, ...options });
     if (REFUSALS_OF_SERVICES.has(outcomes[0]?.error?.code ?? "")) return undefined;
     const [entries = []] = valuesOf(outcomes);
     if (entries.some(({ name }) => name.startsWith(APPLIED_ACLS_PREFIX)))
       return appliedAcls(entries.map(({ name, value }) => [name, value] as const));
   }
   return undefined;
-}
-
-/** The digests of the declared ACLs that a run has found, or has created according to `outcomes`. */
-export function presentDigests(
-  changes: readonly Change[],
-  outcomes: ReadonlyMap<Change, ChangeOutcome | undefined>,
-): string[] {
-  return changes.flatMap((change) => {
-    if (change.kind !== "acl" || change.action !== "create") return [];
-    const isCreated = outcomes.has(change) && outcomes.get(change)?.error === undefined;
-    return change.isUnchanged || isCreated ? [aclDigest(change.acl)] : [];
-  });
 }
 
 /** Stores digests. Each setting is named after its value, so that runs never overwrite each other's lists. */

@@ -1,0 +1,23 @@
+import type { Change, Plan } from "./plan.ts";
+
+/** The plan of one call, whose result says more than success or failure. */
+export interface SingleChange<R = void> extends Plan {
+  /** The result of the call, once `apply` has succeeded. */
+  readonly result: () => R | undefined;
+}
+
+export function singleChange<R>(change: Change, call: () => Promise<R>): SingleChange<R> {
+  let result: R | undefined;
+  return {
+    changes: [change],
+    result: () => result,
+    async apply() {
+      try {
+        result = await call();
+        return [{}];
+      } catch (error) {
+        return [{ error }];
+      }
+    },
+  };
+}
