@@ -5,13 +5,7 @@ import type { MoldauError } from "../core/errors.ts";
 import type { CompatibilityLevel } from "../schemas/registry-client.ts";
 import type { Acl, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
 import { ALL_USERS } from "../client/admin/names/acl-text.ts";
-
-/** A field with its present and its declared value; `null` if there is none. */
-export interface Difference {
-  readonly field: string;
-  readonly before: string | null;
-  readonly after: string | null;
-}
+import type { Difference } from "../changes/plan.ts";
 
 interface Planned {
   readonly name: string;

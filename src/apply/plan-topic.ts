@@ -5,7 +5,7 @@ import { nearest } from "../core/nearest-word.ts";
 import { countText } from "../core/quantity-text.ts";
 import { isCleanupSetting, resumeCleanupCommand } from "../core/restored-topic.ts";
 import { problemAt, refusalAt } from "./apply-problem.ts";
-import type { Difference, TopicChange } from "./change.ts";
+import type { TopicChange } from "./change.ts";
 import { NO_SETTINGS, placeOf, type DeclaredTopic } from "./declaration.ts";
 import type { ObservedTopic } from "./observe.ts";
 import {
@@ -20,6 +20,7 @@ import {
   LEADER_REPLICAS,
   parseThrottleList,
 } from "../changes/placement/throttles/throttle-list.ts";
+import type { Difference } from "../changes/plan.ts";
 
 /** The change that makes a topic as declared. `program` is the stream program that owns the topic. */
 export function planTopic(

@@ -47,8 +47,12 @@ export interface Change {
 }
 
 /** The outcome of a change; successful if there is no error. */
-export interface Outcome {
+export interface Outcome<Value = unknown> {
+  /** The response of the cluster. */
+  readonly value?: Value | undefined;
   readonly error?: unknown;
+  /** A part of the change was made in spite of the error, so the user needs its undo. */
+  readonly isPartial?: boolean;
   /** There was nothing to change. */
   readonly unchanged?: boolean;
   /** Differences that are only known afterwards. */
@@ -57,14 +61,14 @@ export interface Outcome {
 }
 
 /** The changes that a request is going to make. Planning changes nothing. */
-export interface Plan<C extends Change = Change> {
+export interface Plan<C extends Change = Change, Value = unknown> {
   readonly changes: readonly C[];
   /** A question to confirm changes that lose data. */
   readonly question?: string;
   /** The risks of all changes together. They need no confirmation. */
   readonly warnings?: readonly string[];
   /** Makes the changes that are not settled; resolves with their outcomes in the same order. */
-  readonly apply: (changes: readonly C[]) => Promise<readonly Outcome[]>;
+  readonly apply: (changes: readonly C[]) => Promise<readonly Outcome<Value>[]>;
   /** The topics and groups that a change harms. A recovery point saves them first. */
   readonly subjectsOf?: (change: C) => readonly UndoSubject[];
   /** A reason, known in advance, why no recovery point can undo the changes. */
@@ -75,6 +79,22 @@ export interface Plan<C extends Change = Change> {
   readonly countsOffsets?: boolean;
   /** The message if there are no changes. */
   readonly empty?: string;
+}
+
+export interface PlanOptions {
+  /** The time limit of each request that the change needs. */
+  readonly timeoutMs?: number | undefined;
+  /** Checks whether the cluster would refuse the change. A dry run needs this. */
+  readonly validates?: boolean;
+  /** Settles the changes that make no difference, so that the cluster is not asked to make them. */
+  readonly skipsUnchanged?: boolean;
+}
+
+export const UNCHANGED = { settled: { result: "unchanged" } } as const;
+
+/** The fields of a change that is known to fail. There are none without an error. */
+export function failedBy(error: unknown): Pick<Change, "settled"> {
+  return error === undefined ? {} : { settled: { result: "failed", error } };
 }
 
 /** A difference with its values as text. */
@@ -113,15 +133,15 @@ export function ownSubject({ kind, name }: Change): UndoSubject[] {
 }
 
 /** A change together with its outcome. */
-export interface Result<C extends Change = Change> extends Outcome {
+export interface Result<C extends Change = Change, Value = unknown> extends Outcome<Value> {
   readonly change: C;
 }
 
 /** One result for each change of the plan, from the outcomes of the open changes. A dry run has no outcomes. */
-export function resultsOf<C extends Change>(
+export function resultsOf<C extends Change, Value = never>(
   { changes }: Pick<Plan<C>, "changes">,
-  outcomes: readonly Outcome[] = [],
-): Result<C>[] {
+  outcomes: readonly Outcome<Value>[] = [],
+): Result<C, Value>[] {
   let next = 0;
   return changes.map((change) => {
     const { settled } = change;
@@ -131,7 +151,9 @@ export function resultsOf<C extends Change>(
 }
 
 /** Makes the open changes. The caller has shown the warnings, and has made the recovery point. */
-export async function applyPlan<C extends Change>(plan: Plan<C>): Promise<Result<C>[]> {
+export async function applyPlan<C extends Change, Value>(
+  plan: Plan<C, Value>,
+): Promise<Result<C, Value>[]> {
   const open = openChanges(plan);
   return resultsOf(plan, open.length === 0 ? [] : await plan.apply(open));
 }

@@ -195,7 +195,7 @@ test("topic alter changes partitions and settings, and has a dry run", async () 
   );
 });
 
-test("topic alter tells people that more partitions move keys, and asks no question", async () => {
+test("topic alter warns that more partitions move keys, and asks no question", async () => {
   const name = await moldau.topic();
   const stderrOf = async (...args: string[]): Promise<string> => {
     const { code, stderr } = await moldau.run(["topic", "alter", name, ...args]);
@@ -205,7 +205,7 @@ test("topic alter tells people that more partitions move keys, and asks no quest
   assert.match(await stderrOf("-p", "2", "--dry-run", "-o", "table"), /keys move/);
   assert.match(await stderrOf("-p", "2", "-o", "table"), /keys move/);
   assert.equal(await stderrOf("-p", "2", "-c", "segment.ms=60000", "-o", "table"), "");
-  assert.equal(await stderrOf("-p", "3", "-o", "json"), "");
+  assert.match(await stderrOf("-p", "3", "-o", "json"), /keys move/);
 });
 
 test("topic empty deletes records and keeps offsets", async () => {

@@ -5,12 +5,8 @@ import { join, sep } from "node:path";
 import { test, type TestContext } from "node:test";
 import { crc32 } from "node:zlib";
 import { allCommands } from "../../src/cli/command-line/catalog.ts";
-import type { CommandSpec } from "../../src/cli/specs/command-spec.ts";
 import { ConnectClient } from "../../src/console/connect/connect-client.ts";
-import { stateRoutes } from "../../src/console/console-app.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";
-import { ConsoleState } from "../../src/console/state/console-state.ts";
-import { silentLogger } from "../../src/logging/logger.ts";
 import type { Clock } from "../../src/platform/clock.ts";
 import type { HttpAnswer, HttpCall } from "../../src/platform/http.ts";
 import { sleep } from "../../src/platform/waiting.ts";
@@ -30,18 +26,15 @@ import {
   WITHOUT_A_LINE,
   type Step,
 } from "./commands.fixture.ts";
-import { ROUTES, ROUTES_WITHOUT_CHANGE } from "./routes.fixture.ts";
+import { ROUTES } from "./routes.fixture.ts";
 import { checkDryRun, folderState, nodeState, type Observed } from "./state.fixture.ts";
+import { changingRoutes, hasDryRun, matchesRoute } from "./catalog.fixture.ts";
 
 /** The virtual time in which a cluster comes to rest after a preparation, such as a node's crash. */
 const REST_MS = 3000;
 
 /** These lines find a problem, and exit with 1. */
 const FINDS_PROBLEM = /^schema check |--mark/;
-
-function hasDryRun({ options }: CommandSpec): boolean {
-  return options.some(({ flags }) => flags === "--dry-run");
-}
 
 test("every command has a line in the tables, or is known to change nothing", async () => {
   const lines = [...ON_ONE_BROKER, ...ON_THREE_NODES, ...WITH_A_BACKUP].filter(
@@ -60,18 +53,10 @@ test("every command has a line in the tables, or is known to change nothing", as
 });
 
 test("every route that is not a GET has a row in the table", async () => {
-  await using features = await Features.start();
-  const { kafka, bootstrap } = features.cluster;
-  const state = new ConsoleState({ kafka, bootstrap, logger: silentLogger, insight: undefined });
-  features.cluster.defer(() => state.close());
-  const known = [
-    ...ROUTES.flatMap((step) => (typeof step === "function" ? [] : step[0])),
-    ...ROUTES_WITHOUT_CHANGE,
-  ];
-  const missing = stateRoutes(state, silentLogger)
-    .routes.filter(({ method, path }) => method !== "GET" && path !== "/api/*")
-    .map(({ method, path }) => new RegExp(`^${method} ${path.replaceAll(/:\w+/g, "[^/]+")}$`))
-    .filter((route) => !known.some((request) => route.test(request)));
+  const known = ROUTES.flatMap((step) => (typeof step === "function" ? [] : step[0]));
+  const missing = (await changingRoutes()).filter(
+    (route) => !known.some((request) => matchesRoute(route, request)),
+  );
   assert.deepEqual(missing, [], "routes must be in routes.fixture.ts");
 });
 

@@ -33,7 +33,13 @@ const FALLBACKS = [
   { of: "log.flush.interval.ms", name: "log.flush.scheduler.interval.ms", unitMs: 1 },
 ] as const;
 
-const TOPICS_PER_REQUEST_MAX = 500;
+const ALL_NAMES = [...BROKER_SETTINGS.values(), ...FALLBACKS.map(({ name }) => name)];
+
+/** The values that a topic without settings of its own has on one of the brokers. */
+export async function readTopicDefaults(cluster: Cluster): Promise<ValueOf> {
+  const [present] = await readSettings(cluster, liveBrokers(cluster).slice(0, 1), ALL_NAMES);
+  return valuesOnBroker(present ?? new Map(), new Map(), false).before;
+}
 
 export async function brokerDefaultRisks(
   cluster: Cluster,
@@ -44,24 +50,27 @@ export async function brokerDefaultRisks(
   const changed = [...BROKER_SETTINGS].filter(([, name]) => byName.has(name));
   if (changed.length === 0) return [];
   const isForAll = resource.name === "";
-  const names = [...BROKER_SETTINGS.values(), ...FALLBACKS.map(({ name }) => name)];
   // A controller does not know the files of the brokers.
   const brokers: Settings[] = cluster.isOfControllers
     ? [new Map()]
-    : await readSettings(cluster, isForAll ? liveBrokers(cluster) : [resource], names);
+    : await readSettings(cluster, isForAll ? liveBrokers(cluster) : [resource], ALL_NAMES);
   const owner = isForAll ? "all brokers" : `broker ${resource.name}`;
   const values = brokers.map((present) => valuesOnBroker(present, byName, isForAll));
   const risks: SettingRisk[] = [];
   for (const [setting, name] of changed) {
-    const texts = new Set(
-      values.flatMap(({ before, after }) => valueRisk(setting, before, after) ?? []),
+    const texts = new Map(
+      values.flatMap(({ before, after }) => {
+        const text = valueRisk(setting, before, after);
+        return text === undefined ? [] : [[text, after(setting)] as const];
+      }),
     );
     if (texts.size === 0) continue;
     const topics = await inheritingTopics(cluster, setting, byName.has("log.cleanup.policy"));
-    for (const text of texts)
+    for (const [text, inherited] of texts)
       risks.push({
         setting,
         topics: topics ?? [],
+        inherited,
         message: `${name} of ${owner} ${text}. ${topicsText(topics)}`,
       });
   }
@@ -123,18 +132,12 @@ async function inheritingTopics(
     ? undefined
     : await orUnknown(listTopics(cluster, BRIEFLY));
   if (listed === undefined) return undefined;
-  const topics: string[] = [];
-  for (let from = 0; from < listed.length; from += TOPICS_PER_REQUEST_MAX) {
-    const batch = listed
-      .slice(from, from + TOPICS_PER_REQUEST_MAX)
-      .map(({ name }) => ({ type: "topic", name }) as const);
-    const described = await readSettings(cluster, batch, [setting, "cleanup.policy"]);
-    for (const [index, { name }] of batch.entries()) {
-      const present = described[index];
-      const isOnlyCompacted = !changesPolicy && present?.get("cleanup.policy")?.value === "compact";
-      if (isOnlyCompacted && setting.startsWith("retention.")) continue;
-      if (present?.get(setting)?.source !== "topic") topics.push(name);
-    }
-  }
-  return topics;
+  const resources = listed.map(({ name }) => ({ type: "topic", name }) as const);
+  const described = await readSettings(cluster, resources, [setting, "cleanup.policy"]);
+  return listed.flatMap(({ name }, index) => {
+    const present = described[index];
+    const isOnlyCompacted = !changesPolicy && present?.get("cleanup.policy")?.value === "compact";
+    if (isOnlyCompacted && setting.startsWith("retention.")) return [];
+    return present?.get(setting)?.source === "topic" ? [] : name;
+  });
 }

@@ -5,6 +5,7 @@ import type { ConfigEntry } from "../../client/admin/config-values.ts";
 import { describeConfigs, type ConfigResource } from "../../client/admin/configs.ts";
 
 export const BRIEFLY = { timeoutMs: 5000 } as const;
+export const TOPICS_PER_READ_MAX = 500;
 
 export type Settings = ReadonlyMap<string, ConfigEntry>;
 
@@ -23,10 +24,14 @@ export async function readSettings(
   resources: readonly ConfigResource[],
   names: readonly string[],
 ): Promise<Settings[]> {
-  const outcomes = await orUnknown(describeConfigs(cluster, resources, { ...BRIEFLY, names }));
-  return resources.map(
-    (_, index) => new Map(outcomes?.[index]?.value?.map((entry) => [entry.name, entry])),
-  );
+  const settings: Settings[] = [];
+  for (let from = 0; from < resources.length; from += TOPICS_PER_READ_MAX) {
+    const batch = resources.slice(from, from + TOPICS_PER_READ_MAX);
+    const outcomes = await orUnknown(describeConfigs(cluster, batch, { ...BRIEFLY, names }));
+    for (const index of batch.keys())
+      settings.push(new Map(outcomes?.[index]?.value?.map((entry) => [entry.name, entry])));
+  }
+  return settings;
 }
 
 export function liveBrokers(cluster: Cluster): ConfigResource[] {

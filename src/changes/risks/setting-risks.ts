@@ -66,6 +66,8 @@ export interface SettingRisk {
   /** The name that the setting has for topics. */
   readonly setting: string;
   readonly topics: readonly string[];
+  /** The new default of the brokers, if that is what changes and its value is known. */
+  readonly inherited?: string | undefined;
   readonly message: string;
 }
 

@@ -61,10 +61,10 @@ export async function carryOutWithUndo<C extends Change>(
         const outcomes = await plan.apply(open);
         isInterrupted = false;
         harmed = open
-          .filter((_, index) => outcomes[index]?.error === undefined)
+          .filter((_, index) => outcomes[index]?.error === undefined || outcomes[index].isPartial)
           .flatMap(subjectsOf);
         return outcomes.map((outcome, index) =>
-          outcome.error === undefined
+          outcome.error === undefined || outcome.isPartial
             ? {
                 ...outcome,
                 undoCommands: commandsFor(open.slice(index, index + 1).flatMap(subjectsOf)),

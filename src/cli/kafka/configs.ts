@@ -26,7 +26,6 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import { alterCredentials } from "../../changes/security/scram-credentials.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaConfigs } from "../specs/kafka.ts";
-import { ownSource } from "../resources/configs.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { readProperties } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -38,6 +37,7 @@ import { assessSettings } from "../../changes/risks/assess-settings.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { assessLogins } from "../../changes/risks/login-risks.ts";
 import { quotaRisks } from "../../changes/risks/client-limits.ts";
+import { ownSource } from "../../changes/settings/present-settings.ts";
 
 /** Types of entities with settings, by their names in this tool. */
 const RESOURCE_TYPES: Readonly<Record<string, ConfigResourceType>> = {

@@ -6,11 +6,13 @@ import {
 import { describeConfigs, type ConfigResource } from "../../client/admin/configs.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { ConfigRow } from "../shapes/config.ts";
 import { CONFIG_TYPES } from "../parsing/choices.ts";
 import { nearest } from "../../core/nearest-word.ts";
+import { valueWithout } from "../../changes/settings/present-settings.ts";
+import type { Change, Plan } from "../../changes/plan.ts";
 
 const sources: Readonly<Partial<Record<ConfigSource, string>>> = {
   brokerDefault: "all brokers",
@@ -55,33 +57,6 @@ export function configResource(type: ConfigTypeWord, name: string): ConfigResour
   return { type: types[type], name };
 }
 
-/** The source of values that are set for this resource, and not inherited from another one. */
-export function ownSource({ type, name }: ConfigResource): ConfigSource {
-  switch (type) {
-    case ConfigResourceType.topic:
-      return "topic";
-    case ConfigResourceType.brokerLogger:
-      return "brokerLogger";
-    case ConfigResourceType.group:
-      return "group";
-    case ConfigResourceType.clientMetrics:
-      return "clientMetrics";
-    case ConfigResourceType.broker:
-      return name === "" ? "brokerDefault" : "broker";
-  }
-}
-
-/** The value that a setting would have if it were not set for this resource; undefined if that is unknown. */
-export function valueWithout(
-  entry: ConfigEntry | undefined,
-  resource: ConfigResource,
-): string | null | undefined {
-  const own = ownSource(resource);
-  const rest = entry?.synonyms.filter(({ source }) => source !== own) ?? [];
-  if (rest[0] !== undefined) return rest[0].value;
-  return entry?.isDefault === true ? entry.value : undefined;
-}
-
 /** The settings of one resource as rows of the output. */
 export async function configRows(
   cluster: Cluster,
@@ -116,14 +91,33 @@ function rowOf(type: ConfigTypeWord, resource: ConfigResource, entry: ConfigEntr
   };
 }
 
-/** Adds the most similar name to an error about an unknown setting. */
-export function explainSetting(
-  error: KafkaError | undefined,
+/** Adds the most similar name to each error of a plan that is about an unknown setting. */
+export async function withSettingHints<C extends Change>(
+  plan: Plan<C>,
   asked: readonly string[],
-  known: Iterable<string>,
-): KafkaError | Problem | undefined {
-  if (error?.code !== "INVALID_CONFIG") return error;
-  const names = new Set(known);
+  known: () => Iterable<string> | Promise<Iterable<string>>,
+): Promise<Plan<C>> {
+  const explain = async <T extends { readonly error?: unknown }>(result: T): Promise<T> =>
+    result.error instanceof KafkaError && result.error.code === "INVALID_CONFIG"
+      ? { ...result, error: explainSetting(result.error, asked, new Set(await known())) }
+      : result;
+  const changes: C[] = [];
+  for (const change of plan.changes)
+    changes.push(
+      change.settled === undefined ? change : { ...change, settled: await explain(change.settled) },
+    );
+  return {
+    ...plan,
+    changes,
+    apply: async (open) => Promise.all((await plan.apply(open)).map(explain)),
+  };
+}
+
+function explainSetting(
+  error: KafkaError,
+  asked: readonly string[],
+  names: ReadonlySet<string>,
+): KafkaError | Problem {
   const wrong = asked.find((name) => !names.has(name) && error.message.includes(name));
   const near = wrong === undefined ? undefined : nearest(wrong, names);
   if (near === undefined) return error;

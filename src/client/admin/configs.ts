@@ -187,7 +187,7 @@ export async function alterConfigs(
   }));
 }
 
-function changesIn(changes: ConfigChanges): readonly ConfigChange[] {
+export function changesIn(changes: ConfigChanges): readonly ConfigChange[] {
   if (isList(changes)) return changes;
   return Object.entries(changes).map(([name, value]) => ({ name, value }));
 }

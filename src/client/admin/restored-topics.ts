@@ -1,8 +1,8 @@
-/** Reads the sources and the suspended cleanup of restored topics, and resumes their cleanup. */
-import { pushAll } from "../../core/lists.ts";
+/** Reads the sources and the suspended cleanup of restored topics. */
 import {
   ALL_NOTES,
   isCleanupSetting,
+  REPLACED_NOTE,
   sourcesIn,
   suspendedIn,
   type SuspendedSetting,
@@ -10,16 +10,16 @@ import {
 } from "../../core/restored-topic.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { ConfigEntry } from "./config-values.ts";
-import { alterConfigs, describeConfigs, type ConfigAlteration } from "./configs.ts";
+import { describeConfigs } from "./configs.ts";
 import { only, type Outcome } from "./outcome.ts";
-
-const TOPICS_PER_REQUEST_MAX = 100;
 
 /** Both lists are empty for a topic that was not restored, and if Apache Kafka responds. */
 export interface RestoredTopic {
   /** The direct source comes first. */
   readonly sources: readonly TopicSource[];
   readonly suspended: readonly SuspendedSetting[];
+  /** The recovery point that has the topic which this one has replaced, or an empty string. */
+  readonly replacedPoint: string;
 }
 
 /** Has one outcome for each topic, in their order. It needs `DescribeConfigs` on the topics. */
@@ -40,24 +40,13 @@ export async function describeRestored(
     return {
       ...outcome,
       name,
-      value: { sources: sourcesIn(notes), suspended: suspendedIn(notes) },
+      value: {
+        sources: sourcesIn(notes),
+        suspended: suspendedIn(notes),
+        replacedPoint: notes.get(REPLACED_NOTE) ?? "",
+      },
     };
   });
-}
-
-/** Gives the suspended settings their wanted values. The controller then removes the mark. */
-export async function resumeCleanup(
-  cluster: Cluster,
-  topics: readonly (Pick<RestoredTopic, "suspended"> & { readonly name: string })[],
-): Promise<Outcome[]> {
-  const alterations = topics.map(({ name, suspended }): ConfigAlteration => ({
-    resource: { type: "topic", name },
-    changes: suspended.map((setting) => ({ name: setting.name, value: setting.wanted })),
-  }));
-  const outcomes: Outcome[] = [];
-  while (alterations.length > 0)
-    pushAll(outcomes, await alterConfigs(cluster, alterations.splice(0, TOPICS_PER_REQUEST_MAX)));
-  return outcomes;
 }
 
 /**

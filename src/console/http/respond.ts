@@ -9,6 +9,7 @@ import {
   type Change,
   type Plan,
   type Result,
+  type PlanOptions,
 } from "../../changes/plan.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
@@ -16,9 +17,19 @@ import { warned } from "../shared/warned.ts";
 import { isDryRun } from "./dry-run.ts";
 import { prepareRouteUndo } from "./undo.ts";
 
-export interface Presentation<C extends Change> {
+const CALL_MAX_MS = 15_000;
+
+/** The options with which a route plans its change. */
+export function planOptions(context: Context): PlanOptions {
+  return { timeoutMs: CALL_MAX_MS, validates: isDryRun(context) };
+}
+
+export interface Presentation<C extends Change, Value = unknown> {
   /** The route's own fields of the response. There is one result for each change of the plan. */
-  readonly body?: (results: readonly Result<C>[], isApplied: boolean) => object | Promise<object>;
+  readonly body?: (
+    results: readonly Result<C, Value>[],
+    isApplied: boolean,
+  ) => object | Promise<object>;
   /** The body reports the error of each change. By default, the first error fails the request. */
   readonly reportsErrors?: boolean;
   /** The status after the change was made. */
@@ -26,11 +37,11 @@ export interface Presentation<C extends Change> {
 }
 
 /** Responds with a plan in a dry run. Otherwise makes a recovery point, and carries out the plan. */
-export async function respond<C extends Change>(
+export async function respond<C extends Change, Value>(
   context: Context,
   kafka: Kafka,
-  plan: Plan<C>,
-  { body, reportsErrors = false, status }: Presentation<C> = {},
+  plan: Plan<C, Value>,
+  { body, reportsErrors = false, status }: Presentation<C, Value> = {},
 ): Promise<Response> {
   const { subjectsOf = () => [], undoObstacle } = plan;
   const refused = resultsOf(plan).find(({ error }) => error !== undefined);
@@ -47,7 +58,9 @@ export async function respond<C extends Change>(
     return context.json({ ...fields, ...risks, ...advise(), applied: false });
   }
   const results = await applyPlan(plan);
-  const done = results.filter(({ error, unchanged }) => error === undefined && unchanged !== true);
+  const done = results.filter(({ error, unchanged, isPartial }) =>
+    error === undefined ? unchanged !== true : isPartial,
+  );
   const failed = results.find(({ error }) => error !== undefined);
   if (failed !== undefined && !reportsErrors) throw afterChanges(done.length, failed.error);
   const advice = advise(done.flatMap(({ change }) => subjectsOf(change)));

@@ -1,47 +1,66 @@
-import type { Kafka } from "../../client/kafka.ts";
-import { BadRequest, wholeIn } from "../http/request.ts";
+import type { Context } from "hono";
 import type { RecordsDeleted, RecordsToDelete } from "../shared/topic-api.ts";
-import type { MessageReader } from "./message-reader.ts";
-import { throwFirstError } from "../audit/change-outcome.ts";
+import type { ConsoleState } from "../state/console-state.ts";
+import { readBody, BadRequest, wholeIn } from "../http/request.ts";
+import { respond, planOptions } from "../http/respond.ts";
+import { planRecordDeletion } from "../../changes/topics/record-deletion.ts";
+import { planTopicEmptying, type Emptying } from "../../changes/topics/topic-emptying.ts";
+import { type Plan, type Result, failedBy } from "../../changes/plan.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { countOffsets } from "../../changes/records/offset-ranges.ts";
 
-const CALL_MAX_MS = 15_000;
 const PARTITION_MAX = 1_000_000;
 
-/** Deletes records of a topic, and counts them. A dry run only counts them. */
+/** Responds to a request that deletes all records of a topic, or some of one partition. */
 export async function deleteRecords(
-  { admin }: Kafka,
-  reader: MessageReader,
+  context: Context,
+  { kafka, reader }: ConsoleState,
   topic: string,
-  { partition, before }: RecordsToDelete,
-  dryRun: boolean,
-): Promise<RecordsDeleted> {
-  if (before !== undefined && partition === undefined) {
-    throw new BadRequest("An offset belongs to one partition.", "Name the partition as well.");
+): Promise<Response> {
+  const { partition, before } = await readBody<RecordsToDelete>(context);
+  if (partition === undefined) {
+    if (before !== undefined)
+      throw new BadRequest("An offset belongs to one partition.", "Name the partition as well.");
+    const plan = await planEmptying(context, kafka.cluster, [topic]);
+    return respond(context, kafka, plan, { body: ([result]) => countEmptied(result!) });
   }
-  if (partition !== undefined) wholeIn(partition, 0, PARTITION_MAX, "The partition");
+  wholeIn(partition, 0, PARTITION_MAX, "The partition");
   if (before !== undefined) wholeIn(before, 0, Number.MAX_SAFE_INTEGER, "The first offset to keep");
-  const bounds = await reader.bounds(topic, partition);
-  if (bounds.size === 0) throw new BadRequest(`${topic} has no partition ${partition}.`);
-  if (dryRun) {
-    const counts = [...bounds.values()].map(({ start, end }) => {
-      if (before === undefined || before <= end) return Math.max(0, (before ?? end) - start);
-      throw new BadRequest(
-        `The partition ends at offset ${end}.`,
-        undefined,
-        "OFFSET_OUT_OF_RANGE",
-      );
-    });
-    return { deleted: counts.reduce((sum, count) => sum + count, 0) };
-  }
-  const outcomes = await admin.deleteRecords(
-    [...bounds.keys()].map((index) => ({ topic, partition: index, before: before ?? "end" })),
-    { timeoutMs: CALL_MAX_MS },
+  const bounds = (await reader.bounds(topic, partition)).get(partition);
+  if (bounds === undefined) throw new BadRequest(`${topic} has no partition ${partition}.`);
+  const plan = await planRecordDeletion(
+    kafka.cluster,
+    [{ topic, partition, before: before ?? "end" }],
+    planOptions(context),
   );
-  throwFirstError(outcomes);
-  let deleted = 0;
-  for (const { partition: index, value } of outcomes) {
-    const start = bounds.get(index)?.start ?? 0;
-    deleted += Math.max(0, (value?.lowWatermark ?? start) - start);
-  }
-  return { deleted };
+  return respond(context, kafka, plan, {
+    body: ([result]): RecordsDeleted => ({
+      deleted: Math.max(0, (result?.value?.lowWatermark ?? before ?? bounds.end) - bounds.start),
+    }),
+  });
+}
+
+/** A request does not wait for partitions without a leader. They keep their records, and the plan says so. */
+export async function planEmptying(
+  context: Context,
+  cluster: Cluster,
+  topics: readonly string[],
+): Promise<Plan<Emptying, number>> {
+  const plan = await planTopicEmptying(cluster, topics, {
+    ...planOptions(context),
+    select: ({ partitions }) => partitions.filter(({ leader }) => leader !== null),
+  });
+  const changes = plan.changes.map((change) =>
+    change.settled === undefined && change.ranges.length === 0
+      ? {
+          ...change,
+          ...failedBy(new BadRequest(`No partition of ${change.name} has a leader that responds.`)),
+        }
+      : change,
+  );
+  return { ...plan, changes };
+}
+
+export function countEmptied({ value, change }: Result<Emptying, number>): RecordsDeleted {
+  return { deleted: value ?? countOffsets(change.ranges) };
 }

@@ -12,6 +12,7 @@ import { afterChanges } from "../audit/change-outcome.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
 import { ExpiringRecords } from "../../changes/risks/copy-risks.ts";
 import { warned } from "../shared/warned.ts";
+import { copyReaderWarnings } from "../../changes/risks/copy-readers.ts";
 
 const CALL_MAX_MS = 15_000;
 const PROGRESS_EVERY_MS = 250;
@@ -88,13 +89,17 @@ export async function replay(
     await onProgress({ copied: writer.written, total, done: true, ...warned(expiring.warnings()) });
 }
 
-/** The dry run of {@link replay}: counts the records in the range. */
+/** The dry run of {@link replay}: counts the records in the range, and names the groups that get the copies. */
 export async function planReplay(
   kafka: Kafka,
   topic: string,
   request: ReplayRequest,
-): Promise<Pick<ReplayProgress, "total">> {
-  return { total: countOffsets(await rangesOf(kafka, topic, request)) };
+): Promise<Pick<ReplayProgress, "total" | "warnings">> {
+  const total = countOffsets(await rangesOf(kafka, topic, request));
+  return {
+    total,
+    ...warned(await copyReaderWarnings(kafka.cluster, { source: topic, target: request.target })),
+  };
 }
 
 function countOffsets(ranges: ReadonlyMap<number, OffsetRange>): number {

@@ -1,78 +1,69 @@
-import type { Hono } from "hono";
-import type { Outcome } from "../../client/admin/outcome.ts";
+import type { Context, Hono } from "hono";
 import { BadRequest, list, readBody, text } from "../http/request.ts";
 import { problemOf } from "../http/problem.ts";
-import { deleteRecords } from "../messages/delete-records.ts";
+import { planEmptying, countEmptied } from "../messages/delete-records.ts";
 import type { BulkAction, BulkResults } from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
-import { checkGroupDeletion } from "../groups/check-deletion.ts";
-import { subjectsOf } from "../../changes/undo.ts";
-import { prepareRouteUndo } from "../http/undo.ts";
+import type { Kafka } from "../../client/kafka.ts";
+import { planGroupDeletion } from "../../changes/groups/group-deletion.ts";
+import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
+import { respond, planOptions } from "../http/respond.ts";
+import type { Change, Plan, Result } from "../../changes/plan.ts";
 
-const CALL_MAX_MS = 15_000;
 /** Names in one request. The page sends more requests for more of them, and shows its progress. */
 const NAMES_MAX = 100;
 
 /** One action for several topics or groups. A failure of one does not affect the others. */
-export function bulkRoutes(app: Hono, state: ConsoleState): void {
+export function bulkRoutes(app: Hono, { kafka }: ConsoleState): void {
   app.post("/api/bulk", async (context) => {
     const body = await readBody<BulkAction>(context, "action", "names");
     const names = list(body.names, '"names"').map((name) => text(name, "A name"));
     if (names.length === 0 || names.length > NAMES_MAX) {
       throw new BadRequest(`"names" must have from 1 to ${NAMES_MAX} names.`);
     }
-    const kind = body.action === "delete-groups" ? "group" : "topic";
-    const advise = await prepareRouteUndo(context, state.kafka, subjectsOf(kind, names));
-    const { results } = await resultsOf(state, body.action, [...new Set(names)], isDryRun(context));
-    const done = results.flatMap(({ name, problem }) => (problem === undefined ? name : []));
-    return plannedOrDone(context, { results, ...advise(subjectsOf(kind, done)) });
+    const distinct = [...new Set(names)];
+    const options = planOptions(context);
+    switch (body.action) {
+      case "delete-topics":
+        return respondForEach(
+          context,
+          kafka,
+          await planTopicDeletion(kafka.cluster, distinct, options),
+        );
+      case "delete-groups":
+        return respondForEach(
+          context,
+          kafka,
+          await planGroupDeletion(kafka.cluster, distinct, options),
+        );
+      case "empty-topics":
+        return respondForEach(
+          context,
+          kafka,
+          await planEmptying(context, kafka.cluster, distinct),
+          countEmptied,
+        );
+      default:
+        throw new BadRequest('"action" must be delete-topics, empty-topics or delete-groups.');
+    }
   });
 }
 
-async function resultsOf(
-  state: ConsoleState,
-  action: BulkAction["action"],
-  names: readonly string[],
-  dryRun: boolean,
-): Promise<BulkResults> {
-  const { admin } = state.kafka;
-  const bounds = { timeoutMs: CALL_MAX_MS };
-  switch (action) {
-    case "delete-topics":
-      return {
-        results: (
-          await (dryRun ? admin.describeTopics(names, bounds) : admin.deleteTopics(names, bounds))
-        ).map(resultOf),
-      };
-    case "delete-groups":
-      if (dryRun)
-        return forEachName(names, (name) => checkGroupDeletion(state.kafka, name).then(() => ({})));
-      return { results: (await admin.deleteGroups(names, bounds)).map(resultOf) };
-    case "empty-topics":
-      return forEachName(names, (name) =>
-        deleteRecords(state.kafka, state.reader, name, {}, dryRun),
-      );
-    default:
-      throw new BadRequest('"action" must be delete-topics, empty-topics or delete-groups.');
-  }
-}
-
-async function forEachName(
-  names: readonly string[],
-  act: (name: string) => Promise<object>,
-): Promise<BulkResults> {
-  const results: BulkResults["results"][number][] = [];
-  for (const name of names) {
-    try {
-      results.push({ name, ...(await act(name)) });
-    } catch (thrown) {
-      results.push({ name, problem: problemOf(thrown).body });
-    }
-  }
-  return { results };
-}
-
-function resultOf({ name, error }: Outcome<unknown>): BulkResults["results"][number] {
-  return error === undefined ? { name } : { name, problem: problemOf(error).body };
+function respondForEach<C extends Change, Value>(
+  context: Context,
+  kafka: Kafka,
+  plan: Plan<C, Value>,
+  fieldsOf?: (result: Result<C, Value>) => object,
+): Promise<Response> {
+  return respond(context, kafka, plan, {
+    reportsErrors: true,
+    body: (results): BulkResults => ({
+      results: results.map((result) => ({
+        name: result.change.name,
+        ...(result.error === undefined
+          ? fieldsOf?.(result)
+          : { problem: problemOf(result.error).body }),
+      })),
+    }),
+  });
 }

@@ -3,11 +3,9 @@ import type { ConfigResource } from "../../client/admin/configs.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { readBody } from "../http/request.ts";
 import type { ConfigPatch } from "../shared/api.ts";
-import { CALL_MAX_MS, checkChanges, configRows } from "./config-rows.ts";
-import { isDryRun, planned } from "../http/dry-run.ts";
-import { prepareRouteUndo } from "../http/undo.ts";
-import { assessSettings } from "../../changes/risks/assess-settings.ts";
-import { warned } from "../shared/warned.ts";
+import { checkChanges, configRows } from "./config-rows.ts";
+import { planSettings } from "../../changes/settings/setting-change.ts";
+import { respond, planOptions } from "../http/respond.ts";
 
 export interface ConfigRoutesOptions {
   readonly path: string;
@@ -26,16 +24,12 @@ export function configRoutes(
   app.patch(path, async (context) => {
     const resource = resourceOf(context);
     const changes = checkChanges(await readBody<ConfigPatch>(context, "changes"));
-    const dryRun = isDryRun(context);
-    const list = Object.entries(changes).map(([name, value]) => ({ name, value }));
-    const { warnings, subjects } = await assessSettings(kafka.cluster, resource, list);
-    const advise = await prepareRouteUndo(context, kafka, dryRun ? [] : subjects);
-    await kafka.admin.alterConfigs(resource, changes, {
-      validateOnly: dryRun,
-      timeoutMs: CALL_MAX_MS,
+    const plan = await planSettings(kafka.cluster, [{ resource, changes }], planOptions(context));
+    return respond(context, kafka, plan, {
+      body(_results, isApplied) {
+        if (isApplied) onChanged?.(resource);
+        return {};
+      },
     });
-    if (dryRun) return planned(context, warned(warnings));
-    onChanged?.(resource);
-    return context.json({ ...advise(), ...warned(warnings) });
   });
 }

@@ -14,7 +14,6 @@ import type {
   NewTopic,
   OlderRecords,
   PartitionRow,
-  RecordsToDelete,
   TopicDetail,
 } from "../shared/topic-api.ts";
 import { lagAt, offsetsOf, sumOfCounts, sumOfLags, topicsOf } from "../state/group-lag.ts";
@@ -25,17 +24,17 @@ import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
 import { object, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
-import { isDryRun, planned, plannedOrDone } from "../http/dry-run.ts";
 import { topicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 import { countRecords, type CountedLog } from "../../client/admin/counting/record-counts.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/message-reader.ts";
-import { subjectsOf } from "../../changes/undo.ts";
-import { prepareRouteUndo } from "../http/undo.ts";
 import { replicationOf, withTargets } from "../../client/admin/placement/target-replicas.ts";
-import { morePartitionsRisk } from "../../changes/risks/setting-risks.ts";
-import { warned } from "../shared/warned.ts";
+import { describeTopicDamage } from "../../client/admin/health/topic-damage.ts";
+import { respond, planOptions } from "../http/respond.ts";
+import { planTopicCreation } from "../../changes/topics/topic-creation.ts";
+import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
+import { planTopicAlteration } from "../../changes/topics/topic-alteration.ts";
 
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
@@ -44,15 +43,16 @@ const PARTITIONS_MAX = 10_000;
 const REPLICAS_MAX = 100;
 
 export function topicRoutes(app: Hono, state: ConsoleState): void {
-  const { admin } = state.kafka;
+  const { kafka } = state;
+  const { cluster } = kafka;
 
   app.post("/api/topics", async (context) => {
     const topic = await readBody<NewTopic>(context, "name");
-    const created = await admin.createTopic(checkNewTopic(topic), {
-      timeoutMs: CALL_MAX_MS,
-      validateOnly: isDryRun(context),
+    const plan = await planTopicCreation(cluster, [checkNewTopic(topic)], planOptions(context));
+    return respond(context, kafka, plan, {
+      body: ([created]) => ({ ...(created?.value ?? created?.change.validated) }),
+      status: 201,
     });
-    return isDryRun(context) ? planned(context, created) : context.json(created, 201);
   });
 
   app.get("/api/topics/:name", async (context) =>
@@ -60,36 +60,24 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
   );
 
   app.delete("/api/topics/:name", async (context) => {
-    const topic = context.req.param("name");
-    const advise = await prepareRouteUndo(context, state.kafka, subjectsOf("topic", [topic]));
-    if (isDryRun(context)) await admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
-    else await admin.deleteTopic(topic, { timeoutMs: CALL_MAX_MS });
-    return plannedOrDone(context, advise());
+    const names = [context.req.param("name")];
+    return respond(context, kafka, await planTopicDeletion(cluster, names, planOptions(context)));
   });
 
   app.post("/api/topics/:name/partitions", async (context) => {
     const { count } = await readBody<MorePartitions>(context, "count");
-    await admin.createPartitions(
-      context.req.param("name"),
-      wholeIn(count, 1, PARTITIONS_MAX, "The number of partitions"),
-      { timeoutMs: CALL_MAX_MS, validateOnly: isDryRun(context) },
+    const partitions = wholeIn(count, 1, PARTITIONS_MAX, "The number of partitions");
+    const wanted = [{ name: context.req.param("name"), partitions }];
+    return respond(
+      context,
+      kafka,
+      await planTopicAlteration(cluster, wanted, planOptions(context)),
     );
-    return plannedOrDone(context, warned([morePartitionsRisk(context.req.param("name"))]));
   });
 
-  app.post("/api/topics/:name/delete-records", async (context) => {
-    const records = await readBody<RecordsToDelete>(context);
-    const topic = context.req.param("name");
-    const advise = await prepareRouteUndo(context, state.kafka, subjectsOf("topic", [topic]));
-    const result = await deleteRecords(
-      state.kafka,
-      state.reader,
-      topic,
-      records,
-      isDryRun(context),
-    );
-    return plannedOrDone(context, { ...result, ...advise() });
-  });
+  app.post("/api/topics/:name/delete-records", (context) =>
+    deleteRecords(context, state, context.req.param("name")),
+  );
 
   app.get("/api/topics/:name/older", async (context) => {
     const ageMs = wholeNumber(context.req.query("ms"), "number of milliseconds");
@@ -176,10 +164,11 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
   );
   const retention = state.view.retentionOf(name);
   const isTiered = typeof retention === "object" ? retention.isTiered : undefined;
-  const [logs, sizes, tiering] = await Promise.all([
+  const [logs, sizes, tiering, damage] = await Promise.all([
     countedLogs(state, described, offsets),
     sizesOf(state, [...brokers], partitions),
     describeTiering(cluster, described, { isTiered, timeoutMs: FIGURES_MAX_MS }),
+    describeTopicDamage(cluster, state.figures.nodes.isLimited ? [] : [described], FIGURES_MAX_MS),
   ]);
   const newest = await newestRecords(state, described, tiering);
   const live = state.view.topicRow(name);
@@ -187,12 +176,14 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
   const partitionRows = described.partitions.map((one): PartitionRow => {
     const lastRecordMs = newest.get(one.partition)?.timestamp ?? undefined;
     const sizeBytes = sizes === "not allowed" ? undefined : sizes.get(one.partition);
+    const damagedReplicas = damage.replicasOf(name, one) ?? [];
     return {
       partition: one.partition,
       leader: one.leader ?? -1,
       leaderEpoch: one.leaderEpoch ?? -1,
       replicas: one.replicas,
       isr: one.isr,
+      ...(damagedReplicas.length > 0 && { damagedReplicas }),
       ...logFigures(logs.get(one.partition), isRateUpperBound),
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
       inRecords: Math.round(state.view.partitionRate(name, one.partition) * 10) / 10,
@@ -216,6 +207,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
       isr,
       ...(logs.get(partition) ?? { startOffset: 0, endOffset: 0, isUnknown: true }),
     })),
+    damaged: damage.countIn(described),
     isRateUpperBound,
     isLagUpperBound: groupRows.some((group) => isUpperBound(group, "lag")),
     sizeBytes: sizes === "not allowed" ? sizes : totalOf(sizes),
@@ -226,7 +218,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     groups: groupRows.length,
     lag: state.view.sample.atMs > 0 ? sumOfLags(groupRows.map(({ lag }) => lag)) : undefined,
   });
-  return { ...row, partitionRows, groupRows };
+  return { ...row, partitionRows, groupRows, damage: damage.problemsOf(name) };
 }
 
 function newestRecords(

@@ -1,13 +1,6 @@
 import { readAppliedAcls, rememberAcls } from "../../../changes/security/applied-acls.ts";
 import { applyChanges } from "../../../apply/apply-changes.ts";
-import {
-  aclEditOf,
-  isOpen,
-  minInsyncRaisesOf,
-  needsConfirmation,
-  type Change as Planned,
-  type ChangeOutcome,
-} from "../../../apply/change.ts";
+import type { Change as Planned, ChangeOutcome } from "../../../apply/change.ts";
 import { checkChanges } from "../../../apply/check-changes.ts";
 import type { Declaration } from "../../../apply/declaration.ts";
 import { observe } from "../../../apply/observe.ts";
@@ -24,19 +17,13 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, problemOf, usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import { assessAcls } from "../../../changes/risks/acl-risks.ts";
-import { blockedWriteWarnings } from "../../../changes/risks/blocked-writes.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { collectGarbageEarly } from "../../start/v8-options.ts";
-import { type Change, ownSubject } from "../../../changes/plan.ts";
 import { presentDigests } from "../../../apply/present-acls.ts";
+import { assessChanges } from "../../../apply/assess-changes.ts";
 
 const LARGE_FILE_BYTES = 128 * 1024;
 const MANY_ITEMS = 5000;
-
-interface Item extends Change {
-  readonly planned: Planned;
-}
 
 /** `moldau apply`. */
 export async function run(
@@ -76,20 +63,10 @@ export async function run(
       terminal,
       changes.flatMap((change) => (change.kind === "topic" ? (change.deferral ?? []) : [])),
     );
-    const edit = aclEditOf(plan);
+    const assessed = await assessChanges(cluster, changes, { declared: plan, acls: observed.acls });
     const outcomes = new Map<Planned, ChangeOutcome | undefined>();
     const exitCode = await carryOutWithUndo(terminal, { ...options, "dry-run": isDry }, cluster, {
-      warnings: [
-        ...changes
-          .filter(isOpen)
-          .flatMap((change) => (change.kind === "topic" ? (change.warnings ?? []) : [])),
-        ...(await blockedWriteWarnings(cluster, minInsyncRaisesOf(plan))),
-        ...(await assessAcls(cluster, edit, observed.acls)),
-      ],
-      ...(needsConfirmation(edit) && { question: "Change it anyway?" }),
-      changes: changes.map(itemOf),
-      subjectsOf: (item) =>
-        item.planned.kind === "topic" && item.planned.risks.length > 0 ? ownSubject(item) : [],
+      ...assessed,
       async apply(open) {
         const planned = open.map((item) => item.planned);
         const results = await applyChanges(target, planned);
@@ -144,14 +121,6 @@ async function recordAcls(
     const cause = "that needs describe-configs and alter-configs on the cluster";
     await printWarnings(terminal, [`The ACLs are not recorded, because ${cause}. ${risk}`]);
   }
-}
-
-function itemOf(planned: Planned): Item {
-  const { kind, name, action, differences, refusal, isUnchanged } = planned;
-  const loss = planned.kind === "topic" ? planned.risks : undefined;
-  const item = { kind, name, action, differences, loss, planned };
-  if (refusal !== undefined) return { ...item, settled: { result: "failed", error: refusal } };
-  return isUnchanged ? { ...item, settled: { result: "unchanged" } } : item;
 }
 
 /** All refusals as one problem. */

@@ -1,12 +1,8 @@
 import {
-  alterConfigs,
-  describeConfigs,
   listConfigResources,
   type ConfigChange,
   type ConfigResource,
 } from "../../../client/admin/configs.ts";
-import type { ConfigEntry } from "../../../client/admin/config-values.ts";
-import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { pushAll } from "../../../core/lists.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -17,11 +13,9 @@ import {
   configResource,
   configRows,
   configType,
-  explainSetting,
-  ownSource,
   sourceText,
-  valueWithout,
   type ConfigTypeWord,
+  withSettingHints,
 } from "../../resources/configs.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -32,12 +26,9 @@ import { matching, notFound } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { ConfigRow } from "../../shapes/config.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
-import { lossBySettings } from "../../../client/admin/names/internal-topics.ts";
-import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import { assessSettings } from "../../../changes/risks/assess-settings.ts";
-import { newValue } from "../../../changes/risks/setting-risks.ts";
-import { difference, type Change } from "../../../changes/plan.ts";
+import { ownSource } from "../../../changes/settings/present-settings.ts";
+import { planSettings } from "../../../changes/settings/setting-change.ts";
 
 /** `moldau config describe`. */
 export function runDescribe(
@@ -233,72 +224,18 @@ function change(
   const type = configType(typeText);
   const resource = configResource(type, name);
   return withCluster(terminal, options, async (cluster) => {
-    const entries = await entriesOf(cluster, resource);
-    const differences = changes.flatMap((one) =>
-      differenceOf(resource, entries.get(one.name), one),
-    );
-    const action = changes.every(({ value }) => value === null) ? "unset" : "set";
-    const base: Change = {
-      kind: `${type} config`,
-      name: resource.name || "default",
-      action,
-      differences,
-      loss:
-        type === "topic"
-          ? lossBySettings(
-              name,
-              differences.map(({ field }) => field),
-              (await topicOwners(cluster, [name])).get(name),
-            )
-          : undefined,
-    };
-    const alteration = { resource, changes };
-    const alter = async (validateOnly: boolean) => {
-      const outcomes = await alterConfigs(cluster, [alteration], { validateOnly });
-      const names = changes.map(({ name: setting }) => setting);
-      return outcomes.map(({ error }) => ({ error: explainSetting(error, names, entries.keys()) }));
-    };
-    const [checked] = options["dry-run"] ? await alter(true) : [];
-    const settled =
-      differences.length === 0
-        ? ({ result: "unchanged" } as const)
-        : checked?.error === undefined
-          ? undefined
-          : ({ result: "failed", error: checked.error } as const);
-    const { warnings, subjects } = await assessSettings(cluster, resource, changes);
-    return carryOutWithUndo(terminal, options, cluster, {
-      isRoutine: true,
-      subjectsOf: () => subjects,
-      changes: [{ ...base, warnings, ...(settled === undefined ? {} : { settled }) }],
-      apply: () => alter(false),
+    const plan = await planSettings(cluster, [{ resource, changes }], {
+      validates: options["dry-run"],
+      skipsUnchanged: true,
     });
+    const { present, readError } = plan.changes[0]!;
+    if (readError !== undefined) throw readError;
+    const asked = changes.map((setting) => setting.name);
+    return carryOutWithUndo(
+      terminal,
+      options,
+      cluster,
+      await withSettingHints(plan, asked, () => present.keys()),
+    );
   });
-}
-
-async function entriesOf(
-  cluster: Cluster,
-  resource: ConfigResource,
-): Promise<ReadonlyMap<string, ConfigEntry>> {
-  const [described] = await describeConfigs(cluster, [resource]);
-  const entries = described === undefined ? [] : valueOf(described);
-  return new Map(entries.map((entry) => [entry.name, entry]));
-}
-
-const HIDDEN = "(hidden)";
-
-/** The difference that a change makes; none if the setting already has this value. */
-function differenceOf(
-  resource: ConfigResource,
-  entry: ConfigEntry | undefined,
-  { name, value, operation }: ConfigChange,
-) {
-  const own = ownSource(resource);
-  const before = entry?.value ?? null;
-  if (value === null) {
-    const fallback = valueWithout(entry, resource);
-    return entry?.source === own ? [difference(name, before, fallback ?? "(default)")] : [];
-  }
-  const after = newValue({ name, value, operation }, before);
-  if (entry?.isSensitive === true) return [difference(name, HIDDEN, HIDDEN)];
-  return before === after && entry?.source === own ? [] : [difference(name, before, after)];
 }

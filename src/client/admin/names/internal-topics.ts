@@ -49,12 +49,3 @@ function lossOfProgram(topic: string, program: string): string {
     : `holds state of the stream program ${program}. Without it the program cannot continue with its results.`;
   return `${loss} To remove the program, use moldau streams delete ${program}.`;
 }
-
-/** The same for a change of settings: another cleanup policy lets the broker delete old records. */
-export function lossBySettings(
-  topic: string,
-  settings: readonly string[],
-  program: string | undefined,
-): string | undefined {
-  return settings.includes("cleanup.policy") ? lossOf(topic, program) : undefined;
-}

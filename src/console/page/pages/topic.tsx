@@ -17,6 +17,7 @@ import { Icon } from "../parts/common/icons.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { ProduceDialog } from "../parts/messages/produce-dialog.tsx";
 import { ReplayDialog } from "../parts/messages/replay-dialog.tsx";
+import { DamageNotice } from "../parts/topics/damage-notice.tsx";
 import { TieringTable } from "../parts/topics/tiering-table.tsx";
 import { TopicNote } from "../parts/topics/topic-description.tsx";
 import { TopicSelect } from "../parts/common/topic-select.tsx";
@@ -32,10 +33,8 @@ import { wantedOf } from "../state/message-pages.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
 import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
-import { lossOf } from "../../../client/admin/names/internal-topics.ts";
-import { LossNotice } from "../parts/topics/loss-notice.tsx";
-import { programOfTopic } from "../state/programs.ts";
 import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
+import { PlanNotice, usePlan } from "../parts/common/plan.tsx";
 
 const OLD_TRANSACTIONS =
   "If the last transaction in a partition was over a day ago, the count may include markers and aborted records.";
@@ -66,6 +65,7 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
   }, [isListed]);
   // Another user may delete or create the topic.
   useReloadOnChange(reload, topics.value.has(name));
+  useReloadOnChange(reload, (topics.value.get(name)?.damaged ?? 0) > 0);
   const isGone = problem !== undefined && value === undefined;
   const live = isGone ? undefined : (topics.value.get(name) ?? value);
   const [dialog, setDialog] = useState<"produce" | "replay" | "empty" | "delete" | undefined>(
@@ -119,6 +119,7 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
       }
     >
       {isGone ? <ProblemNotice problem={problem} /> : null}
+      <DamageNotice detail={value} />
       {live === undefined ? null : (
         <div class="topic-summary">
           {/* The totals above a table come from the same answer as its rows. */}
@@ -398,6 +399,12 @@ function PartitionsTab({
                   ) : (
                     row.isr.join(", ")
                   )}
+                  {row.damagedReplicas === undefined ? null : (
+                    <>
+                      {" "}
+                      <span class="badge bad">damaged on {row.damagedReplicas.join(", ")}</span>
+                    </>
+                  )}
                 </td>
                 <td class="time hide-narrow">{newestRecordOf(row)}</td>
               </tr>
@@ -429,11 +436,13 @@ function AddPartitions({
   onDone: () => void;
 }): JSX.Element {
   const [count, setCount] = useState(detail.partitionRows.length + 1);
+  const more: MorePartitions = { count };
+  const path = apiPath(["topics", detail.name, "partitions"]);
+  const plan = usePlan([{ method: "POST", path, body: more }]);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const more: MorePartitions = { count };
     try {
-      await call("POST", apiPath(["topics", detail.name, "partitions"]), more);
+      await call("POST", path, more);
       showToast(`${detail.name} has ${format.plural(count, "partition")} now`);
       onDone();
     } catch (thrown) {
@@ -454,14 +463,9 @@ function AddPartitions({
             onInput={(event) => setCount(Number(event.currentTarget.value))}
           />
         </label>
-        <LossNotice losses={[lossOf(detail.name, programOfTopic(detail.name))]} />
-        <p class="muted">
-          Existing records stay in their partitions. New records of a key may go to another
-          partition than the old ones, so consumers may read them out of order. The number of
-          partitions cannot be reduced later.
-        </p>
+        <PlanNotice plan={plan} />
         <div class="row">
-          <button type="submit" class="button primary">
+          <button type="submit" class="button primary" disabled={plan.isLoading}>
             Add
           </button>
           <AsCode of={morePartitionsSnippets(detail.name, count)} />
@@ -524,6 +528,7 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
       showProblem(thrown);
     }
   };
+  const plan = usePlan([{ method: "DELETE", path: apiPath(["topics", name]) }]);
   const hasBackup = health.value?.hasBackup === true;
   const warning: ComponentChildren = (
     <>
@@ -536,10 +541,10 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
       <form class="page" onSubmit={(event) => void submit(event)}>
         <p>{warning}</p>
         <UndoOutlook />
-        <LossNotice losses={[lossOf(name, programOfTopic(name))]} />
+        <PlanNotice plan={plan} />
         <ConfirmName noun="topic" typed={typed} onInput={setTyped} autofocus />
         <div class="row">
-          <button type="submit" class="button danger" disabled={typed !== name}>
+          <button type="submit" class="button danger" disabled={plan.isLoading || typed !== name}>
             Delete
           </button>
           <AsCode of={deleteTopicSnippets(name)} />

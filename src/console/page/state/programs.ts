@@ -4,8 +4,3 @@ import { topics } from "./live.ts";
 
 /** The programs of `moldau/streams`, as far as the names of topics tell. */
 export const programNames = computed(() => possiblePrograms(topics.value));
-
-/** The stream program that owns an internal topic. */
-export function programOfTopic(topic: string): string | undefined {
-  return topics.value.get(topic)?.program;
-}

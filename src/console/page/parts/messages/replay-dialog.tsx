@@ -11,6 +11,7 @@ import { replaySnippets } from "../code/change-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { showToast, showProblem } from "../common/toast.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
+import { usePlan } from "../common/plan.tsx";
 
 /** Copies a range of records to another topic. */
 export function ReplayDialog({
@@ -38,6 +39,8 @@ export function ReplayDialog({
     to: positionOf(kind, to) ?? "end",
     ...(perSecond === "" ? {} : { perSecond: Number(perSecond) }),
   };
+  const path = apiPath(["topics", topic, "replay"]);
+  const plan = usePlan([{ method: "POST", path, body: request }]);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const controller = new AbortController();
@@ -158,6 +161,7 @@ export function ReplayDialog({
             />
           </label>
         </div>
+        <LossNotice losses={plan.warnings} />
         {progress === undefined ? null : (
           <div role="status">
             <div class="meter">

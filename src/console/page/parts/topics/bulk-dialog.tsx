@@ -7,10 +7,8 @@ import { bulkSnippets } from "../code/change-snippets.ts";
 import { AsCode } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem } from "../common/toast.tsx";
-import { lossOf } from "../../../../client/admin/names/internal-topics.ts";
-import { LossNotice } from "./loss-notice.tsx";
-import { programOfTopic } from "../../state/programs.ts";
 import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
+import { PlanNotice, usePlan, type ChangeRequest } from "../common/plan.tsx";
 
 /** Names in one request. */
 const REQUEST_NAMES = 50;
@@ -56,6 +54,8 @@ export function BulkDialog({
   const [isBusy, setBusy] = useState(false);
   const abort = useRef<AbortController | undefined>(undefined);
   const names = items.map(({ name }) => name);
+  const requests = requestsFor(action, names);
+  const plan = usePlan(requests);
   const wanted = String(items.length);
   const done = results.filter(({ problem }) => problem === undefined).map(({ name }) => name);
   const submit = async (event: Event): Promise<void> => {
@@ -65,9 +65,9 @@ export function BulkDialog({
     setBusy(true);
     let all: readonly Result[] = [];
     try {
-      for (let from = 0; from < names.length && !controller.signal.aborted; from += REQUEST_NAMES) {
-        const part: BulkAction = { action, names: names.slice(from, from + REQUEST_NAMES) };
-        const answer = await callWithUndo<BulkResults>("POST", apiPath(["bulk"]), part);
+      for (const { path, body } of requests) {
+        if (controller.signal.aborted) break;
+        const answer = await callWithUndo<BulkResults>("POST", path, body);
         all = [...all, ...answer.results];
         setResults(all);
       }
@@ -90,9 +90,7 @@ export function BulkDialog({
           <>
             <p>{about}</p>
             <UndoOutlook />
-            {noun === "topic" ? (
-              <LossNotice losses={names.map((name) => lossOf(name, programOfTopic(name)))} />
-            ) : null}
+            <PlanNotice plan={plan} />
             <Preview items={items} noun={noun} heads={heads} />
             <label class="field">
               <span>
@@ -111,7 +109,11 @@ export function BulkDialog({
         <div class="row">
           {hasBegun ? null : (
             <>
-              <button type="submit" class="button danger" disabled={typed.trim() !== wanted}>
+              <button
+                type="submit"
+                class="button danger"
+                disabled={plan.isLoading || typed.trim() !== wanted}
+              >
                 {verb} {format.plural(items.length, noun)}
               </button>
               <AsCode of={bulkSnippets(action, names)} />
@@ -130,6 +132,15 @@ export function BulkDialog({
       </form>
     </Dialog>
   );
+}
+
+function requestsFor(action: BulkAction["action"], names: readonly string[]): ChangeRequest[] {
+  const requests: ChangeRequest[] = [];
+  for (let from = 0; from < names.length; from += REQUEST_NAMES) {
+    const body: BulkAction = { action, names: names.slice(from, from + REQUEST_NAMES) };
+    requests.push({ method: "POST", path: apiPath(["bulk"]), body });
+  }
+  return requests;
 }
 
 function Preview({

@@ -1,7 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ConfigPatch, ConfigRow } from "../../../shared/api.ts";
-import type { OlderRecords } from "../../../shared/topic-api.ts";
 import type { Warned } from "../../../shared/warned.ts";
 import { apiPath, call, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
@@ -11,10 +10,9 @@ import { configSnippets } from "../code/change-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
 import { refusedBy, showToast, showProblem } from "../common/toast.tsx";
-import { lossBySettings } from "../../../../client/admin/names/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
-import { programOfTopic } from "../../state/programs.ts";
 import { callWithUndo } from "../backup/undo.tsx";
+import { usePlan } from "../common/plan.tsx";
 
 /** The settings of a topic, a broker or a group, with a dialog to change them. */
 export function ConfigTable({
@@ -169,6 +167,10 @@ export function EditDialog({
   const [assessed, setAssessed] = useState<
     (Warned & { readonly value: string | null }) | undefined
   >(undefined);
+  // A secret is sent only when the user submits it.
+  const isPreviewed = meant !== (row.value ?? "") && !row.isSensitive;
+  const body = { changes: { [row.name]: meant } };
+  const preview = usePlan(isPreviewed ? [{ method: "PATCH", path: apiPath(path), body }] : []);
   const isWarnedOf = (next: string | null): boolean =>
     assessed?.value === next && assessed.warnings !== undefined;
   const send = async (next: string | null, dryRun: boolean): Promise<void> => {
@@ -231,20 +233,11 @@ export function EditDialog({
             Default: <code>{valueText(row.defaultValue, false)}</code>
           </p>
         )}
-        {noun === "topic" ? (
-          <LossNotice losses={[lossBySettings(name, [row.name], programOfTopic(name))]} />
-        ) : null}
-        {noun === "topic" && row.name === "retention.ms" ? (
-          <DeletedByAge topic={name} retentionMs={meant} />
-        ) : null}
-        {noun === "topic" && row.name === "retention.bytes" ? (
-          <p class="notice">
-            Records beyond this limit are permanently deleted within a few minutes.
-          </p>
-        ) : null}
-        {isWarnedOf(meant) || isWarnedOf(null) ? (
-          <LossNotice losses={assessed?.warnings ?? []} />
-        ) : null}
+        <LossNotice
+          losses={
+            isWarnedOf(meant) || isWarnedOf(null) ? (assessed?.warnings ?? []) : preview.warnings
+          }
+        />
         <div class="row">
           <button type="submit" class="button primary">
             {isWarnedOf(meant) ? "Save anyway" : "Save"}
@@ -275,26 +268,4 @@ const fewValues: Readonly<Record<string, readonly string[]>> = {
 function choicesOf({ name, type, value }: ConfigRow): readonly string[] {
   const known = type === "boolean" ? ["true", "false"] : (fewValues[name] ?? []);
   return known.length === 0 || value === null || known.includes(value) ? known : [value, ...known];
-}
-
-/** How many records a new retention deletes. */
-function DeletedByAge({
-  topic,
-  retentionMs,
-}: {
-  topic: string;
-  retentionMs: string;
-}): JSX.Element | null {
-  const isLimit = /^\d{1,15}$/.test(retentionMs);
-  const path = isLimit ? apiPath(["topics", topic, "older"], { ms: retentionMs }) : undefined;
-  const { value, path: known } = useGet<OlderRecords>(path).state.value;
-  if (!isLimit || value === undefined || known !== path) return null;
-  if (value.older === 0) return <p class="muted">No record is older than that.</p>;
-  return (
-    <p class="notice warning" role="status">
-      {format.count(value.older)} of {format.plural(value.total, "offset")} are older than that.
-      Their records are permanently deleted within a few minutes, unless the topic is only
-      compacted.
-    </p>
-  );
 }

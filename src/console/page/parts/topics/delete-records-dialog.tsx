@@ -8,10 +8,8 @@ import { AsCode } from "../code/code.tsx";
 import { ConfirmName } from "../common/confirm-name.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
-import { lossOf } from "../../../../client/admin/names/internal-topics.ts";
-import { LossNotice } from "./loss-notice.tsx";
-import { programOfTopic } from "../../state/programs.ts";
 import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
+import { PlanNotice, usePlan } from "../common/plan.tsx";
 
 /** Deletes all records of a topic, or those of one partition before an offset. */
 export function DeleteRecordsDialog({
@@ -29,14 +27,15 @@ export function DeleteRecordsDialog({
   const [before, setBefore] = useState("");
   const [typed, setTyped] = useState("");
   const isAll = partition === "";
-  const needsName = isAll || lossOf(topic, programOfTopic(topic)) !== undefined;
   const records: RecordsToDelete = isAll
     ? {}
     : { partition: Number(partition), ...(before === "" ? {} : { before: Number(before) }) };
+  const path = apiPath(["topics", topic, "delete-records"]);
+  const plan = usePlan([{ method: "POST", path, body: records }]);
+  const needsName = isAll || plan.losses.length > 0 || plan.problem !== undefined;
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      const path = apiPath(["topics", topic, "delete-records"]);
       const { deleted } = await callWithUndo<RecordsDeleted>("POST", path, records);
       showToast(`Up to ${format.plural(deleted, "record")} deleted`);
       onDone();
@@ -52,7 +51,6 @@ export function DeleteRecordsDialog({
           keep their offsets.
         </p>
         <UndoOutlook />
-        <LossNotice losses={[lossOf(topic, programOfTopic(topic))]} />
         <label class="field">
           <span>Records of</span>
           <select
@@ -80,9 +78,14 @@ export function DeleteRecordsDialog({
             />
           </label>
         )}
+        <PlanNotice plan={plan} />
         {needsName ? <ConfirmName noun="topic" typed={typed} onInput={setTyped} /> : null}
         <div class="row">
-          <button type="submit" class="button danger" disabled={needsName && typed !== topic}>
+          <button
+            type="submit"
+            class="button danger"
+            disabled={plan.isLoading || (needsName && typed !== topic)}
+          >
             Delete records
           </button>
           <AsCode of={deleteRecordsSnippets(topic, records)} />

@@ -1,0 +1,3 @@
+import type { Kinds } from "./kind.fixture.ts";
+
+export const KAFKA_TOOLS: Kinds = { cluster: {}, kinds: [] };
