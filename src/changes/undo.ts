@@ -1,6 +1,6 @@
 /** Makes a recovery point before a change that destroys data, and finds the commands that undo the change. */
 import { MoldauError } from "../core/errors.ts";
-import { shellWord } from "../core/shell-word.ts";
+import { commandFor } from "../core/shell-word.ts";
 import type { DescribedPoint } from "../protocol/backup-request.ts";
 import type { RegistryClient } from "../schemas/registry-client.ts";
 import type { Cluster } from "../client/cluster/cluster.ts";
@@ -113,11 +113,8 @@ export function undoCommands(
       `--point ${point.name}`,
       ...flagsOf(same),
       ...(isPartial ? ["--skip-damaged"] : []),
-    ].join(" ");
-    const words = name.startsWith("-")
-      ? `${flags} -- ${shellWord(name)}`
-      : `${shellWord(name)} ${flags}`;
-    return { subject, isPartial, command: `moldau ${kind} restore ${words}` };
+    ];
+    return { subject, isPartial, command: commandFor(`${kind} restore`, name, flags) };
   });
 }
 

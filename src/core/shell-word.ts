@@ -2,3 +2,11 @@
 export function shellWord(text: string): string {
   return /^[\w./:=@,+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
+
+/** A command of `moldau` with one name, which may look like an option. The flags must be quoted already. */
+export function commandFor(command: string, name: string, flags: readonly string[]): string {
+  const words = name.startsWith("-")
+    ? [...flags, "--", shellWord(name)]
+    : [shellWord(name), ...flags];
+  return `moldau ${command} ${words.join(" ")}`;
+}

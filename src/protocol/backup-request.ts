@@ -5,6 +5,7 @@
 import {
   array,
   bool,
+  bytes,
   int32,
   int64,
   int8,
@@ -16,6 +17,7 @@ import {
 } from "./schema.ts";
 import { deletedTopic, restoreChoice, topicRestorePlan } from "./topic-restore.ts";
 import { groupChoice, savedGroup } from "./group-restore.ts";
+import { savedTopic, topicRead } from "./saved-topic.ts";
 
 /** `DESCRIBE` and `LIST_DELETED_TOPICS` need `Describe` on the cluster, and all others `Alter`. */
 export const BackupAction = {
@@ -29,6 +31,8 @@ export const BackupAction = {
   PREPARE_RESTORE: 7,
   RESTORE_GROUP: 10,
   FORGET_DAMAGED: 40,
+  /** For batches, this also needs `Read` on the topic. */
+  READ_TOPIC: 50,
 } as const;
 
 export const BackupStatus = {
@@ -59,6 +63,7 @@ export const backupRequest = struct("BackupRequest", {
   group: nested("0+", groupChoice, { tag: 10, taggedVersions: "0+" }),
   /** Why a point is made: the command and its subject, such as `topic delete orders`. */
   reason: string("0+", { tag: 20, taggedVersions: "0+" }),
+  read: nested("0+", topicRead, { tag: 50, taggedVersions: "0+" }),
 });
 export type BackupRequest = ValueOf<typeof backupRequest>;
 
@@ -105,5 +110,7 @@ export const backupResponse = struct("BackupResponse", {
   group: nested("0+", savedGroup, { tag: 10, taggedVersions: "0+" }),
   /** The checked topics that the point cannot restore in full, or the only topics that `FORGET_DAMAGED` erases. */
   damagedTopics: array("0+", "string", { tag: 30, taggedVersions: "0+" }),
+  savedTopic: nested("0+", savedTopic, { tag: 50, taggedVersions: "0+" }),
+  batches: bytes("0+", { tag: 51, taggedVersions: "0+" }),
 });
 export type BackupResponse = ValueOf<typeof backupResponse>;

@@ -1,6 +1,7 @@
 /** The parts of `BackupRequest`, `BackupResponse` and `BucketReport` about restores of topics. */
 import { restoreDifference } from "./restore-difference.ts";
-import { array, bool, int32, int64, string, struct, uuid, type ValueOf } from "./schema.ts";
+import { array, bool, int32, int64, nested, string, struct, uuid, type ValueOf } from "./schema.ts";
+import { savedTopic } from "./saved-topic.ts";
 
 export const restoreChoice = struct("RestoreChoice", {
   topic: string("0+"),
@@ -52,6 +53,10 @@ export const topicRestorePlan = struct("TopicRestorePlan", {
   schemas: array("0+", savedSchema, { tag: 3, taggedVersions: "0+" }),
   /** The offsets that are left out, as the restore order lists them; empty if there are none. */
   gaps: string("0+", { tag: 4, taggedVersions: "0+" }),
+  /** The topic as it returns. An older broker leaves this out, and does not know `READ_TOPIC` either. */
+  source: nested("0+", savedTopic, { tag: 5, taggedVersions: "0+" }),
+  /** The same topic in the last point that has it, if that point is a later one. */
+  latest: nested("0+", savedTopic, { tag: 6, taggedVersions: "0+" }),
 });
 export type TopicRestorePlan = ValueOf<typeof topicRestorePlan>;
 

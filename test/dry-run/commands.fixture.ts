@@ -242,7 +242,9 @@ export const BUCKET = "s3://logs/shop";
 export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   "backup now",
   "topic restore orders --as orders-old --groups -y",
+  (machines) => machines.ok("produce orders-old newer"),
   "topic restore orders --as orders-old --replace -y",
+  "topic keep-newer orders-old -y",
   "topic resume-cleanup orders-old -y",
   (machines) => machines.ok("topic delete orders-old -y"),
   "group seek a orders:0=0 -y",

@@ -8,6 +8,8 @@ import { unlessLost } from "../format/framing.ts";
 import { listHistory } from "../history/history.ts";
 import { isShareGroup, readSavedOffsets, type SavedOffset } from "./saved-offsets.ts";
 import { readImage, SavedPoint, type BucketReader } from "./saved-point.ts";
+import { describeSaved } from "./saved-topic.ts";
+import type { SavedTopic } from "../../protocol/saved-topic.ts";
 
 const PROGRAM_METADATA = "moldau-streams-";
 
@@ -15,6 +17,8 @@ export interface GroupsPlan {
   /** The groups whose positions are restored. */
   readonly groups: readonly string[];
   readonly differences: readonly RestoreDifference[];
+  /** The topic and its groups in the last point that has it, if that point is a later one. */
+  readonly latest?: SavedTopic | undefined;
 }
 
 interface GroupHistory {
@@ -58,7 +62,11 @@ export async function planGroups(
     ];
   });
   if (target === topic.name) pushAll(differences, ownerAhead(saved, last, topic));
-  return { groups: withGroups ? [...restored.keys()].sort() : [], differences };
+  return {
+    groups: withGroups ? [...restored.keys()].sort() : [],
+    differences,
+    latest: last && describeSaved(last, last.image.topicById(topic.id)!, latest?.values()),
+  };
 }
 
 async function lastPointWith(

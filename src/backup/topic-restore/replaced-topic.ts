@@ -8,6 +8,7 @@ import { restoreOrderOf } from "../../metadata/restore-order.ts";
 import { sourcesOf, storedNotes } from "../../metadata/topic-notes.ts";
 import { differenceOf, type RestoreDifference } from "../../protocol/restore-difference.ts";
 import type { RestoreChoice } from "../../protocol/topic-restore.ts";
+import { commandFor } from "../../core/shell-word.ts";
 
 export function replacedTopic(
   current: MetadataImage,
@@ -43,7 +44,8 @@ export async function skippingReplaced<Chosen>(
   if (sourcesOf(current, replaced.id).length > 0) {
     const undoPoint = undoPointOf(current, topic);
     const undo =
-      undoPoint && ` To undo that restore, run "${undoReplaceCommand(topic, undoPoint)}".`;
+      undoPoint &&
+      ` To keep the unprocessed records of the replaced topic, run "${commandFor("topic keep-newer", topic, [])}". To undo that restore, run "${undoReplaceCommand(topic, undoPoint)}".`;
     throw new MoldauError(`topic ${topic} has been restored already`, {
       code,
       remedy: remedy + undo,

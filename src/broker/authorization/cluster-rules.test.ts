@@ -55,6 +55,17 @@ for (const [name, action] of Object.entries({ ...BackupAction, UNKNOWN: 99 })) {
   );
 }
 
+needs(
+  exchange(logDirsAndBucketRequest, logDirsAndBucketResponse, {
+    version: 4,
+    request: {
+      backup: { action: BackupAction.READ_TOPIC, read: { topic: "secret", partition: 0 } },
+    },
+  }),
+  "READ TOPIC secret",
+  { beside: ["ALTER CLUSTER"], response: { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED } },
+);
+
 // A harmless field in the same request must not lower the permission that another field needs.
 for (const action of [BackupAction.NONE, BackupAction.DESCRIBE]) {
   const asking = (fields: object) =>

@@ -68,6 +68,9 @@ export const clusterRules: readonly Rule[] = [
     const operation = acceptsLoss || damage.startsScrub ? AclOperation.ALTER : operationFor(backup);
     if (!access.toCluster(operation))
       return { response: { errorCode: clusterFailed.errorCode, results: [] } };
+    const readsRecords = backup.action === BackupAction.READ_TOPIC && backup.read.partition >= 0;
+    if (readsRecords && !access.toTopic(AclOperation.READ, backup.read.topic))
+      return { response: { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, results: [] } };
     // Records are given up, as with DeleteRecords.
     if (acceptsLoss && !access.toTopic(AclOperation.DELETE, loss.topic))
       return { response: { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, results: [] } };

@@ -17,6 +17,7 @@ import { Erasure } from "./erasure.ts";
 import type { PointMaker } from "./point-maker.ts";
 import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
 import { makeCheckedPoint, predictDamagedTopics } from "./checked-point.ts";
+import { readSavedTopic } from "../../backup/topic-restore/saved-topic.ts";
 
 const REASON_LENGTH_MAX = 100;
 
@@ -76,6 +77,8 @@ export class BackupRequests {
       case BackupAction.RESTORE_GROUP:
         await this.#coverTime(request.group, signal);
         return { group: await this.#restores.restoreGroup(request, signal) };
+      case BackupAction.READ_TOPIC:
+        return readSavedTopic(this.#context, request.read);
       case BackupAction.FORGET:
       case BackupAction.FORGET_DAMAGED:
         return this.#erasure.run(request, signal);

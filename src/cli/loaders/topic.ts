@@ -29,6 +29,10 @@ export const topicCommands: readonly CommandSpec[] = [
     async () => (await import("../commands/topics/topic-restore.ts")).run,
   ),
   withCode(
+    specs.topicKeepNewer,
+    async () => (await import("../commands/topics/topic-keep-newer.ts")).run,
+  ),
+  withCode(
     specs.topicResumeCleanup,
     async () => (await import("../commands/topics/topic-resume-cleanup.ts")).run,
   ),

@@ -10,6 +10,8 @@ export const restoreChangeShape = shape("RestoreChange", "one restore, done or p
           kind: text("such as records-missing or more-readers"),
           subject: text("the topic, group, principal, subject or setting that differs"),
           message: text("the difference in words"),
+          count: optional(integer("the number of records in the message, or their upper bound")),
+          command: optional(text("the command that the message advises")),
           partition: integer("-1 unless the difference concerns one partition"),
           fromOffset: integer("the first affected offset, or -1"),
           toOffset: integer("the offset after the last affected one, or -1"),

@@ -39,7 +39,7 @@ export const topicList = command({
   ],
   options: {
     internal: flag({ about: "include internal topics" }),
-    unhealthy: flag({ about: "only topics with partitions out of sync or without a leader" }),
+    unhealthy: flag({ about: "only topics with damaged, leaderless or out-of-sync partitions" }),
     sort: choice({
       takes: "column",
       of: ["name", "size", "partitions"],
@@ -236,6 +236,37 @@ export const topicRestore = command({
   ],
   changes: true,
   shape: async () => (await import("../shapes/restore-change.ts")).restoreChangeShape,
+});
+
+export const topicKeepNewer = command({
+  name: "topic keep-newer",
+  about: "Append the newer records that a restore has removed from a topic",
+  details:
+    "By default these are the records that some group had not processed. Producers and consumers may keep running. " +
+    "If the command is interrupted, repeat it; no record is appended twice.",
+  args: [{ name: "<topic>", about: "the restored topic", completes: "topics" }],
+  options: {
+    all: flag({ about: "also keep the records that all groups had processed" }),
+    group: texts({
+      short: "g",
+      takes: "name",
+      about: "keep only what this group had not processed",
+      completes: "groups",
+    }),
+    point: text({
+      takes: "name",
+      about: "after the restore of a cluster: the recovery point with the newer records",
+    }),
+    ...changeOptions,
+    ...outputOptions,
+    ...connectionOptions,
+  },
+  examples: [
+    ["moldau topic keep-newer orders", "after topic restore --replace"],
+    ["moldau topic keep-newer orders --all --dry-run", "count all newer records"],
+  ],
+  changes: true,
+  shape: changeShape,
 });
 
 export const topicResumeCleanup = command({

@@ -3,15 +3,12 @@ import { requestBackup } from "../../client/admin/backup.ts";
 import {
   bucketReports,
   listDeletedTopics,
-  planRestore,
-  retentionCommand,
   runningRestores,
-  startRestore,
 } from "../../client/admin/topic-restore.ts";
 import { largest } from "../../core/lists.ts";
 import { BackupAction } from "../../protocol/backup-request.ts";
 import type { BucketReport } from "../../protocol/bucket-report.ts";
-import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
+import { respond } from "../http/respond.ts";
 import { BadRequest, readBody, text } from "../http/request.ts";
 import type {
   BackupActivity,
@@ -21,9 +18,12 @@ import type {
 } from "../shared/backup-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { checkCopyStaysHidden } from "../messages/check-copy.ts";
+import { messagesOf } from "../../changes/restore/consequences.ts";
+import { planTopicRestore, type StartedRestore } from "../../changes/restore/topic-restore.ts";
 
 /** Nothing is kept, so the brokers check the user's permissions for each request. */
-export function backupRoutes(app: Hono, { kafka: { cluster }, masks }: ConsoleState): void {
+export function backupRoutes(app: Hono, { kafka, masks }: ConsoleState): void {
+  const { cluster } = kafka;
   app.get("/api/backup", async (context) => {
     const { bucket, retentionMs, points } = await requestBackup(cluster, {
       action: BackupAction.DESCRIBE,
@@ -55,13 +55,22 @@ export function backupRoutes(app: Hono, { kafka: { cluster }, masks }: ConsoleSt
       withGroups,
       replace,
     };
-    const plan = await planRestore(cluster, choice);
-    if (!isDryRun(context)) await startRestore(cluster, choice, plan);
-    const { settings: _settings, suspended: _suspended, ...summary } = plan;
-    return plannedOrDone(context, {
-      ...summary,
-      retentionCommand: retentionCommand(target, plan),
-    } satisfies RestoreAnswer);
+    const plan = await planTopicRestore(cluster, choice);
+    const {
+      settings: _settings,
+      suspended: _suspended,
+      source: _source,
+      latest: _latest,
+      ...summary
+    } = plan.restore;
+    return respond(context, kafka, plan, {
+      body: ([started]: readonly Partial<StartedRestore>[]): RestoreAnswer => ({
+        ...summary,
+        retentionCommand: plan.cleanupCommand,
+        finalCounts: messagesOf(started?.recounted ?? []),
+        undoCommands: started?.undoCommands ?? [],
+      }),
+    });
   });
 }
 

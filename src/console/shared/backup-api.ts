@@ -34,7 +34,14 @@ export interface RestoreRequest {
 }
 
 /** The answer comes when the restore has begun. */
-export interface RestoreAnswer extends Omit<TopicRestorePlan, "settings" | "suspended"> {
+export interface RestoreAnswer extends Omit<
+  TopicRestorePlan,
+  "settings" | "suspended" | "source" | "latest"
+> {
+  /** The lines of the plan whose numbers have changed until the topic was replaced. */
+  readonly finalCounts: readonly string[];
+  /** The command that brings the replaced topic back. */
+  readonly undoCommands: readonly string[];
   /** The command that switches the topic's retention on again. */
   readonly retentionCommand?: string | undefined;
 }

@@ -1,17 +1,13 @@
-import { planGroupRestore, restoreGroup } from "../../../client/admin/restore/group-restore.ts";
-import { offsetsSubject } from "../../../changes/undo.ts";
-import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { planGroupRestore } from "../../../changes/restore/group-restore.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupRestore } from "../../specs/group.ts";
-import { escapeMessage } from "../../terminal/control-characters.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { carryOutWithUndo } from "../undo.ts";
 import { refuseMembers } from "./group-reset.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
-import { difference } from "../../../changes/plan.ts";
 
 /** `moldau group restore`. */
 export function run(
@@ -29,23 +25,6 @@ export function run(
   return withCluster(terminal, options, async (cluster) => {
     const plan = await planGroupRestore(cluster, { group, point, timeMs, topics });
     if (!options["dry-run"]) await refuseMembers(cluster, group);
-    const time = new Date(plan.choice.timeMs).toISOString();
-    const differences = [
-      difference("point", null, plan.choice.point),
-      difference("time", null, time),
-      ...plan.offsets.map(({ topic, partition, before, after }) =>
-        difference(topicPartitionName(topic, partition), before, after),
-      ),
-    ];
-    const loss = plan.warnings.map(escapeMessage);
-    return carryOutWithUndo(terminal, options, cluster, {
-      changes: [{ kind: "group", name: group, action: "restore", differences, loss }],
-      question: `Give ${group} the offsets of recovery point ${plan.choice.point}?`,
-      subjectsOf: () => [offsetsSubject(group, plan.offsets)],
-      apply: async () => {
-        await restoreGroup(cluster, plan);
-        return [{}];
-      },
-    });
+    return carryOutWithUndo(terminal, options, cluster, plan);
   });
 }

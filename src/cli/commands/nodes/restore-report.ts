@@ -4,6 +4,7 @@ import type { RestorePlan } from "../../../backup/restore/restore-plan.ts";
 import type { Restored, RestoreOptions } from "../../../backup/restore/restore.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { resumeCleanupCommand } from "../../../core/restored-topic.ts";
+import { shellWord } from "../../../core/shell-word.ts";
 import type { TopicImage } from "../../../metadata/image.ts";
 import type { RestoreDifference } from "../../../protocol/restore-difference.ts";
 import { partitionIdKey } from "../../../tiering/catalogue/remote-segment.ts";
@@ -14,6 +15,7 @@ import { commandOf } from "../../start/banner.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
 import { isProtected } from "../../../metadata/protection.ts";
+import { messagesOf } from "../../../changes/restore/consequences.ts";
 
 const PROGRESS_INTERVAL_MS = 5000;
 
@@ -41,6 +43,7 @@ export async function printPlan(
 ): Promise<void> {
   const { point, points, missingKeys, missingPacks } = plan;
   const lines = [
+    ...(listsDifferences ? [] : messagesOf(differences).map(escapeMessage)),
     "Recovery points:",
     ...points.map((one) => `${one === point ? "*" : " "} ${pointText(one)}`),
   ];
@@ -62,8 +65,6 @@ export async function printPlan(
     );
   if (plan.needsChoice)
     lines.push(`Another point may have records that ${point.name} lacks. Choose one with --point.`);
-  const messages = listsDifferences ? [] : new Set(differences.map(({ message }) => message));
-  for (const message of messages) lines.push(escapeMessage(message));
   await write(terminal.stderr, `${lines.join("\n")}\n`);
   if (!listsDifferences) return printTopics(terminal, format, plan);
   await printListing<RestoreDifference>(terminal, format, {
@@ -157,6 +158,7 @@ export function printOutcome(
       (one) =>
         `Skipped the offsets ${one.firstOffset} to ${one.lastOffset} of ${one.topic}-${one.partition}.`,
     ),
+    ...(isProtected(restored.protection) ? adviseOnSecurity(terminal, options) : []),
     ...listConsequences(restored, tier),
     `Restored as cluster ${clusterId}, with ${brokerIds.length === 1 ? "broker" : "brokers"} ${brokerIds.join(", ")}.`,
     `${start}${options.set.length > 0 ? ", with the same --set options" : ""}:`,
@@ -165,18 +167,26 @@ export function printOutcome(
   return write(terminal.stderr, `${lines.join("\n")}\n`);
 }
 
-function listConsequences(
-  { protection, keptDefaults, isLate, takesOver }: Restored,
-  tier: string,
-): string[] {
+function adviseOnSecurity(terminal: Terminal, options: Options<typeof restore>): string[] {
+  const data = options.data === undefined ? "" : ` --data ${shellWord(options.data)}`;
+  const fact = "This cluster or its backup has TLS, logins or ACLs.";
+  if (!options["read-only"])
+    return [
+      `${fact} Start it with its security settings: your server.properties, or --secure-folder with the folder of moldau secure. Without them the node refuses to start (MLD1026).`,
+      "If the address is new, first change it in that folder: run moldau secure with --host and --port, or with --rename for several machines.",
+    ];
+  return [
+    `${fact} Without them the copy refuses to start (MLD1026).`,
+    "Do not use the original's server.properties or --secure-folder, whose addresses lead clients to the original. Write settings for the copy, or give it its own address, CA and client files:",
+    `  ${commandOf(terminal)} secure${data} --host HOST --port PORT`,
+  ];
+}
+
+function listConsequences({ keptDefaults, isLate, takesOver }: Restored, tier: string): string[] {
   const lines = keptDefaults.map(
     ({ name, value }) =>
       `Kept ${name}=${value} as a dynamic default of all brokers, which overrides server.properties.`,
   );
-  if (isProtected(protection))
-    lines.push(
-      "This cluster or its backup has TLS, logins or ACLs. Start it with its security settings: your server.properties, or --secure-folder with the folder of moldau secure. Without them the node refuses to start (MLD1026).",
-    );
   if (isLate) lines.push("The other machines already run, and this node joins them.");
   else
     lines.push(

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { UNFINISHED_FILE } from "../../../backup/restore/directory-marks.ts";
 import type { WantedPoint } from "../../../backup/restore/point-choice.ts";
 import { damagedPack, restoreRefused } from "../../../backup/restore/refusal.ts";
-import { planRestore } from "../../../backup/restore/restore-plan.ts";
+import { planRestore, type RestorePlan } from "../../../backup/restore/restore-plan.ts";
 import { reviewRestore } from "../../../backup/restore/restore-review.ts";
 import { restore, type RestoreOptions } from "../../../backup/restore/restore.ts";
 import { directoryInUse, type RestoreNode } from "../../../backup/restore/restored-node.ts";
@@ -27,6 +27,8 @@ import { canAsk, confirm } from "../../terminal/prompt.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { quorumOf } from "./format.ts";
 import { printOutcome, printPlan, printWait, progressPrinter } from "./restore-report.ts";
+import { readTopicVersions } from "../../../backup/restore/topic-versions.ts";
+import { clusterConsequences } from "../../../changes/restore/cluster-restore.ts";
 
 /** The newest points that a restore prints beside its own. A dry run prints all. */
 const LISTED_POINTS = 3;
@@ -53,14 +55,16 @@ export async function run(
   const quorum = ownQuorum(config, options);
   const view = { format: outputFormat(terminal, options), listsDifferences: options.differences };
   const store = openBucket(platform, config, isReadOnly);
+  const reader = { store, clock: platform.clock };
+  const count = async (plan: RestorePlan) =>
+    clusterConsequences(isReadOnly ? [] : await readTopicVersions(reader, plan));
   try {
     if (options["dry-run"]) {
       const plan = await planRestore(store, point);
       const brokerCount =
         brokerIds === "same" ? plan.image.brokers.size : (brokerIds?.length ?? brokers);
-      const reader = { store, clock: platform.clock };
       const review = await reviewRestore(reader, plan, { point, isReadOnly, brokerCount });
-      await printPlan(terminal, view, plan, review.differences);
+      await printPlan(terminal, view, plan, [...(await count(plan)), ...review.differences]);
       const missing = plan.missingPacks[0] ?? plan.missingKeys[0];
       if (missing !== undefined && !skipsDamaged) throw damagedPack(store.url, missing);
       return ExitCode.ok;
@@ -78,11 +82,12 @@ export async function run(
       skipsDamaged,
       configuredClusterId: environment.clusterId,
       onWait: (waitMs) => printWait(terminal, waitMs),
-      onPlan: async ({ plan, takesOver, differences }) => {
+      onPlan: async ({ plan, takesOver, differences, isLate }) => {
         const points = plan.points.filter(
           (kept, index) => index < LISTED_POINTS || kept === plan.point,
         );
-        await printPlan(terminal, view, { ...plan, points }, differences);
+        const counted = isLate ? [] : await count(plan);
+        await printPlan(terminal, view, { ...plan, points }, [...counted, ...differences]);
         if (takesOver && !options.yes && canAsk(terminal))
           await confirmTakeover(terminal, store.url);
       },

@@ -1,12 +1,9 @@
 import { waitForRestore } from "../../../client/admin/restore/restore-wait.ts";
-import {
-  planRestore,
-  retentionCommand,
-  startRestore,
-} from "../../../client/admin/topic-restore.ts";
+import { messagesOf } from "../../../changes/restore/consequences.ts";
+import { planTopicRestore } from "../../../changes/restore/topic-restore.ts";
+import { readByPeople } from "../../output/listing.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
-import { undoReplaceCommand } from "../../../core/restored-topic.ts";
 import type { TopicRestorePlan } from "../../../protocol/topic-restore.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { readPastTime } from "../../parsing/past-time.ts";
@@ -18,8 +15,6 @@ import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut } from "../change-plan.ts";
 import { escapeMessage } from "../../terminal/control-characters.ts";
-import { replacesDamaged } from "../../../client/admin/restore/restore-creation.ts";
-import { difference, type Difference } from "../../../changes/plan.ts";
 
 /** `moldau topic restore`. */
 export function run(
@@ -40,36 +35,30 @@ export function run(
     skipDamaged: options["skip-damaged"],
   };
   return withCluster(terminal, options, async (cluster) => {
-    const plan = await planRestore(cluster, choice);
-    const messages = plan.differences.map(({ message }) => message);
-    for (const warning of new Set([...plan.warnings, ...messages])) warn(terminal, warning);
+    const plan = await planTopicRestore(cluster, choice);
+    // Every restore suspends these settings, so people see only those for which the topic has its own value.
+    const routine = new Set(
+      plan.restore.suspended.flatMap(({ name, value }) =>
+        value === null && readByPeople(terminal, options) ? name : [],
+      ),
+    );
     const exitCode = await carryOut(terminal, options, {
-      changes: [
-        {
-          kind: "topic",
-          name: target,
-          action: "restore",
-          differences: differencesOf(plan, options),
-          details: { restoreDifferences: plan.differences },
-        },
-      ],
-      ...(!plan.isUnderWay && { question: `Restore ${target} from recovery point ${plan.point}?` }),
+      ...plan,
+      changes: plan.changes.map((change) => ({
+        ...change,
+        differences: change.differences.filter(({ field }) => !routine.has(field)),
+      })),
       isShownFirst: true,
       apply: async () => {
-        const undoPoint = await startRestore(cluster, choice, plan);
-        const [saved, flag] = replacesDamaged(plan)
-          ? [
-              "Only the intact records of the replaced topic are saved. To bring them back",
-              " --skip-damaged",
-            ]
-          : ["The replaced topic is saved. To bring it back", ""];
-        const undo = undoReplaceCommand(target, undoPoint) + flag;
-        if (undoPoint !== "") await write(terminal.stderr, `${saved}, run:\n  ${undo}\n`);
-        await showProgress(terminal, cluster, target, plan);
-        return [{ undoCommands: undoPoint === "" ? [] : [undo] }];
+        const [started] = await plan.apply();
+        for (const message of messagesOf(started.recounted)) warn(terminal, message);
+        for (const undo of started.undoCommands ?? [])
+          await write(terminal.stderr, `${started.undoAdvice}, run:\n  ${undo}\n`);
+        await showProgress(terminal, cluster, target, plan.restore);
+        return [started];
       },
     });
-    const command = retentionCommand(target, plan);
+    const command = plan.cleanupCommand;
     if (exitCode === ExitCode.ok && !options["dry-run"] && command !== undefined)
       await write(
         terminal.stderr,
@@ -77,31 +66,6 @@ export function run(
       );
     return exitCode;
   });
-}
-
-function differencesOf(
-  plan: TopicRestorePlan,
-  { groups }: { readonly groups: boolean },
-): Difference[] {
-  const settings = new Map(plan.settings.map(({ name, value }) => [name, value]));
-  return [
-    difference("point", null, plan.point),
-    difference("time", null, new Date(plan.timeMs).toISOString()),
-    difference("partitions", null, plan.partitions),
-    difference("replicas", null, plan.replicas),
-    difference("offsets", null, plan.offsets),
-    difference("size", null, bytesText(plan.sizeBytes)),
-    ...(groups
-      ? [
-          difference(
-            "groups",
-            null,
-            plan.groups.length === 0 ? "none" : JSON.stringify(plan.groups),
-          ),
-        ]
-      : []),
-    ...plan.suspended.map(({ name, value }) => difference(name, value, settings.get(name))),
-  ];
 }
 
 async function showProgress(

@@ -11,7 +11,7 @@ import type { Deadline } from "../../cluster/deadline.ts";
 import type { KafkaError } from "../../errors.ts";
 import { lookupError } from "./lookup-error.ts";
 
-const offsetForLeaderEpochCall = apiCall(
+export const offsetForLeaderEpochCall = apiCall(
   ApiKey.OFFSET_FOR_LEADER_EPOCH,
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,

@@ -90,6 +90,12 @@ function Started({ name, answer }: { name: string; answer: RestoreAnswer }): JSX
         records are back.
       </p>
       <Differences plan={answer} />
+      {answer.undoCommands.map((command) => (
+        <div key={command} class="page">
+          <p>To bring the replaced topic back, run:</p>
+          <Code text={`${command}${addressFlag()}`} label="undo command" />
+        </div>
+      ))}
       {answer.retentionCommand === undefined ? null : (
         <>
           <p>Its retention and compaction are off. To allow them again, run:</p>
@@ -136,7 +142,7 @@ function Fields({ request, isFixed, onChange }: FieldsProps): JSX.Element {
 }
 
 function Differences({ plan }: { plan: RestoreAnswer }): JSX.Element {
-  const messages = new Set([...plan.warnings, ...plan.differences.map(({ message }) => message)]);
+  const messages = new Set([...plan.finalCounts, ...plan.warnings]);
   return (
     <div class="page" role="status" aria-label="Differences">
       {messages.size === 0 ? <p>The plan has no difference from the saved topic.</p> : null}

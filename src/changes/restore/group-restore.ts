@@ -1,24 +1,29 @@
 /** Gives a consumer group or share group the offsets that it had at a recovery point. */
-import { MoldauError } from "../../../core/errors.ts";
-import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
-import { BackupAction } from "../../../protocol/backup-request.ts";
-import type { GroupChoice } from "../../../protocol/group-restore.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
-import { requestBackup } from "../backup.ts";
-import { describeGroups } from "../describe-groups.ts";
-import { deleteGroupOffsets, listGroupOffsets } from "../group-offsets.ts";
-import { logBounds, type PartitionOffset } from "../log-positions.ts";
-import { only, valuesOf } from "../outcome.ts";
-import { deleteShareGroupOffsets, listShareGroupOffsets } from "../share-offsets.ts";
-import { METADATA_PREFIX } from "../stream-programs/rebuild-offsets.ts";
+import { MoldauError } from "../../core/errors.ts";
+import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import { BackupAction } from "../../protocol/backup-request.ts";
+import type { GroupChoice } from "../../protocol/group-restore.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { requestBackup } from "../../client/admin/backup.ts";
+import { deleteGroupOffsets } from "../../client/admin/group-offsets.ts";
+import { logBounds, type PartitionOffset } from "../../client/admin/log-positions.ts";
+import { valuesOf } from "../../client/admin/outcome.ts";
+import { deleteShareGroupOffsets } from "../../client/admin/share-offsets.ts";
+import { METADATA_PREFIX } from "../../client/admin/stream-programs/rebuild-offsets.ts";
+import { UNCOUNTED } from "../../client/admin/counting/record-counts.ts";
+import { deletionWarnings, memberWarnings, moveWarnings } from "../groups/offset-warnings.ts";
+import { isShareGroup as isShare, readGroup, type FoundGroup } from "../groups/read-groups.ts";
+import { readLogs, type LogLookup } from "../groups/record-tally.ts";
+import { difference, type Plan } from "../plan.ts";
+import { offsetsSubject } from "../undo.ts";
 
 /** An offset is null if the group has none. */
-export interface RestoredOffset extends TopicPartition {
+interface RestoredOffset extends TopicPartition {
   readonly before: number | null;
   readonly after: number | null;
 }
 
-export interface GroupRestorePlan {
+interface SavedState {
   /** The choice, with the name and the time of the point that was found. */
   readonly choice: GroupChoice;
   readonly isShareGroup: boolean;
@@ -26,24 +31,46 @@ export interface GroupRestorePlan {
   readonly warnings: readonly string[];
 }
 
-interface PresentGroup {
-  readonly isShareGroup: boolean;
-  readonly offsets: readonly (PartitionOffset & { readonly metadata?: string })[];
-}
-
 export async function planGroupRestore(
   cluster: Cluster,
   wanted: Omit<GroupChoice, "presentTopics">,
-): Promise<GroupRestorePlan> {
-  const present = await readGroup(cluster, wanted.group);
-  const committed = present?.offsets ?? [];
+): Promise<Plan> {
+  const { group: name } = wanted;
+  const present = await readGroup(cluster, name);
+  if (present.error !== undefined && present.error.code !== "GROUP_ID_NOT_FOUND")
+    throw present.error;
+  const state = await findSavedState(cluster, present, wanted);
+  const { choice, offsets, warnings: loss } = state;
+  const differences = [
+    difference("point", null, choice.point),
+    difference("time", null, new Date(choice.timeMs).toISOString()),
+    ...offsets.map(({ topic, partition, before, after }) =>
+      difference(topicPartitionName(topic, partition), before, after),
+    ),
+  ];
+  const warnings = [...(await countMoves(cluster, present, state)), ...memberWarnings(present)];
+  return {
+    changes: [{ kind: "group", name, action: "restore", differences, loss, warnings }],
+    question: `Give ${name} the offsets of recovery point ${choice.point}?`,
+    subjectsOf: () => [offsetsSubject(name, offsets)],
+    apply: () => restoreGroup(cluster, state).then(() => [{}]),
+  };
+}
+
+async function findSavedState(
+  cluster: Cluster,
+  present: FoundGroup,
+  wanted: Omit<GroupChoice, "presentTopics">,
+): Promise<SavedState> {
+  const committed: readonly (PartitionOffset & { readonly metadata?: string })[] =
+    present.positions.filter(({ isUnstarted }) => isUnstarted !== true);
   const choice = { ...wanted, presentTopics: [...new Set(committed.map(({ topic }) => topic))] };
   const { group: saved } = await requestBackup(cluster, {
     action: BackupAction.RESTORE_GROUP,
     group: choice,
     isDryRun: true,
   });
-  const { isShareGroup } = present ?? saved;
+  const isShareGroup = present.description === undefined ? saved.isShareGroup : isShare(present);
   if (saved.positions.length > 0 && isShareGroup !== saved.isShareGroup)
     throw new MoldauError(
       `group ${wanted.group} has another type than at recovery point ${saved.point}`,
@@ -84,9 +111,9 @@ export async function planGroupRestore(
 }
 
 /** The group must have no members. After a failure, the restore can be planned and run again. */
-export async function restoreGroup(
+async function restoreGroup(
   cluster: Cluster,
-  { choice, isShareGroup, offsets }: GroupRestorePlan,
+  { choice, isShareGroup, offsets }: SavedState,
 ): Promise<void> {
   const added = offsets.filter(({ after }) => after === null);
   if (added.length > 0 && isShareGroup)
@@ -99,16 +126,35 @@ export async function restoreGroup(
   await requestBackup(cluster, { action: BackupAction.RESTORE_GROUP, group: choice });
 }
 
-async function readGroup(cluster: Cluster, group: string): Promise<PresentGroup | undefined> {
-  const described = await describeGroups(cluster, [group]);
-  if (described[0]?.error?.code === "GROUP_ID_NOT_FOUND") return undefined;
-  if (only(described).type !== "Share")
-    return { isShareGroup: false, offsets: only(await listGroupOffsets(cluster, [group])) };
-  const offsets = only(await listShareGroupOffsets(cluster, [group])).flatMap(
-    ({ topic, partition, startOffset: offset }) =>
-      offset === null ? [] : { topic, partition, offset },
+/** Says how many records the group processes again or skips. */
+async function countMoves(
+  cluster: Cluster,
+  present: FoundGroup,
+  { offsets, isShareGroup }: SavedState,
+): Promise<string[]> {
+  const counted = await readLogs(
+    cluster,
+    offsets.map((row) => ({ ...row, from: Math.min(row.before ?? 0, row.after ?? 0) })),
   );
-  return { isShareGroup: true, offsets };
+  // A share group also gets back its acknowledgements after the start offset, so its numbers are upper bounds.
+  const logOf: LogLookup = (partition) => {
+    const log = counted(partition);
+    return log && isShareGroup ? { ...log, counts: UNCOUNTED } : log;
+  };
+  const moves = offsets.flatMap(({ before, after, ...place }) =>
+    after === null || after < 0
+      ? []
+      : {
+          ...place,
+          committed: before,
+          offset: after,
+          end: logOf(place)?.endOffset ?? Math.max(after, before ?? 0),
+        },
+  );
+  const deleted = offsets.flatMap(({ before, after, ...place }) =>
+    before === null || (after ?? -1) >= 0 ? [] : { ...place, offset: before },
+  );
+  return [...moveWarnings(present, moves, logOf), ...deletionWarnings(present, deleted, logOf)];
 }
 
 function compare(

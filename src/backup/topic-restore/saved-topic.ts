@@ -1,0 +1,73 @@
+/** Describes and reads a topic of a recovery point, so that a client can count and keep the records that a restore removes. */
+import type { TopicImage } from "../../metadata/image.ts";
+import { sourcesOf } from "../../metadata/topic-notes.ts";
+import type { GroupProgress, SavedTopic, TopicRead } from "../../protocol/saved-topic.ts";
+import { PACK_BYTES } from "../copying/pack-writer.ts";
+import { unlessLost } from "../format/framing.ts";
+import { pointName } from "../format/keys.ts";
+import { listHistory, notInBackup } from "../history/history.ts";
+import { batchesOfRange, piecesOf } from "../partition/pieces.ts";
+import { undoPointOf } from "./replaced-topic.ts";
+import { readSavedOffsets, type SavedOffset } from "./saved-offsets.ts";
+import { SavedPoint, type BucketReader } from "./saved-point.ts";
+
+/** The delivery states "acknowledged" and "archived" of KIP-932. */
+const FINISHED_STATES = new Set([2, 4]);
+
+/** @param offsets the offsets of groups in this topic, if they are known */
+export function describeSaved(
+  saved: SavedPoint,
+  topic: TopicImage,
+  offsets?: Iterable<readonly SavedOffset[]>,
+): SavedTopic {
+  return {
+    point: pointName(saved.point),
+    topicId: topic.id,
+    sources: sourcesOf(saved.image, topic.id),
+    replacedPoint: undoPointOf(saved.image, topic.name),
+    logs: saved.partitions(topic).map(({ logStartOffset, endOffset, leaderEpochs }) => ({
+      first: logStartOffset,
+      end: endOffset,
+      epochs: leaderEpochs,
+    })),
+    progress: offsets === undefined ? null : [...offsets].flat().map(progressOf),
+  };
+}
+
+/** Describes a topic, or returns the next batches of one partition. There are no batches at its end. */
+export async function readSavedTopic(
+  reader: BucketReader,
+  { topic: name, point: wanted, partition, offset }: TopicRead,
+): Promise<{ readonly savedTopic: SavedTopic } | { readonly batches: Buffer }> {
+  const point = (await listHistory(reader.store)).find((kept) => kept.name === wanted);
+  if (point === undefined) throw notInBackup(`the backup has no recovery point ${wanted}`);
+  const saved = await SavedPoint.read(reader, point);
+  const topic = saved.image.topic(name);
+  if (topic === undefined) throw notInBackup(`recovery point ${wanted} has no topic ${name}`);
+  if (partition < 0) {
+    const offsets = await unlessLost(readSavedOffsets(reader, saved, (key) => key.topic === name));
+    return { savedTopic: describeSaved(saved, topic, offsets?.values()) };
+  }
+  const log = { ...saved.partition({ topicId: topic.id, partition }), topic: name };
+  const range = { startOffset: Math.max(offset, log.logStartOffset), nextOffset: log.endOffset };
+  const batches: Buffer[] = [];
+  let sizeBytes = 0;
+  // A range of several pieces would read the indexes of all their segments.
+  for (const piece of piecesOf(log, range)) {
+    for await (const batch of batchesOfRange(reader, log, piece)) {
+      if (batch.nextOffset <= piece.startOffset) continue;
+      batches.push(batch.slice());
+      sizeBytes += batch.sizeBytes;
+      if (sizeBytes >= PACK_BYTES) return { batches: Buffer.concat(batches) };
+    }
+  }
+  return { batches: Buffer.concat(batches) };
+}
+
+function progressOf(saved: SavedOffset): GroupProgress {
+  const { groupId: group, partition, offset, metadata, shareBatches } = saved;
+  const finished = (shareBatches ?? [])
+    .filter(({ deliveryState }) => FINISHED_STATES.has(deliveryState))
+    .map(({ firstOffset, lastOffset }) => ({ first: firstOffset, end: lastOffset + 1 }));
+  return { group, isShareGroup: shareBatches !== undefined, partition, offset, metadata, finished };
+}

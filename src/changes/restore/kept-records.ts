@@ -1,0 +1,217 @@
+/**
+ * Appends removed records to their topic, each at most once. A header names the origin of each copy, so the topic itself says
+ * how far an interrupted command has come.
+ */
+import { logBounds } from "../../client/admin/log-positions.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { Consumer } from "../../client/consumer/consumer.ts";
+import { kafkaError } from "../../client/errors.ts";
+import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
+import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
+import { copyOfRecord, type SourceRecord } from "../../client/producer/copying/record-copy.ts";
+import type { RawRecord } from "../../client/producer/records/producer-record.ts";
+import type { TransactionalProducer } from "../../client/producer/transactional-producer.ts";
+import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
+import type { RecordView } from "../../records/record-cursor.ts";
+import { refusal, type Removed, type RemovedLog } from "./removed-logs.ts";
+import { epochAt } from "./shared-offsets.ts";
+
+/** The value is `TOPIC_ID:PARTITION:OFFSET:LEADER_EPOCH`. */
+const ORIGIN_HEADER = "moldau.kept";
+const ORIGIN = /^([\w-]{22}:\d+):(\d+):(-?\d+)$/;
+const ATTEMPTS_MAX = 20;
+const FETCH_WAIT_MS = 20;
+
+/** Only a `missing` record is appended. A compacted topic has a later value of an `outdated` one, and refuses a `keyless` one. */
+export type RecordState = "missing" | "kept" | "duplicate" | "outdated" | "keyless";
+
+export interface Target {
+  readonly topic: string;
+  readonly isCompacted: boolean;
+}
+
+export class KeptRecords {
+  readonly #cluster: Cluster;
+  readonly #target: Target;
+  readonly #logs = new Map<string, RemovedLog>();
+  /** All removed offsets are numbered in their order. This is the number of each log's first offset. */
+  readonly #bases = new Map<RemovedLog, number>();
+  /** One bit for each number. */
+  readonly #kept: Uint8Array;
+  /** For each key of a compacted topic, the number of its last kept record, or Infinity if a producer has written it. */
+  readonly #lastWrites = new Map<string, number>();
+  /** For each partition, the offset up to which the topic was read. */
+  #positions: readonly number[];
+
+  constructor(cluster: Cluster, target: Target, { logs, restoredEnds }: Removed) {
+    this.#cluster = cluster;
+    this.#target = target;
+    this.#positions = restoredEnds;
+    let count = 0;
+    for (const log of logs) {
+      this.#logs.set(logName(log), log);
+      this.#bases.set(log, count);
+      count += log.end - log.first;
+    }
+    this.#kept = new Uint8Array(Math.ceil(count / 8));
+  }
+
+  /** Reads what the topic has received, up to its first open transaction. */
+  async readCommitted(): Promise<void> {
+    const ends = await this.#ends({ readCommitted: true });
+    for await (const record of this.#read("read_committed", ends)) {
+      const number = this.#originOf(record);
+      if (number !== undefined) this.#kept[Math.floor(number / 8)]! |= 1 << (number % 8);
+      if (this.#target.isCompacted) this.#lastWrites.set(keyName(record), number ?? Infinity);
+    }
+    this.#positions = ends.map((end, partition) => Math.max(end, this.#positions[partition]!));
+  }
+
+  /** Reads to the present end. An open transaction of another producer may hide records that were kept after its start. */
+  async catchUp(): Promise<void> {
+    const ends = await this.#ends({ readCommitted: false });
+    await this.#cluster.deadline().retry(async () => {
+      await this.readCommitted();
+      if (ends.every((end, partition) => end <= this.#positions[partition]!)) return;
+      throw kafkaError(`${this.#target.topic} has an open transaction`, {
+        code: "CONCURRENT_TRANSACTIONS",
+        retriable: true,
+      });
+    });
+  }
+
+  stateOf(log: RemovedLog, record: RecordView): RecordState {
+    const { offset, key } = record;
+    const isInherited = log.inherited.some(({ first, end }) => first <= offset && offset < end);
+    if (isInherited || this.#originOf(record) !== undefined) return "duplicate";
+    const number = this.#numberOf(log, offset);
+    if (this.#kept[Math.floor(number / 8)]! & (1 << (number % 8))) return "kept";
+    if (!this.#target.isCompacted) return "missing";
+    if (key === null) return "keyless";
+    const lastWrite = this.#lastWrites.get(
+      keyName({ key, partition: this.#partitionOf(log, record) }),
+    );
+    return (lastWrite ?? -1) > number ? "outdated" : "missing";
+  }
+
+  /** Appends the missing ones of these records in one transaction, and returns their number. */
+  async append(
+    producer: TransactionalProducer,
+    log: RemovedLog,
+    records: readonly RecordView[],
+  ): Promise<number> {
+    const { topic, isCompacted } = this.#target;
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      if (isCompacted) await this.catchUp();
+      const missing = records.filter((record) => this.stateOf(log, record) === "missing");
+      if (missing.length === 0) return 0;
+      const transaction = await producer.begin();
+      await transaction.sendAll(
+        topic,
+        missing.map((record) => this.#copyOf(log, record)),
+      );
+      if (isCompacted && (await this.#overwritesNewValue())) await transaction.abort();
+      else return transaction.commit().then(() => missing.length);
+    }
+    throw refusal(
+      `producers keep writing the same keys of ${topic}`,
+      "Repeat the command, or stop the producers first.",
+    );
+  }
+
+  /** A producer may write a key between the last read and the copy. Compaction would then keep the older value. */
+  async #overwritesNewValue(): Promise<boolean> {
+    const written = new Set<string>();
+    for await (const record of this.#read(
+      "read_uncommitted",
+      await this.#ends({ readCommitted: false }),
+    )) {
+      if (this.#originOf(record) === undefined) written.add(keyName(record));
+      else if (written.has(keyName(record))) return true;
+    }
+    return false;
+  }
+
+  #copyOf(log: RemovedLog, record: RecordView): RawRecord {
+    const { offset, key, value, timestamp } = record;
+    const origin = `${logName(log)}:${offset}:${epochOf(log, offset)}`;
+    const headers = [
+      ...record.headers.filter((header) => header.key !== ORIGIN_HEADER),
+      { key: ORIGIN_HEADER, value: Buffer.from(origin) },
+    ];
+    const partition = this.#partitionOf(log, record);
+    return copyOfRecord({ partition, key, value, timestamp, headers }, { keepPartition: true });
+  }
+
+  #partitionOf({ saved, partition }: RemovedLog, { key }: RecordView): number {
+    const count = this.#positions.length;
+    return saved.logs.length === count || key === null
+      ? partition % count
+      : partitionOfKey(key, count);
+  }
+
+  /** The number of the removed record of which this record is a copy. */
+  #originOf({ headers }: Pick<SourceRecord, "headers">): number | undefined {
+    for (const { key, value } of headers) {
+      if (key !== ORIGIN_HEADER || value === null) continue;
+      const [, name = "", digits, epoch] = ORIGIN.exec(Buffer.from(value).toString()) ?? [];
+      const [log, offset] = [this.#logs.get(name), Number(digits)];
+      if (log === undefined || offset < log.first || offset >= log.end) continue;
+      if (Number(epoch) === epochOf(log, offset)) return this.#numberOf(log, offset);
+    }
+    return undefined;
+  }
+
+  #numberOf(log: RemovedLog, offset: number): number {
+    return this.#bases.get(log)! + offset - log.first;
+  }
+
+  async #ends(options: { readonly readCommitted: boolean }): Promise<number[]> {
+    const partitions = this.#positions.map((_, partition) => ({
+      topic: this.#target.topic,
+      partition,
+    }));
+    return (await logBounds(this.#cluster, partitions, options)).map(({ end }) => end);
+  }
+
+  async *#read(
+    isolation: "read_committed" | "read_uncommitted",
+    ends: readonly number[],
+  ): AsyncGenerator<ConsumerRecord> {
+    const { topic } = this.#target;
+    const offsets = this.#positions.flatMap((offset, partition) =>
+      offset < ends[partition]! ? { topic, partition, offset } : [],
+    );
+    if (offsets.length === 0) return;
+    const consumer = new Consumer(this.#cluster, topic, {
+      ...READ_LARGE_BATCHES,
+      partitions: offsets.map(({ partition }) => partition),
+      from: { offsets },
+      until: "end",
+      isolation,
+      fetchWaitMs: FETCH_WAIT_MS,
+    });
+    try {
+      const batches = consumer.batches();
+      for (;;) {
+        const next = await this.#cluster.deadline().within(batches.next());
+        if (next.done === true) return;
+        yield* next.value.filter(({ partition, offset }) => offset < ends[partition]!);
+      }
+    } finally {
+      await consumer.close();
+    }
+  }
+}
+
+function logName({ saved, partition }: RemovedLog): string {
+  return `${saved.topicId}:${partition}`;
+}
+
+function epochOf({ saved, partition }: RemovedLog, offset: number): number {
+  return epochAt(saved.logs[partition]!, offset);
+}
+
+function keyName({ partition, key }: Pick<SourceRecord, "partition" | "key">): string {
+  return `${partition} ${key?.toString("latin1")}`;
+}

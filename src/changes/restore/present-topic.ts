@@ -1,0 +1,73 @@
+/** Reads a topic and the progress of its groups as they are now, of which a recovery point knows nothing. */
+import { describeTopics } from "../../client/admin/describe-topics.ts";
+import { listGroupOffsets } from "../../client/admin/group-offsets.ts";
+import { listGroups } from "../../client/admin/groups.ts";
+import { logBounds, type LogBounds } from "../../client/admin/log-positions.ts";
+import { only } from "../../client/admin/outcome.ts";
+import { describeRestored, type RestoredTopic } from "../../client/admin/restored-topics.ts";
+import { listShareGroupOffsets } from "../../client/admin/share-offsets.ts";
+import type { CallOptions, Cluster } from "../../client/cluster/cluster.ts";
+import type { Progress } from "./consequences.ts";
+
+export interface PresentTopic extends RestoredTopic {
+  readonly name: string;
+  readonly topicId: string;
+  readonly partitions: number;
+  readonly logs: readonly LogBounds[];
+}
+
+export interface PresentProgress {
+  readonly progress: readonly Progress[];
+  /** The groups whose offsets cannot be read. */
+  readonly unknownGroups: readonly string[];
+}
+
+export async function readPresentTopic(
+  cluster: Cluster,
+  name: string,
+  options: CallOptions = {},
+): Promise<PresentTopic> {
+  const { topicId, partitions } = only(await describeTopics(cluster, [name], options));
+  const notes = only(await describeRestored(cluster, [name], options));
+  const logs = await logBounds(
+    cluster,
+    partitions.map((_, partition) => ({ topic: name, partition })),
+    options,
+  );
+  return { ...notes, name, topicId, partitions: logs.length, logs };
+}
+
+export async function readProgress(
+  cluster: Cluster,
+  name: string,
+  options: CallOptions = {},
+): Promise<PresentProgress> {
+  const groups = await listGroups(cluster, options);
+  const named = (isShare: boolean): string[] =>
+    groups.flatMap(({ group, type }) => ((type === "Share") === isShare ? group : []));
+  const [committed, shared] = await Promise.all([
+    listGroupOffsets(cluster, named(false), options),
+    listShareGroupOffsets(cluster, named(true), options),
+  ]);
+  const progress = [
+    ...committed.flatMap(({ name: group, value = [] }) =>
+      value.map((offset) => ({ ...offset, group, isShareGroup: false, finished: [] })),
+    ),
+    ...shared.flatMap(({ name: group, value = [] }) =>
+      value.map(({ startOffset, ...rest }) => ({
+        ...rest,
+        group,
+        isShareGroup: true,
+        offset: startOffset ?? -1,
+        metadata: "",
+        finished: [],
+      })),
+    ),
+  ];
+  return {
+    progress: progress.filter(({ topic }) => topic === name),
+    unknownGroups: [...committed, ...shared].flatMap(({ name: group, error }) =>
+      error === undefined ? [] : group,
+    ),
+  };
+}
