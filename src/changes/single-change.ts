@@ -21,3 +21,10 @@ export function singleChange<R>(change: Change, call: () => Promise<R>): SingleC
     },
   };
 }
+
+/** Makes the change, and returns its result or throws its error. */
+export async function applySingle<R>(plan: SingleChange<R>): Promise<R> {
+  const [outcome] = await plan.apply(plan.changes);
+  if (outcome?.error !== undefined) throw outcome.error;
+  return plan.result()!;
+}

@@ -104,10 +104,14 @@ function keptStateWarnings(
   { group, deletedTopics = [] }: OffsetReset,
   programs: ReadonlySet<string>,
 ): string[] {
-  const hasState = programs.has(group.name) || internalTopicsOfGroup(group).length > 0;
-  if (!hasState || deletedTopics.length > 0) return [];
+  const isProgram = programs.has(group.name);
+  if (deletedTopics.length > 0 || (!isProgram && internalTopicsOfGroup(group).length === 0))
+    return [];
+  const effect = isProgram
+    ? "which refuses to start with moved offsets if it has state"
+    : "whose state does not move with its offsets";
   return [
-    `Group ${group.name} belongs to a stream program, whose state stays as it is. To reset the state too, use moldau streams reset.`,
+    `Group ${group.name} belongs to a stream program, ${effect}. To reset both, use moldau streams reset.`,
   ];
 }
 

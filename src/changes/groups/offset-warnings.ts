@@ -94,5 +94,5 @@ export async function programNames(cluster: Cluster): Promise<ReadonlySet<string
 }
 
 export function returningOffsetsWarning(program: string): string {
-  return `Group ${program} belongs to a stream program, which restores deleted offsets from its own copy when it starts. To remove the program, run: moldau streams delete ${shellWord(program)}`;
+  return `Group ${program} belongs to a stream program, which keeps its state and a copy of its offsets. At its next start it restores the offsets, or refuses to run. To remove the program, run: moldau streams delete ${shellWord(program)}`;
 }

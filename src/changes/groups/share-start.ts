@@ -6,7 +6,7 @@ const SETTING = "share.auto.offset.reset";
 
 /**
  * The share groups among these that begin at the first record of a partition. Brokers may have no start offset and no lag for a
- * partition until the group has finished a record there, but for such a group all its records wait. The command line uses it too.
+ * partition until the group has finished a record there, but for such a group all its records wait.
  */
 export async function beginningAtEarliest(
   cluster: Cluster,

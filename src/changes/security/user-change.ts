@@ -44,7 +44,7 @@ export async function planUserChange(
   const deletesAll =
     present.size > 0 &&
     deleted.length === alterations.length &&
-    present.keys().every((key) => keys.has(key));
+    [...present.keys()].every((key) => keys.has(key));
   const names = [...new Set(deleted.map(({ user }) => user))];
   return {
     changes,

@@ -1,7 +1,5 @@
 /** Commands that destroy records or offsets make a recovery point first, and print how to undo their change. */
 import {
-  registrySubjects,
-  UNSAVED_REGISTRY,
   prepareUndo,
   undoCommands,
   type PreparedUndo,
@@ -9,20 +7,15 @@ import {
   type UndoSubject,
 } from "../../changes/undo.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { MoldauError } from "../../core/errors.ts";
-import type { RegistryClient } from "../../schemas/registry-client.ts";
-import { withCluster } from "../connection/with-cluster.ts";
 import { readByPeople } from "../output/listing.ts";
-import type { ChangeOptions, ConnectionOptions } from "../specs/common.ts";
+import type { ChangeOptions } from "../specs/common.ts";
 import { escapeMessage } from "../terminal/control-characters.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 import { carryOut, type CommandPlan } from "./change-plan.ts";
-import { Problem } from "../terminal/problem.ts";
-import { openChanges, ownSubject, type Change, type Plan } from "../../changes/plan.ts";
+import { openChanges, ownSubject, type Change } from "../../changes/plan.ts";
 
-const BRIEF_CONNECT = { timeoutMs: 5000, patienceMs: 200 };
 const CENTURY_MS = 100 * 365 * 86_400_000;
 
 /** Like {@link carryOut}. The point is made after the question, so that it has all records up to the change. */
@@ -80,37 +73,6 @@ export async function carryOutWithUndo<C extends Change>(
     else if (isInterrupted && undo.point !== undefined)
       await write(terminal.stderr, `${JSON.stringify({ undoCommands: commandsFor(harmed) })}\n`);
   }
-}
-
-/** The same for a change in a schema registry, which also works without access to the brokers. */
-export async function carryOutInRegistry(
-  terminal: Terminal,
-  options: ChangeOptions & ConnectionOptions,
-  registry: RegistryClient,
-  plan: Plan,
-): Promise<ExitCode> {
-  let subjects: readonly UndoSubject[] = [];
-  try {
-    const exitCode = await withCluster(
-      terminal,
-      options,
-      async (cluster) => {
-        subjects = await registrySubjects(cluster, registry);
-        if (subjects.length === 0) return undefined;
-        return carryOutWithUndo(terminal, options, cluster, {
-          ...plan,
-          subjectsOf: () => subjects,
-        });
-      },
-      BRIEF_CONNECT,
-    );
-    if (exitCode !== undefined) return exitCode;
-  } catch (error) {
-    if (subjects.length > 0 || !(error instanceof MoldauError || error instanceof Problem))
-      throw error;
-  }
-  await tellObstacle(terminal, UNSAVED_REGISTRY, true);
-  return carryOut(terminal, options, plan);
 }
 
 /** The same for Kafka's tools, which ask no question. */

@@ -29,12 +29,13 @@ import { decodedRow } from "../messages/decoded-rows.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
 import { sumOfLags } from "../state/group-lag.ts";
 import { ifAllowed } from "../sessions/if-allowed.ts";
-import { groupOffsets, type GroupPosition } from "./group-positions.ts";
+import { groupOffsets } from "./group-positions.ts";
 import { shareVerdictOf, SILENT_MS, verdictOf, type FetchFacts } from "./verdict.ts";
 import { countRecords, type CountedLog } from "../../client/admin/counting/record-counts.ts";
 import { countLogs } from "../../client/admin/counting/count-logs.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
+import type { GroupPosition } from "../../changes/groups/read-groups.ts";
 
 const CALL_MAX_MS = 10_000;
 /** Partitions for which the record or the producer that blocks a group is fetched. */

@@ -1,15 +1,8 @@
-import type { CommitReport } from "../../client/admin/group-offsets.ts";
-import type { PartitionOffset } from "../../client/admin/log-positions.ts";
 import { only, type Outcome } from "../../client/admin/outcome.ts";
 import type { CallOptions } from "../../client/cluster/cluster.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { beginningAtEarliest } from "../../changes/groups/share-start.ts";
-
-/** How far a group is in a partition: its committed offset, or the start offset of a share group. */
-export interface GroupPosition extends PartitionOffset, CommitReport {
-  /** For a share group: the records that are not acknowledged, if the broker counts them. */
-  readonly shareLag?: number;
-}
+import { sharePositions, type GroupPosition } from "../../changes/groups/read-groups.ts";
 
 interface TypedGroup {
   readonly group: string;
@@ -42,16 +35,7 @@ export async function groupOffsetsOf(
     ...committed,
     ...started.map((outcome): Outcome<readonly GroupPosition[]> => {
       if (outcome.error !== undefined) return outcome;
-      const value = outcome.value.flatMap(
-        ({ topic, partition, startOffset, lag }): GroupPosition[] => {
-          if (startOffset === null)
-            return early.has(outcome.name) ? [{ topic, partition, offset: 0 }] : [];
-          return [
-            { topic, partition, offset: startOffset, ...(lag === null ? {} : { shareLag: lag }) },
-          ];
-        },
-      );
-      return { ...outcome, value };
+      return { ...outcome, value: sharePositions(outcome.value, early.has(outcome.name)) };
     }),
   ];
 }

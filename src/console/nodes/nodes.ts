@@ -14,9 +14,7 @@ import {
   clearTopicThrottles,
   throttleOf,
 } from "../../changes/placement/replication-throttle.ts";
-import { revertMoves } from "../../changes/placement/revert-moves.ts";
 import { JobRunner } from "../../changes/placement/loop/job-runner.ts";
-import { stepsOf } from "../../changes/placement/loop/job.ts";
 import { runningTransfers } from "../../changes/placement/loop/observation.ts";
 import { isBroker } from "../../changes/placement/loop/decide-job.ts";
 import { Observer } from "../../changes/placement/loop/observer.ts";
@@ -25,12 +23,13 @@ import type { QuorumReplica } from "../../client/admin/quorum.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { DENIAL_KEPT_MS } from "../sessions/user-rights.ts";
 import type { Timer } from "../../platform/clock.ts";
-import type { LogDirRow, MovePlan, MoveRow, NodeRow, NodesInfo } from "../shared/cluster-api.ts";
+import type { LogDirRow, MoveRow, NodeRow, NodesInfo } from "../shared/cluster-api.ts";
 import { logDirUsage } from "../state/broker-rows.ts";
 import { healthInfoOf } from "../state/warnings.ts";
 import { BadRequest } from "../http/request.ts";
-import { throwFirstError } from "../audit/change-outcome.ts";
 import { CLIENTS } from "../../protocol/stall-report.ts";
+import { planJob, type JobChange } from "../../changes/placement/job-plan.ts";
+import type { Change, Plan } from "../../changes/plan.ts";
 
 const CALL_MAX_MS = 15_000;
 /** All open pages share an answer of this age. */
@@ -136,11 +135,13 @@ export class Nodes {
     };
   }
 
-  /** Plans moves, and starts them unless `dryRun` is set. */
-  async move(
-    request: MoveRequest,
-    { dryRun, bytesPerSecond }: { dryRun: boolean; bytesPerSecond: number | undefined },
-  ): Promise<MovePlan> {
+  /** Makes the next description show the result of a plan. */
+  refreshingAfter<C extends Change>(plan: Plan<C>): Plan<C> {
+    return { ...plan, apply: (open) => plan.apply(open).finally(() => (this.#known = undefined)) };
+  }
+
+  /** Plans moves that the brokers continue by themselves. The console removes their limit afterwards. */
+  async planMoves(request: MoveRequest, bytesPerSecond: number | undefined): Promise<JobChange> {
     const { cluster } = this.#kafka;
     const runner = new JobRunner(
       cluster,
@@ -148,9 +149,9 @@ export class Nodes {
       { bytesPerSecond, waits: false },
       this.#throttles,
     );
-    const planned = await runner.plan();
+    const plan = await planJob(request, runner);
     if (request.kind === "remove") {
-      const missing = request.brokers.find((id) => !isBroker(planned.observed, id));
+      const missing = request.brokers.find((id) => !isBroker(plan.planned.observed, id));
       if (missing !== undefined)
         throw new BadRequest(
           `There is no broker ${missing}.`,
@@ -158,37 +159,8 @@ export class Nodes {
           "BROKER_ID_NOT_REGISTERED",
         );
     }
-    const result = dryRun ? undefined : await runner.run(planned);
-    if (!dryRun && bytesPerSecond !== undefined) this.#limited();
-    this.#known = undefined;
-    if (result !== undefined && typeof result.end !== "string") throw result.end;
-    const steps =
-      result?.steps ?? stepsOf(planned.plan).map((step) => ({ step, state: "planned" }));
-    return {
-      applied: !dryRun,
-      rows: steps.flatMap(({ step, state }) => {
-        if (step.kind !== "move") return [];
-        const { topic, partition, before, replicas } = step;
-        const error = typeof state === "string" ? undefined : state;
-        return {
-          topic,
-          partition,
-          before,
-          after: replicas,
-          ...(error === undefined ? {} : { error: error.message, code: error.code }),
-        };
-      }),
-    };
-  }
-
-  /** Cancels all moves; returns their number. */
-  async cancel(dryRun: boolean): Promise<number> {
-    const { cluster } = this.#kafka;
-    if (dryRun) return (await movesUnderWay(cluster, null, bounds)).length;
-    const { outcomes } = await revertMoves(cluster, null, bounds);
-    this.#known = undefined;
-    throwFirstError(outcomes);
-    return outcomes.length;
+    if (bytesPerSecond === undefined) return plan;
+    return { ...plan, apply: (open) => plan.apply(open).finally(() => this.#limited()) };
   }
 
   /** Changes the limit of the moves under way; null removes it. */
@@ -207,24 +179,6 @@ export class Nodes {
       await this.#throttles.hold(observed, moving, bytesPerSecond);
       this.#limited();
     }
-    this.#known = undefined;
-  }
-
-  /** Makes preferred leaders lead; returns the number of partitions whose leader changed. */
-  async electPreferred(dryRun: boolean): Promise<number> {
-    if (dryRun) return (await this.info()).awayFromPreferred;
-    const outcomes = await this.#kafka.admin.electLeaders("preferred", null, bounds);
-    this.#known = undefined;
-    throwFirstError(outcomes);
-    return outcomes.filter(({ value }) => value?.elected === true).length;
-  }
-
-  async unregister(id: number, dryRun: boolean): Promise<void> {
-    if (dryRun) {
-      if ((await this.info()).nodes.some((node) => node.id === id)) return;
-      throw new BadRequest(`There is no node ${id}.`, undefined, "BROKER_ID_NOT_REGISTERED");
-    }
-    await this.#kafka.admin.unregisterBroker(id, bounds);
     this.#known = undefined;
   }
 

@@ -1,20 +1,23 @@
 import type { Context, Hono } from "hono";
-import type { RerunOptions, RerunResult } from "../../client/admin/dead-letters/act-on-letters.ts";
+import {
+  actOnDeadLetters,
+  type LetterAction,
+} from "../../client/admin/dead-letters/act-on-letters.ts";
 import { afterChanges, continuing } from "../audit/change-outcome.ts";
 import { listCauses, readChoice } from "../groups/dead-letters.ts";
-import { isDryRun, planned } from "../http/dry-run.ts";
+import { isDryRun } from "../http/dry-run.ts";
 import type { EventStream } from "../http/event-stream.ts";
 import { problemOf } from "../http/problem.ts";
 import { readBody } from "../http/request.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
 import type { LetterProgress, ListProgress } from "../shared/dead-letter-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
+import { planLetterAction } from "../../changes/groups/dead-letters.ts";
+import { respond } from "../http/respond.ts";
 
 const PROGRESS_EVERY_MS = 250;
 
 export function deadLetterRoutes(app: Hono, state: ConsoleState): void {
-  const { admin } = state.kafka;
-
   app.get("/api/groups/:name/dead-letters", (context) =>
     list(context, state, { group: context.req.param("name") }),
   );
@@ -22,10 +25,10 @@ export function deadLetterRoutes(app: Hono, state: ConsoleState): void {
     list(context, state, { topic: context.req.param("name") }),
   );
   app.post("/api/groups/:name/dead-letters/rerun", (context) =>
-    act(context, state, (options) => admin.rerunDeadLetters(context.req.param("name"), options)),
+    act(context, state, { action: "rerun", group: context.req.param("name") }),
   );
   app.post("/api/groups/:name/dead-letters/discard", (context) =>
-    act(context, state, (options) => admin.discardDeadLetters(context.req.param("name"), options)),
+    act(context, state, { action: "discard", group: context.req.param("name") }),
   );
 }
 
@@ -50,18 +53,18 @@ async function list(
 }
 
 /** Runs letters again or discards them. If the client leaves, the change stops between two transactions. */
-async function act(
-  context: Context,
-  state: ConsoleState,
-  change: (options: RerunOptions) => Promise<RerunResult>,
-): Promise<Response> {
+async function act(context: Context, state: ConsoleState, what: LetterAction): Promise<Response> {
+  const { cluster } = state.kafka;
   const choice = readChoice(await readBody<Record<string, unknown>>(context));
   if (isDryRun(context)) {
     const { signal } = context.req.raw;
-    const plan = await change({ ...choice, dryRun: true, signal });
-    if (state.masks === undefined || plan.letters === 0) return planned(context, plan);
-    const messages = [{ message: HIDDEN_ERROR, letters: plan.letters }];
-    return planned(context, { ...plan, messages });
+    const plan = await planLetterAction(cluster, what, { ...choice, signal });
+    const { counted } = plan;
+    const messages =
+      state.masks === undefined || counted.letters === 0
+        ? counted.messages
+        : [{ message: HIDDEN_ERROR, letters: counted.letters }];
+    return respond(context, state.kafka, plan, { body: () => ({ ...counted, messages }) });
   }
   const out = state.streams.open();
   const { signal } = out;
@@ -69,7 +72,7 @@ async function act(
   let progress: LetterProgress = { letters: 0, shortened: 0, tooLarge: 0, share: 0, done: false };
   const run = async (): Promise<void> => {
     try {
-      const { letters, shortened, tooLarge } = await change({
+      const { letters, shortened, tooLarge } = await actOnDeadLetters(cluster, what, {
         ...choice,
         signal,
         onProgress: (now) => report((progress = { ...now, done: false })),

@@ -1,10 +1,7 @@
-import {
-  withDeadLetterMarks,
-  withoutDeadLetterTopics,
-} from "../../client/admin/dead-letters/letter-offsets.ts";
+import { withoutDeadLetterTopics } from "../../client/admin/dead-letters/letter-offsets.ts";
 import type { Context, Hono } from "hono";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
-import { planOffsetMoves, type OffsetTarget } from "../../changes/groups/offset-moves.ts";
+import type { OffsetTarget } from "../../changes/groups/offset-moves.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { OffsetsPlan, OffsetsReset } from "../shared/group-api.ts";
@@ -12,31 +9,27 @@ import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { groupDetail } from "../groups/group-detail.ts";
 import { BadRequest, list, object, readBody, text, wholeIn } from "../http/request.ts";
-import { groupOffsets } from "../groups/group-positions.ts";
-import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
-import { throwFirstError } from "../audit/change-outcome.ts";
-import { checkGroupDeletion } from "../groups/check-deletion.ts";
-import { offsetsSubject, subjectsOf } from "../../changes/undo.ts";
-import { prepareRouteUndo } from "../http/undo.ts";
-import { offsetRisks } from "../../changes/risks/copy-risks.ts";
-import { warned } from "../shared/warned.ts";
+import { isDryRun } from "../http/dry-run.ts";
+import { PartitionIndex } from "../../client/admin/requests/partition-index.ts";
+import { respond } from "../http/respond.ts";
+import { readGroup } from "../../changes/groups/read-groups.ts";
+import { planOffsetReset } from "../../changes/groups/offset-reset.ts";
+import { planGroupDeletion } from "../../changes/groups/group-deletion.ts";
 
 const CALL_MAX_MS = 15_000;
 const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
 const PARTITION_MAX = 2 ** 31 - 1;
 
 export function groupRoutes(app: Hono, state: ConsoleState): void {
-  const { admin } = state.kafka;
+  const { kafka } = state;
 
   app.get("/api/groups/:name", async (context) =>
     context.json(await groupDetail(state, context.req.param("name"))),
   );
   app.delete("/api/groups/:name", async (context) => {
     const group = context.req.param("name");
-    const advise = await prepareRouteUndo(context, state.kafka, subjectsOf("group", [group]));
-    if (isDryRun(context)) await checkGroupDeletion(state.kafka, group);
-    else await admin.deleteGroup(group, { timeoutMs: CALL_MAX_MS });
-    return plannedOrDone(context, advise());
+    const options = { validates: isDryRun(context), timeoutMs: CALL_MAX_MS };
+    return respond(context, kafka, await planGroupDeletion(kafka.cluster, [group], options));
   });
   app.get("/api/groups/:name/history", (context) =>
     context.json(state.figures.history.of(context.req.param("name"))),
@@ -46,7 +39,7 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
     // A real reset must say that it is not a dry run.
     if (!dryRun) await readBody<OffsetsReset>(context, "dryRun");
     const reset = { ...(await readBody<OffsetsReset>(context, "to")), dryRun };
-    return context.json(await resetOffsets(context, state, context.req.param("name"), reset));
+    return resetOffsets(context, state, context.req.param("name"), reset);
   });
 
   configRoutes(app, state.kafka, {
@@ -64,13 +57,14 @@ async function resetOffsets(
   { kafka }: ConsoleState,
   group: string,
   reset: OffsetsReset,
-): Promise<OffsetsPlan> {
+): Promise<Response> {
   const bounds = { timeoutMs: CALL_MAX_MS };
-  // A group that does not exist yet can be given offsets too.
-  const [described] = await kafka.admin.describeGroups([group], bounds);
-  const type = described?.value?.type ?? "Classic";
-  const committed = await groupOffsets(kafka, { group, type }, bounds);
-  const partitions = await partitionsToReset(kafka, withoutDeadLetterTopics(committed), reset);
+  const found = await readGroup(kafka.cluster, group, bounds);
+  const partitions = await partitionsToReset(
+    kafka,
+    withoutDeadLetterTopics(found.positions),
+    reset,
+  );
   if (partitions.length === 0) {
     throw new BadRequest(
       `The group ${group} has no committed offsets to reset.`,
@@ -79,24 +73,22 @@ async function resetOffsets(
   }
   const targetOf = targetsOf(reset);
   const wanted = partitions.map((one) => ({ ...one, target: targetOf(one) }));
-  const moves = await planOffsetMoves(kafka.cluster, committed, wanted, bounds);
-  const rows = moves.map((move) => ({
-    topic: move.topic,
-    partition: move.partition,
-    ...(move.committed === null ? {} : { before: move.committed }),
-    after: move.offset,
-    endOffset: move.end,
-  }));
-  const advise = await prepareRouteUndo(context, kafka, [offsetsSubject(group, moves)]);
-  const risks = warned(offsetRisks(moves));
-  if (reset.dryRun) return { applied: false, rows, ...risks, ...advise() };
-  const offsets = moves.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
-  const starts = offsets.map(({ offset, ...place }) => ({ ...place, startOffset: offset }));
-  const outcomes = await (type === "Share"
-    ? kafka.admin.alterShareGroupOffsets(group, starts, bounds)
-    : kafka.admin.alterGroupOffsets(group, withDeadLetterMarks(committed, offsets), bounds));
-  throwFirstError(outcomes);
-  return { applied: true, rows, ...risks, ...advise() };
+  const plan = await planOffsetReset(kafka.cluster, [{ group: found, wanted }], {
+    ...bounds,
+    commitsUnchanged: true,
+  });
+  const positions = new PartitionIndex(found.positions);
+  const rows = plan.moves.map(({ topic, partition, offset, end }) => {
+    const before = positions.get(topic, partition)?.offset;
+    return {
+      topic,
+      partition,
+      ...(before !== undefined && { before }),
+      after: offset,
+      endOffset: end,
+    };
+  });
+  return respond(context, kafka, plan, { body: (_, applied): OffsetsPlan => ({ applied, rows }) });
 }
 
 /** The partitions that the request names; all with a committed offset if it names none. */

@@ -1,19 +1,20 @@
-import type { Hono } from "hono";
+import type { Context, Hono } from "hono";
 import { BadRequest, readBody } from "../http/request.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import {
-  deleteSchema,
   deletionIn,
+  planCompatibility,
   registerSchema,
   schemaIn,
-  setCompatibility,
-  versionsToDelete,
 } from "../schemas/schema-changes.ts";
-import type { CompatibilityChange, SubjectList } from "../shared/schema-api.ts";
+import type { CompatibilityChange, SubjectList, SchemaDeletion } from "../shared/schema-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { isDryRun, plannedOrDone, treatAsDryRun } from "../http/dry-run.ts";
-import { registrySubjects, UNSAVED_REGISTRY } from "../../changes/undo.ts";
-import { prepareRouteUndo } from "../http/undo.ts";
+import { isDryRun, treatAsDryRun } from "../http/dry-run.ts";
+import { planSchemaDeletion, versionsToDelete } from "../../changes/schemas/schema-deletion.ts";
+import { respond } from "../http/respond.ts";
+import { singleChange } from "../../changes/single-change.ts";
+import type { Kafka } from "../../client/kafka.ts";
+import { RegistryRefusal, type RegistryClient } from "../../schemas/registry-client.ts";
 
 /** The subjects of the schema registry, and their versions. */
 export function schemaRoutes(app: Hono, { schemas, kafka }: ConsoleState): void {
@@ -42,42 +43,55 @@ export function schemaRoutes(app: Hono, { schemas, kafka }: ConsoleState): void 
     const client = needed().clientForChanges();
     const { subject } = context.req.param();
     if (body.dryRun !== false) treatAsDryRun(context);
-    return plannedOrDone(
-      context,
-      await registerSchema(client, subject, schemaIn(body), isDryRun(context)),
-    );
+    const schema = schemaIn(body);
+    const change = { kind: "schema", name: subject, action: "create", differences: [] } as const;
+    const plan = singleChange(change, () => registerSchema(client, subject, schema, false));
+    return respond(context, kafka, plan, {
+      body: () => plan.result() ?? registerSchema(client, subject, schema, true),
+    });
   });
   app.post("/api/schemas/:subject/delete", async (context) => {
     const body = await readBody<{ version?: unknown; isPermanent: unknown }>(
       context,
       "isPermanent",
     );
-    const client = needed().clientForChanges();
-    const act = isDryRun(context) ? versionsToDelete : deleteSchema;
-    const deletion = deletionIn(body);
-    const subjects = await registrySubjects(kafka.cluster, client);
-    const advise = await prepareRouteUndo(
+    return deleteSchema(
       context,
       kafka,
-      subjects,
-      subjects.length === 0 ? UNSAVED_REGISTRY : undefined,
-    );
-    const deleted = await act(client, context.req.param("subject"), deletion);
-    return plannedOrDone(context, { deleted, ...advise() });
-  });
-  app.put("/api/schemas/:subject/compatibility", async (context) => {
-    const { level } = await readBody<CompatibilityChange>(context, "level");
-    await setCompatibility(
       needed().clientForChanges(),
       context.req.param("subject"),
-      level,
-      isDryRun(context),
+      deletionIn(body),
     );
-    return plannedOrDone(context);
   });
-  app.put("/api/schema-compatibility", async (context) => {
+  const setLevel = async (context: Context): Promise<Response> => {
     const { level } = await readBody<CompatibilityChange>(context, "level");
-    await setCompatibility(needed().clientForChanges(), undefined, level, isDryRun(context));
-    return plannedOrDone(context);
+    const client = needed().clientForChanges();
+    return respond(context, kafka, planCompatibility(client, context.req.param("subject"), level));
+  };
+  app.put("/api/schemas/:subject/compatibility", setLevel);
+  app.put("/api/schema-compatibility", setLevel);
+}
+
+async function deleteSchema(
+  context: Context,
+  kafka: Kafka,
+  client: RegistryClient,
+  subject: string,
+  deletion: SchemaDeletion,
+): Promise<Response> {
+  const wanted = { ...deletion, subjects: [subject], softDeletesFirst: true };
+  const plan = await planSchemaDeletion(kafka.cluster, client, wanted);
+  return respond(context, kafka, plan, {
+    reportsErrors: true,
+    async body([result], isApplied) {
+      const error = result?.error;
+      if (error instanceof RegistryRefusal && error.status === 404 && !deletion.isPermanent)
+        throw new BadRequest(`${subject} does not have that version any more.`);
+      if (error !== undefined) throw error;
+      if (isApplied) return { deleted: plan.deleted.get(subject) };
+      const deleted = await versionsToDelete(client, subject, deletion);
+      if (deleted.length > 0) return { deleted };
+      throw new BadRequest(`${subject} has no version ${deletion.version}.`);
+    },
   });
 }

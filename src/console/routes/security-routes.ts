@@ -23,12 +23,12 @@ export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
   });
   app.post("/api/acls", async (context) => {
     const change = await readChange<AclChange>(context, "create", "delete");
-    return context.json(await changeAcls(kafka, change));
+    return changeAcls(context, kafka, change);
   });
   app.get("/api/users", async (context) => context.json(await usersOf(kafka)));
   app.post("/api/users", async (context) => {
     const change = await readChange<UserChange>(context, "user", "set", "delete");
-    return context.json(await changeUser(kafka, change));
+    return changeUser(context, kafka, change);
   });
   app.get("/api/quotas", async (context) => {
     const quotas = await kafka.admin.describeClientQuotas(undefined, bounds);
@@ -36,6 +36,6 @@ export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
   });
   app.post("/api/quotas", async (context) => {
     const change = await readChange<QuotaChange>(context, "entity", "quotas");
-    return context.json(await changeQuotas(kafka, change));
+    return changeQuotas(context, kafka, change);
   });
 }

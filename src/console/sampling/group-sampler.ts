@@ -3,11 +3,12 @@ import type { Kafka } from "../../client/kafka.ts";
 import { deadLetterTopicsOf } from "../../client/admin/dead-letters/letter-offsets.ts";
 import type { AnyGroupDescription } from "../../client/admin/describe-groups.ts";
 import { AuthorizationError } from "../../client/errors.ts";
-import { groupOffsetsOf, type GroupPosition } from "../groups/group-positions.ts";
+import { groupOffsetsOf } from "../groups/group-positions.ts";
 import type { GroupListing } from "../../client/admin/groups.ts";
 import type { GroupFailure } from "../shared/group-api.ts";
 import type { GroupSample } from "./cluster-sample.ts";
 import type { RecentChanges } from "./recent-changes.ts";
+import type { GroupPosition } from "../../changes/groups/read-groups.ts";
 
 /** Groups described per sample. The others follow in later samples. */
 const DESCRIBED_MAX = 50;

@@ -11,6 +11,8 @@ import {
 } from "../../schemas/schema-format.ts";
 import { BadRequest, list, object, text, wholeIn } from "../http/request.ts";
 import type { SchemaDeletion, SchemaResult } from "../shared/schema-api.ts";
+import { singleChange } from "../../changes/single-change.ts";
+import type { Plan } from "../../changes/plan.ts";
 
 const VERSION_MAX = 2 ** 31 - 1;
 
@@ -60,47 +62,20 @@ function reasonAgainst(thrown: unknown): string {
   throw thrown;
 }
 
-/** Deletes versions softly, and then for good if that is asked for. */
-export async function deleteSchema(
-  client: RegistryClient,
-  subject: string,
-  { version, isPermanent }: SchemaDeletion,
-): Promise<readonly number[]> {
-  // What is softly deleted already is missing here.
-  const deleted = await orMissing(() => client.delete(subject, { version }));
-  if (isPermanent) return client.delete(subject, { version, permanent: true });
-  if (deleted !== undefined) return deleted;
-  throw new BadRequest(`${subject} does not have that version any more.`);
-}
-
-/** The dry run of {@link deleteSchema}. */
-export async function versionsToDelete(
-  client: RegistryClient,
-  subject: string,
-  { version, isPermanent }: SchemaDeletion,
-): Promise<readonly number[]> {
-  const versions = await client.versions(subject, { withDeleted: isPermanent });
-  if (version === undefined) return versions;
-  if (versions.includes(version)) return [version];
-  throw new BadRequest(`${subject} has no version ${version}.`);
-}
-
-/** Sets the level of a subject, or of all subjects without one; `null` takes away the subject's own. */
-export async function setCompatibility(
+/** Plans the level of a subject, or of all subjects without one; `null` takes away the subject's own. */
+export function planCompatibility(
   client: RegistryClient,
   subject: string | undefined,
   asked: unknown,
-  dryRun: boolean,
-): Promise<void> {
-  if (asked === null && subject !== undefined) {
-    if (!dryRun) await client.unsetCompatibility(subject);
-    return;
-  }
+): Plan {
+  const change = { kind: "level", name: subject ?? "", action: "set", differences: [] } as const;
+  if (asked === null && subject !== undefined)
+    return singleChange(change, () => client.unsetCompatibility(subject));
   const level = COMPATIBILITY_LEVELS.find((one) => one === asked);
   if (level === undefined) {
     throw new BadRequest(`The level must be one of ${COMPATIBILITY_LEVELS.join(", ")}.`);
   }
-  if (!dryRun) await client.setCompatibility(subject, level);
+  return singleChange(change, () => client.setCompatibility(subject, level));
 }
 
 /** The schema of a request. */

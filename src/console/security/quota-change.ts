@@ -1,23 +1,33 @@
-import { valuesOf } from "../../client/admin/outcome.ts";
-import { quotaEntityText } from "../../client/admin/quotas.ts";
+import type { Context } from "hono";
+import { quotaEntityText, type QuotaAlteration } from "../../client/admin/quotas.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { object } from "../http/request.ts";
 import type { QuotaChange, SecurityPlan } from "../shared/security-api.ts";
-import { quotaRisks } from "../../changes/risks/client-limits.ts";
-import { warned } from "../shared/warned.ts";
+import { respond } from "../http/respond.ts";
+import { planQuotaChange, readQuotas } from "../../changes/security/quota-change.ts";
+import { check, quotaAlteration } from "../../client/admin/arguments.ts";
+import { listOf } from "../../client/options/kinds.ts";
 
 const CALL_MAX_MS = 15_000;
 
 /** Sets and deletes quotas of an entity. With `dryRun` the controller only checks them. */
-export async function changeQuotas({ admin }: Kafka, change: QuotaChange): Promise<SecurityPlan> {
+export async function changeQuotas(
+  context: Context,
+  kafka: Kafka,
+  change: QuotaChange,
+): Promise<Response> {
   const { entity, quotas, dryRun } = change;
   object(entity, '"entity"');
   object(quotas, '"quotas"');
   const bounds = { timeoutMs: CALL_MAX_MS };
-  const [found] = await admin.describeClientQuotas(entity, { ...bounds, strict: true });
-  const before = found?.quotas ?? {};
-  valuesOf(
-    await admin.alterClientQuotas([{ entity, quotas }], { ...bounds, validateOnly: dryRun }),
+  const alterations: readonly QuotaAlteration[] = [{ entity, quotas }];
+  check({ alterations }, listOf(quotaAlteration));
+  const before = await readQuotas(kafka.cluster, entity, bounds);
+  // Without `present`, the controller also checks a request that changes nothing.
+  const plan = await planQuotaChange(
+    kafka.cluster,
+    { entity, quotas },
+    { ...bounds, validates: dryRun },
   );
   const rows = Object.entries(quotas).flatMap(([name, value]): SecurityPlan["rows"][number][] => {
     const old = before[name];
@@ -28,5 +38,5 @@ export async function changeQuotas({ admin }: Kafka, change: QuotaChange): Promi
     if (old === value) return [{ action: "unchanged", text: `${head} ${value}` }];
     return [{ action: "change", text: `${head} ${old} → ${value}` }];
   });
-  return { applied: !dryRun, ...warned(quotaRisks({ entity, quotas })), rows };
+  return respond(context, kafka, plan, { body: (_, applied): SecurityPlan => ({ applied, rows }) });
 }

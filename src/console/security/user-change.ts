@@ -1,12 +1,12 @@
+import type { Context } from "hono";
 import { valueOf } from "../../client/admin/outcome.ts";
 import type { ScramMechanism } from "../../client/admin/scram-users.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { NEW_USER_ITERATIONS } from "../../core/scram-iterations.ts";
 import { BadRequest, list, text } from "../http/request.ts";
 import type { SecurityPlan, UserChange, UserInfo } from "../shared/security-api.ts";
-import { throwFirstError } from "../audit/change-outcome.ts";
-import { assessLogins } from "../../changes/risks/login-risks.ts";
-import { warned } from "../shared/warned.ts";
+import { respond } from "../http/respond.ts";
+import { planUserChange, type CredentialChange } from "../../changes/security/user-change.ts";
 
 const CALL_MAX_MS = 15_000;
 const MECHANISMS: readonly ScramMechanism[] = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
@@ -17,7 +17,11 @@ export async function usersOf({ admin }: Kafka): Promise<UserInfo[]> {
 }
 
 /** Sets and deletes passwords. With `dryRun` nothing changes. */
-export async function changeUser(kafka: Kafka, change: UserChange): Promise<SecurityPlan> {
+export async function changeUser(
+  context: Context,
+  kafka: Kafka,
+  change: UserChange,
+): Promise<Response> {
   const user = text(change.user, "The user");
   if (user === "") throw new BadRequest("The name of the user is missing.");
   const set = mechanismsOf(change.set, '"set"');
@@ -35,34 +39,16 @@ export async function changeUser(kafka: Kafka, change: UserChange): Promise<Secu
     ...set.map((mechanism) => ({ user, mechanism, password, iterations: NEW_USER_ITERATIONS })),
     ...gone.map((mechanism) => ({ user, mechanism, password: null })),
   ];
-  const warnings = await assessLogins(kafka.cluster, alterations);
-  if (!change.dryRun) {
-    // A controller accepts one change per user in a request.
-    for (const [index, one] of alterations.entries()) {
-      throwFirstError(
-        await kafka.admin.alterUserScramCredentials([one], { timeoutMs: CALL_MAX_MS }),
-        index,
-      );
-    }
-  }
-  return {
-    applied: !change.dryRun,
-    ...warned(warnings),
-    rows: [
-      ...set.map((mechanism) => {
-        const isNew = !had.has(mechanism);
-        const what = isNew ? "password" : "new password, which replaces the old one";
-        return {
-          action: isNew ? ("create" as const) : ("change" as const),
-          text: `${user}, ${mechanism}: ${what}`,
-        };
-      }),
-      ...gone.map((mechanism) => ({
-        action: "delete" as const,
-        text: `${user}, ${mechanism}: no login any more`,
-      })),
-    ],
-  };
+  const plan = await planUserChange(kafka.cluster, alterations);
+  const rows = plan.changes.map(rowOf);
+  return respond(context, kafka, plan, { body: (_, applied): SecurityPlan => ({ applied, rows }) });
+}
+
+function rowOf({ action, alteration }: CredentialChange): SecurityPlan["rows"][number] {
+  const head = `${alteration.user}, ${alteration.mechanism}:`;
+  if (action === "create") return { action, text: `${head} password` };
+  if (action === "delete") return { action, text: `${head} no login any more` };
+  return { action: "change", text: `${head} new password, which replaces the old one` };
 }
 
 function mechanismsOf(value: unknown, what: string): ScramMechanism[] {

@@ -1,6 +1,7 @@
 /** Types of the console's API for the cluster, its nodes, and moves of replicas. */
 
 import type { HealthInfo } from "./health-api.ts";
+import type { Warned } from "./warned.ts";
 
 /** `GET /api/cluster`: what does not change from second to second. */
 export interface ClusterInfo {
@@ -177,7 +178,7 @@ export interface NewMoves {
   readonly bytesPerSecond?: number;
   readonly dryRun: boolean;
 }
-export interface MovePlan {
+export interface MovePlan extends Warned {
   readonly applied: boolean;
   readonly rows: readonly {
     readonly topic: string;

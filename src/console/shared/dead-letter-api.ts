@@ -1,5 +1,6 @@
 /** Types of the console's API for dead letters. They repeat the client's, which the page cannot import. */
 import type { Problem } from "./api.ts";
+import type { Warned } from "./warned.ts";
 
 export interface RecordPosition {
   readonly topic: string;
@@ -86,7 +87,7 @@ export interface LetterCounts {
   readonly tooLarge: number;
 }
 
-export interface LetterPlan extends LetterCounts {
+export interface LetterPlan extends LetterCounts, Warned {
   readonly applied: false;
   readonly ends: readonly RecordPosition[];
   /** The first ten different whole messages of the letters, the most frequent first. */

@@ -1,8 +1,5 @@
 import { movesUnderWay } from "../../../changes/placement/partition-moves.ts";
-import { revertMoves } from "../../../changes/placement/revert-moves.ts";
 import { brokersText, named } from "../../../client/admin/health/health-check.ts";
-import { listPartitionReassignments } from "../../../client/admin/reassignments.ts";
-import { alterReplicaLogDirs } from "../../../client/admin/log-dirs.ts";
 import { leftoversOf } from "../../../changes/placement/leftovers.ts";
 import {
   nameOf,
@@ -11,8 +8,7 @@ import {
 } from "../../../changes/placement/loop/observation.ts";
 import { Observer } from "../../../changes/placement/loop/observer.ts";
 import { MoveThrottles } from "../../../changes/placement/throttles/move-throttles.ts";
-import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
+import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { printItems } from "../../output/listing.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
@@ -22,7 +18,7 @@ import type { PartitionMoveRow } from "../../shapes/cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut } from "../change-plan.ts";
-import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
+import { planCancellation } from "../../../changes/placement/cancellation.ts";
 
 /** `moldau cluster moves`. */
 export function runMoves(
@@ -86,27 +82,6 @@ async function printRest(terminal: Terminal, observed: Observation): Promise<voi
   }
 }
 
-interface Cancellation extends Change, TopicPartition {
-  /** The directory in which a replica stays, if the move is between log directories. */
-  readonly place?: { readonly brokerId: number; readonly path: string };
-}
-
-function cancellationOf(
-  { topic, partition }: TopicPartition,
-  field: string,
-  target: string,
-): Cancellation {
-  const name = topicPartitionName(topic, partition);
-  return {
-    kind: "partition",
-    name,
-    action: "reset",
-    differences: [difference(field, target, null)],
-    topic,
-    partition,
-  };
-}
-
 /** `moldau cluster cancel`: partitions that are moving keep their old replicas and directories. */
 export function runCancel(
   terminal: Terminal,
@@ -117,20 +92,14 @@ export function runCancel(
     // Controllers list neither topics nor log directories.
     const observer = cluster.isOfControllers ? undefined : new Observer(cluster);
     const local = (await observer?.observe())?.partitions.flatMap(runningLogDirMoves) ?? [];
-    const changes: Cancellation[] = [
-      ...(await listPartitionReassignments(cluster)).map((move) =>
-        cancellationOf(move, "adding", move.addingReplicas.join()),
-      ),
-      ...local.map((move) => ({
-        ...cancellationOf(move, `directory on broker ${move.brokerId}`, move.to),
-        place: { brokerId: move.brokerId, path: move.from },
-      })),
-    ];
-    const code = await carryOut(terminal, options, {
-      changes: changes.filter(({ topic }) => topics.length === 0 || topics.includes(topic)),
-      empty: "No partition is moving.",
-      apply: (open) => cancel(terminal, cluster, open),
-    });
+    const plan = await planCancellation(cluster, { topics, local });
+    const code = await carryOut(terminal, options, plan);
+    if (plan.reordered.length > 0) {
+      await write(
+        terminal.stderr,
+        `note: The replicas of ${named(plan.reordered)} are in another order now. When no broker is cordoned, even out the leaders: moldau cluster balance\n`,
+      );
+    }
     if (observer === undefined) return code;
     if (!options["dry-run"]) {
       const released = await new MoveThrottles(cluster).release(await observer.observe());
@@ -143,31 +112,4 @@ export function runCancel(
     await printRest(terminal, await observer.observe());
     return code;
   });
-}
-
-async function cancel(
-  terminal: Terminal,
-  cluster: Cluster,
-  changes: readonly Cancellation[],
-): Promise<Outcome[]> {
-  const moves = changes.filter(({ place }) => place === undefined);
-  const { outcomes, reordered } = await revertMoves(cluster, moves);
-  const cancelled = new Map(outcomes.map((outcome) => [outcome.name, outcome]));
-  if (reordered.length > 0) {
-    await write(
-      terminal.stderr,
-      `note: The replicas of ${named(reordered)} are in another order now. When no broker is cordoned, even out the leaders: moldau cluster balance\n`,
-    );
-  }
-  const places = changes.flatMap(({ topic, partition, place }) =>
-    place === undefined ? [] : { topic, partition, ...place },
-  );
-  return [
-    // A move without an outcome has just finished.
-    ...moves.map(({ name }) => ({
-      error: cancelled.get(name)?.error,
-      unchanged: !cancelled.has(name),
-    })),
-    ...(await alterReplicaLogDirs(cluster, places)),
-  ];
 }

@@ -13,7 +13,10 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressReporter } from "../../terminal/progress.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { confirmPlan, reportOutcomes } from "../change-plan.ts";
-import { changeOf, conclusionOf, planSummary, unknownNodeNotes } from "./move-texts.ts";
+import { conclusionOf, planSummary } from "./move-texts.ts";
+import { changeOf, planJob } from "../../../changes/placement/job-plan.ts";
+import { lossesOf } from "../../../changes/plan.ts";
+import { applySingle } from "../../../changes/single-change.ts";
 
 export type MoveOptions = ChangeOptions & Partial<Values<typeof waitOptions>>;
 
@@ -34,25 +37,22 @@ export async function runJob(
       copies.length === 0 ? print(`waiting: ${reason}`) : progress(...progressOf(copies, reason)),
     onNote: (note) => print(`note: ${note}`),
   });
-  const planned = await runner.plan();
+  const change = await planJob(job, runner);
+  const { planned, question, warnings = [] } = change;
   const { plan } = planned;
   for (const line of planSummary(plan)) print(line);
-  for (const note of unknownNodeNotes(job, planned.observed)) print(`note: ${note}`);
+  for (const note of warnings) print(`note: ${note}`);
   const steps = stepsOf(plan).filter((step) => isListed(job, step));
-  const losesVoter =
-    job.kind === "nodes" &&
-    job.leaving !== job.joining?.id &&
-    steps.some(({ kind }) => kind === "remove-voter");
   const early = await confirmPlan(terminal, options, {
     changes: steps.map((step, index) => ({
       ...changeOf(step),
-      loss: index === 0 ? plan.warnings : [],
+      loss: index === 0 ? lossesOf(change) : [],
     })),
-    ...(losesVoter && { question: `Remove node ${job.leaving}, which is a voter of the quorum?` }),
+    ...(question !== undefined && { question }),
     empty: plan.waits[0] === undefined ? empty : `The command would wait: ${plan.waits[0]}`,
   });
   if (early !== undefined) return early;
-  const result = await runner.run(planned);
+  const result = await applySingle(change);
   drawProgress(terminal, "");
   const code = await reportSteps(terminal, options, job, result, empty);
   for (const line of conclusionOf(job, planned.observed, result)) print(line);

@@ -1,50 +1,17 @@
 /** The words for the plan and the result of a job that moves replicas or changes nodes. */
-import { isBroker, replicasOn } from "../../../changes/placement/loop/decide-job.ts";
+import { replicasOn } from "../../../changes/placement/loop/decide-job.ts";
 import type { JobResult } from "../../../changes/placement/loop/job-runner.ts";
-import { stepsOf, type Job, type JobPlan, type Step } from "../../../changes/placement/loop/job.ts";
-import { brokerOf, nameOf, type Observation } from "../../../changes/placement/loop/observation.ts";
+import { stepsOf, type Job, type JobPlan } from "../../../changes/placement/loop/job.ts";
+import { brokerOf, type Observation } from "../../../changes/placement/loop/observation.ts";
 import { isFetching, voterOf } from "../../../changes/placement/loop/voter-steps.ts";
 import type { BrokerLoad } from "../../../changes/placement/plan/plan-types.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
-import { voterChangeOf } from "./quorum-change.ts";
-import { difference, type Change } from "../../../changes/plan.ts";
-
-export function changeOf(step: Step): Change {
-  const altered =
-    "topic" in step
-      ? ({ kind: "partition", name: nameOf(step), action: "alter" } as const)
-      : ({ kind: "broker", name: String(step.id), action: "alter" } as const);
-  switch (step.kind) {
-    case "move": {
-      const differences = [difference("replicas", step.before.join(), step.replicas.join())];
-      return { ...altered, differences, details: { copyBytes: step.copyBytes } };
-    }
-    case "log-dir": {
-      const differences = [difference(`directory on broker ${step.brokerId}`, step.from, step.to)];
-      return { ...altered, differences, details: { copyBytes: step.copyBytes } };
-    }
-    case "elect":
-      return { ...altered, differences: [difference("leader", step.before, step.leader)] };
-    case "cordon":
-    case "uncordon":
-      return {
-        ...altered,
-        differences: [difference("cordoned", step.kind !== "cordon", step.kind === "cordon")],
-      };
-    case "unregister":
-      return { ...altered, action: "remove", differences: [] };
-    case "add-voter":
-      return voterChangeOf("add", step.voter);
-    case "remove-voter":
-      return voterChangeOf("remove", step.voter);
-  }
-}
+import { isKnown, leavingNodes } from "../../../changes/placement/job-plan.ts";
 
 export function planSummary(plan: JobPlan): string[] {
   const steps = stepsOf(plan);
-  const notes = [...steps.flatMap(notesOf), ...plan.notes].map((note) => `note: ${note}`);
   const sizes = steps.flatMap((step) => ("copyBytes" in step ? [step.copyBytes] : []));
-  if (sizes.length === 0) return notes;
+  if (sizes.length === 0) return [];
   const known = bytesText(sizes.reduce((sum: number, bytes) => sum + (bytes ?? 0), 0));
   const bytes = sizes.includes(null) ? `at least ${known}` : known;
   const running = plan.running.length === 0 ? "" : ` (${plan.running.length} already running)`;
@@ -54,48 +21,11 @@ export function planSummary(plan: JobPlan): string[] {
       ({ brokerId, before, after }) =>
         `  broker ${brokerId}: ${loadText(before)} → ${loadText(after)}`,
     ),
-    ...notes,
   ];
-}
-
-function notesOf(step: Step): string[] {
-  if (step.kind === "cordon")
-    return [
-      `The plan cordons broker ${step.id}, so that it gets no new replicas. To undo that, run: moldau broker add ${step.id}`,
-    ];
-  if (step.kind === "remove-voter")
-    return [
-      "The plan removes a voter. Check that controller.quorum.bootstrap.servers names the remaining controllers on every node.",
-    ];
-  if (step.kind === "uncordon") return [`The plan lifts the cordon of broker ${step.id}.`];
-  return step.kind === "unregister"
-    ? [`The plan unregisters broker ${step.id} once it is empty.`]
-    : [];
 }
 
 function loadText({ bytes, replicas, leaders }: BrokerLoad): string {
   return `${bytes === null ? "unknown size" : bytesText(bytes)}, ${countText(replicas, "replica")}, ${countText(leaders, "leader")}`;
-}
-
-/** A mistyped id or the wrong cluster looks like a removal that is complete, so neither may permit erasing a disk. */
-export function unknownNodeNotes(job: Job, observed: Observation): string[] {
-  const voters = observed.quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
-  const ids = [...new Set([...observed.brokers.map(({ id }) => id), ...voters])].sort(
-    (a, b) => a - b,
-  );
-  return leavingNodes(job)
-    .filter((id) => !isKnown(observed, id))
-    .map(
-      (id) =>
-        `This cluster has no node ${id}; its nodes are ${ids.join(", ")}. If you have removed node ${id} from it before, that removal is complete. Otherwise check the id and the address, and erase nothing.`,
-    );
-}
-
-function isKnown(observed: Observation, id: number): boolean {
-  const { voters = [], observers = [] } = observed.quorum ?? {};
-  return (
-    isBroker(observed, id) || [...voters, ...observers].some(({ replicaId }) => replicaId === id)
-  );
 }
 
 /** Says what the last observation allows the operator to do. */
@@ -126,13 +56,6 @@ export function conclusionOf(
     ),
     ...leaving.map((id) => textOf(observed, id)),
   ];
-}
-
-function leavingNodes(job: Job): readonly number[] {
-  if (job.kind === "remove") return job.brokers;
-  return job.kind === "nodes" && job.leaving !== undefined && job.leaving !== job.joining?.id
-    ? [job.leaving]
-    : [];
 }
 
 function unfinishedText(observed: Observation, id: number): string {

@@ -1,13 +1,10 @@
 import {
-  addRaftVoter,
   describeMetadataQuorum,
   latestObserver,
   successorOf,
   type QuorumDescription,
   type QuorumReplica,
 } from "../../../client/admin/quorum.ts";
-import { removeVoterSafely, voterKeyOf } from "../../../changes/placement/loop/remove-voter.ts";
-import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { QuorumVoter } from "../../../config/listeners.ts";
 import { ZERO_UUID } from "../../../core/uuid.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -18,13 +15,7 @@ import { Problem, usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { carryOut } from "../change-plan.ts";
 import { isSilent } from "../../../client/admin/health/quorum-health.ts";
-import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
-
-interface VoterChange extends Change {
-  readonly replica: QuorumReplica;
-  /** The entry of the same node with a disk that is lost. */
-  readonly replaced?: QuorumReplica;
-}
+import { planVoterAddition, planVoterRemoval } from "../../../changes/cluster/voter-change.ts";
 
 /** `moldau quorum add`: controllers that follow the metadata log become voters, also in place of their lost disks. */
 export function runAdd(
@@ -35,14 +26,13 @@ export function runAdd(
   const added = args.map(addressOf);
   return withCluster(terminal, options, async (cluster) => {
     const quorum = await describeMetadataQuorum(cluster);
-    return carryOut(terminal, options, {
-      changes: added.map((address) => additionOf(quorum, address)),
-      apply: (open) => inTurn(open, (change) => add(cluster, change)),
-    });
+    const replicas = added.map((address) => findReplica(quorum, address));
+    return carryOut(terminal, options, planVoterAddition(cluster, quorum, replicas));
   });
 }
 
-function additionOf(quorum: QuorumDescription, { id, host, port }: QuorumVoter): VoterChange {
+/** The replica of the metadata log that an argument means. After the loss of a disk, that is the new one. */
+function findReplica(quorum: QuorumDescription, { id, host, port }: QuorumVoter): QuorumReplica {
   const { voters, observers } = quorum;
   // Controllers have a listener of the same name on every node.
   const endpoints = [{ name: voters[0]?.endpoints[0]?.name ?? "CONTROLLER", host, port }];
@@ -50,23 +40,15 @@ function additionOf(quorum: QuorumDescription, { id, host, port }: QuorumVoter):
   if (voter === undefined) {
     const observer = latestObserver(observers, id);
     if (observer === undefined) throw notFollowing(id);
-    return voterChangeOf("add", { ...observer, endpoints });
+    return { ...observer, endpoints };
   }
   const successor = successorOf(quorum, voter);
   if (successor === undefined) {
     if (isSilent(quorum, voter)) throw silentVoter(id);
-    return voterChangeOf("add", voter, { result: "unchanged" });
+    return voter;
   }
   if (successor.lastCaughtUpTimestamp === null) throw stillFetching(id);
-  const change = voterChangeOf("add", { ...successor, endpoints });
-  const directory = difference("directoryId", voter.directoryId, successor.directoryId);
-  return { ...change, differences: [...change.differences, directory], replaced: voter };
-}
-
-/** The entry of a lost disk goes first, because a node has only one. After a failure the same command goes on from there. */
-async function add(cluster: Cluster, { replica, replaced }: VoterChange): Promise<void> {
-  if (replaced !== undefined) await removeVoterSafely(cluster, replaced);
-  await addRaftVoter(cluster, { ...voterKeyOf(replica), endpoints: replica.endpoints });
+  return { ...successor, endpoints };
 }
 
 function silentVoter(id: number): Problem {
@@ -107,8 +89,9 @@ export function runRemove(
 ): Promise<ExitCode> {
   const ids = idsOf(args);
   return withCluster(terminal, options, async (cluster) => {
-    const { voters } = await describeMetadataQuorum(cluster);
-    const changes = ids.map((id): VoterChange => {
+    const quorum = await describeMetadataQuorum(cluster);
+    const { voters } = quorum;
+    const removed = ids.map((id): QuorumReplica => {
       const voter = voters.find(({ replicaId }) => replicaId === id);
       if (voter === undefined) {
         const known = voters.map(({ replicaId }) => replicaId).join(", ");
@@ -119,13 +102,9 @@ export function runRemove(
       }
       // Voters of a dynamic quorum are known by the directories of their logs.
       if ((voter.directoryId ?? ZERO_UUID) === ZERO_UUID) throw staticVoters();
-      return voterChangeOf("remove", voter);
+      return voter;
     });
-    return carryOut(terminal, options, {
-      changes,
-      question: `Remove ${ids.join(", ")} from the voters of the quorum?`,
-      apply: (open) => inTurn(open, ({ replica }) => removeVoterSafely(cluster, replica)),
-    });
+    return carryOut(terminal, options, await planVoterRemoval(cluster, quorum, removed));
   });
 }
 
@@ -140,40 +119,6 @@ function idsOf(args: readonly string[]): number[] {
     if (/^\d{1,10}$/.test(text)) return Number(text);
     throw usageProblem(`"${text}" is not the id of a controller`);
   });
-}
-
-export function voterChangeOf(
-  action: "add" | "remove",
-  replica: QuorumReplica,
-  settled?: Change["settled"],
-): VoterChange {
-  const endpoints = replica.endpoints.map(({ name, host, port }) => `${name}://${host}:${port}`);
-  const [before, after] = action === "add" ? [null, endpoints.join()] : [endpoints.join(), null];
-  return {
-    kind: "voter",
-    name: String(replica.replicaId),
-    action,
-    differences: settled === undefined ? [difference("endpoints", before, after)] : [],
-    ...(settled === undefined ? {} : { settled }),
-    replica,
-  };
-}
-
-/** The quorum makes one change at a time. */
-async function inTurn(
-  changes: readonly VoterChange[],
-  apply: (change: VoterChange) => Promise<void>,
-): Promise<Outcome[]> {
-  const outcomes: Outcome[] = [];
-  for (const change of changes) {
-    outcomes.push(
-      await apply(change).then(
-        () => ({}),
-        (error: unknown) => ({ error }),
-      ),
-    );
-  }
-  return outcomes;
 }
 
 function notFollowing(id: number): Problem {

@@ -1,10 +1,8 @@
 import { listTopics } from "../../../client/admin/describe-topics.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
 import {
-  abortTransaction,
   describeProducers,
   describeTransactions,
-  fenceProducers,
   listTransactions,
   type ListTransactionsOptions,
   type TransactionDescription,
@@ -33,8 +31,8 @@ import type { HangingRow, ProducerRow, TransactionItem } from "../../shapes/tran
 import type { Column } from "../../output/table.ts";
 import { paintFor, write, type Paint, type Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
-import { difference } from "../../../changes/plan.ts";
 import { assignmentText } from "../../../client/admin/names/assignment-text.ts";
+import { planAbortAt, planAbortById } from "../../../changes/cluster/transaction-abort.ts";
 
 /** Default of the broker's `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MAX_MS = 900_000;
@@ -322,17 +320,7 @@ async function abortById(
   const [described] = await describeTransactions(cluster, [id]);
   if (described === undefined || described.error !== undefined)
     throw await missingTransaction(cluster, id);
-  const { state, partitions, producerId, producerEpoch } = described.value;
-  const differences = [
-    difference("state", state, "CompleteAbort"),
-    difference("producer epoch", producerEpoch, producerEpoch + 1),
-    difference("partitions", partitions.length === 0 ? null : assignmentText(partitions), null),
-  ].filter(({ before, after }) => before !== after);
-  return carryOut(terminal, options, {
-    changes: [{ kind: "transaction", name: id, action: "abort", differences }],
-    question: `Abort the open transaction of ${id} (producer ${producerId}), and fence its producer?`,
-    apply: () => fenceProducers(cluster, [id]),
-  });
+  return carryOut(terminal, options, await planAbortById(cluster, id, described.value));
 }
 
 async function abortAt(
@@ -352,21 +340,5 @@ async function abortAt(
       remedy: `list open transactions: moldau txn producers ${topic}:${partition}`,
     });
   }
-  const differences = [
-    difference("producer", owner.producerId, null),
-    difference("epoch", owner.producerEpoch, null),
-    difference("open from", startOffset, null),
-  ];
-  return carryOut(terminal, options, {
-    changes: [{ kind: "transaction", name, action: "abort", differences }],
-    question: `Abort the transaction of producer ${owner.producerId} at ${name}?`,
-    apply: async () => {
-      try {
-        await abortTransaction(cluster, place);
-        return [{}];
-      } catch (error) {
-        return [{ error }];
-      }
-    },
-  });
+  return carryOut(terminal, options, await planAbortAt(cluster, place, producers));
 }

@@ -12,7 +12,7 @@ import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { printItems, readByPeople } from "../../output/listing.ts";
 import { renderTable, type Column } from "../../output/table.ts";
-import { checkReaders, messageLines } from "../../resources/dead-letters.ts";
+import { messageLines } from "../../resources/dead-letters.ts";
 import { namingMissingGroup } from "../../resources/groups.ts";
 import { partitionNumbersOf } from "../../resources/topics.ts";
 import type { FailureRow } from "../../shapes/group.ts";
@@ -23,6 +23,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { drawProgress, progressBar } from "../../terminal/progress.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
+import { checkReaders } from "../../../changes/groups/dead-letters.ts";
 
 /** `moldau group failures`. */
 export function run(

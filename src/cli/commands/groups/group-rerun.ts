@@ -11,11 +11,10 @@ import { countText } from "../../../core/quantity-text.ts";
 import { shellWord } from "../../../core/shell-word.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { parseCauseId, parseRecordPosition } from "../../parsing/dead-letter-choice.ts";
-import { checkReaders, messageLines } from "../../resources/dead-letters.ts";
+import { messageLines } from "../../resources/dead-letters.ts";
 import { namingMissingGroup } from "../../resources/groups.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupRerun } from "../../specs/group.ts";
-import { pushAll } from "../../../core/lists.ts";
 import { givenOf } from "../../specs/option.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
@@ -24,7 +23,12 @@ import { withStop } from "../../terminal/stop-signal.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
 import { confirmPlan, reportOutcomes } from "../change-plan.ts";
-import { difference, type Change } from "../../../changes/plan.ts";
+import {
+  letterChange,
+  letterWarnings,
+  planLetterAction,
+} from "../../../changes/groups/dead-letters.ts";
+import { applySingle } from "../../../changes/single-change.ts";
 
 type CommandOptions = Options<typeof groupRerun>;
 
@@ -32,8 +36,11 @@ interface Run extends LetterAction {
   readonly terminal: Terminal;
   readonly options: CommandOptions;
   readonly cluster: Cluster;
+  /** The letters that have been changed so far. */
+  counts: RerunCounts;
 }
 
+const NO_LETTERS: RerunCounts = { letters: 0, shortened: 0, tooLarge: 0 };
 const DONE = { rerun: "queued", discard: "discarded" } as const;
 
 /** `moldau group rerun`. */
@@ -61,21 +68,25 @@ function runAction(
 ): Promise<ExitCode> {
   const choice = choiceOf(what.group, options);
   return withCluster(terminal, options, async (cluster) => {
-    const run = { ...what, terminal, options, cluster };
-    const needsPlan = options["dry-run"] || (what.action === "discard" && !options.yes);
-    if (!needsPlan) return await apply(run, choice);
-    const planned = await call(run, { ...choice, dryRun: true });
-    if (what.action === "discard" && planned.letters > 0) {
-      const lines = messageLines(planned.messages, planned.letters);
-      await write(terminal.stderr, `The chosen letters have these messages:\n${lines}`);
-    }
-    const early = await confirmPlan(terminal, options, {
-      changes: [changeOf(run, planned)],
-      warnings: options["dry-run"] ? await warningsOf(run, planned) : [],
-      question: `Discard ${countText(planned.letters, "dead letter")} of ${what.group}?`,
-    });
-    // The user has confirmed only the letters that were counted.
-    return early ?? (await apply(run, { ...choice, before: planned.ends }));
+    const run = { ...what, terminal, options, cluster, counts: NO_LETTERS };
+    const act = (given: RerunOptions): Promise<RerunResult> =>
+      given.dryRun === true
+        ? call(run, given)
+        : withStop((signal) => call(run, { ...given, signal }));
+    // A rerun destroys nothing, so it does not read the topic twice.
+    if (what.action === "rerun" && !options["dry-run"]) return await apply(run, () => act(choice));
+    const plan = await planLetterAction(cluster, what, choice, act);
+    const { messages, letters } = plan.counted;
+    if (plan.question !== undefined && (options["dry-run"] || !options.yes))
+      await write(
+        terminal.stderr,
+        `The chosen letters have these messages:\n${messageLines(messages, letters)}`,
+      );
+    const early = await confirmPlan(terminal, options, plan);
+    if (early !== undefined) return early;
+    return letters === 0
+      ? reportOutcomes(terminal, options, plan, [])
+      : apply(run, () => applySingle(plan));
   });
 }
 
@@ -102,7 +113,7 @@ async function call(run: Run, options: RerunOptions): Promise<RerunResult> {
   const acting = actOnDeadLetters(cluster, run, {
     ...options,
     onProgress(progress) {
-      options.onProgress?.(progress);
+      if (options.dryRun !== true) run.counts = progress;
       report(progress.share, `${countText(progress.letters, "letter")} ${verb}`);
     },
   });
@@ -113,57 +124,27 @@ async function call(run: Run, options: RerunOptions): Promise<RerunResult> {
   }
 }
 
-async function apply(run: Run, choice: RerunOptions): Promise<ExitCode> {
+async function apply(run: Run, change: () => Promise<RerunResult>): Promise<ExitCode> {
   const { terminal, options, action } = run;
-  let counts: RerunCounts = { letters: 0, shortened: 0, tooLarge: 0 };
   let error: unknown;
   try {
-    const result = await withStop((signal) =>
-      call(run, { ...choice, signal, onProgress: (progress) => void (counts = progress) }),
-    );
-    counts = result;
-    await printWarnings(terminal, await warningsOf(run, result));
+    const result = await change();
+    run.counts = result;
+    await printWarnings(terminal, await letterWarnings(run.cluster, run, result));
   } catch (thrown) {
     const isStopped = isKafkaError(thrown) && thrown.code === "CANCELLED";
-    const message = `stopped after ${countText(counts.letters, "letter")}`;
+    const message = `stopped after ${countText(run.counts.letters, "letter")}`;
     const remedy = `repeat the command for the rest; no letter is ${DONE[action]} twice`;
     error = isStopped ? new Problem("MLD3006", message, { remedy }) : thrown;
-    if (counts.letters === 0) throw error;
+    if (run.counts.letters === 0) throw error;
   }
-  const code = await reportOutcomes(terminal, options, { changes: [changeOf(run, counts)] }, [
-    { error },
-  ]);
-  return error !== undefined || counts.shortened + counts.tooLarge > 0 ? ExitCode.partial : code;
-}
-
-function changeOf({ action, group }: LetterAction, { letters }: RerunCounts): Change {
-  const change = { kind: "dead-letters", name: group, action };
-  return letters === 0
-    ? { ...change, differences: [], settled: { result: "unchanged" } }
-    : { ...change, differences: [difference("letters", null, letters)] };
-}
-
-async function warningsOf({ cluster, action, group }: Run, result: RerunResult): Promise<string[]> {
-  const { letters, shortened, tooLarge, ends } = result;
-  const warnings: string[] = [];
-  if (letters + shortened + tooLarge === 0)
-    warnings.push(
-      "No dead letter matches. Letters that are queued, done or discarded do not count.",
-    );
-  if (shortened > 0)
-    warnings.push(
-      `${countText(shortened, "letter")} cannot run again, because the record's content is missing. You can discard such letters.`,
-    );
-  if (tooLarge > 0)
-    warnings.push(
-      `The dead letter topic refused ${countText(tooLarge, "letter")}. Raise its max.message.bytes, and repeat the command.`,
-    );
-  if (action === "rerun") {
-    const topics = ends.map(({ topic }) => topic);
-    const readers = await checkReaders(cluster, group, topics);
-    pushAll(warnings, readers.warnings);
-    if (readers.isEmpty && letters > 0)
-      warnings.push("The group has no members. Its queued letters run when you start one.");
-  }
-  return warnings;
+  const code = await reportOutcomes(
+    terminal,
+    options,
+    { changes: [letterChange(run, run.counts)] },
+    [{ error }],
+  );
+  return error !== undefined || run.counts.shortened + run.counts.tooLarge > 0
+    ? ExitCode.partial
+    : code;
 }

@@ -1,17 +1,8 @@
-import {
-  withDeadLetterMarks,
-  withoutDeadLetterTopics,
-} from "../../../client/admin/dead-letters/letter-offsets.ts";
 import { describeGroups } from "../../../client/admin/describe-groups.ts";
-import { alterGroupOffsets, listGroupOffsets } from "../../../client/admin/group-offsets.ts";
-import { valueOf, type PartitionOutcome } from "../../../client/admin/outcome.ts";
-import {
-  alterShareGroupOffsets,
-  listShareGroupOffsets,
-} from "../../../client/admin/share-offsets.ts";
+import { listGroupOffsets } from "../../../client/admin/group-offsets.ts";
+import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
-import { deleteInternalTopics, internalTopicsByGroup, topicDeletion } from "./internal-topics.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { ChangeOptions } from "../../specs/common.ts";
 import type { groupReset, groupSeek } from "../../specs/group.ts";
@@ -22,21 +13,22 @@ import { countText } from "../../../core/quantity-text.ts";
 import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
 import { mayWriteTo, writeText } from "../../files/write-file.ts";
 import type { PartitionOffset } from "../../../client/admin/log-positions.ts";
-import {
-  planOffsetMoves,
-  type OffsetMove,
-  type OffsetTarget,
-  type WantedOffset,
+import type {
+  OffsetMove,
+  OffsetTarget,
+  WantedOffset,
 } from "../../../changes/groups/offset-moves.ts";
-import { groupsWithLag, refuseOtherTypes } from "../../resources/groups.ts";
+import { missingGroup, refuseOtherTypes } from "../../resources/groups.ts";
 import { parsePosition } from "../../parsing/log-position.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { renderTable } from "../../output/table.ts";
 import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import { carryOutWithUndo } from "../undo.ts";
-import { offsetRisks } from "../../../changes/risks/copy-risks.ts";
-import { difference, type Change, ownSubject } from "../../../changes/plan.ts";
+import type { Change, Plan } from "../../../changes/plan.ts";
+import { readGroup } from "../../../changes/groups/read-groups.ts";
+import { planOffsetReset } from "../../../changes/groups/offset-reset.ts";
+import { internalTopicsOfGroup } from "../../../changes/groups/internal-topics.ts";
 
 /** `moldau group reset`. */
 export function runReset(
@@ -60,16 +52,23 @@ export async function resetGroup(
   type?: "Streams",
 ): Promise<ExitCode> {
   const file = options["from-file"];
-  const offsets =
-    type === undefined
-      ? await groupOffsetsOf(cluster, group)
-      : await streamsOffsetsOf(cluster, group);
+  const found = await readGroup(cluster, group);
+  if (type !== undefined) {
+    if (found.description === undefined)
+      throw found.error?.code === "GROUP_ID_NOT_FOUND"
+        ? await missingGroup(cluster, group)
+        : found.error;
+    refuseOtherTypes([found.description], type);
+  }
+  const deletedTopics = type === undefined ? [] : internalTopicsOfGroup(found);
+  const sources = found.partitions.filter(({ topic }) => !deletedTopics.includes(topic));
   const wanted =
     file === undefined
-      ? await targetsFor(cluster, group, offsets, options.topic, target)
+      ? await targetsFor(cluster, group, sources, options.topic, target)
       : wantedIn(await readInput(terminal, file), file, group);
   if (wanted.length === 0 && file !== undefined) throw noOffsets(file, group);
-  return moveGroup(terminal, options, cluster, group, wanted, "reset", offsets);
+  const plan = await planOffsetReset(cluster, [{ group: found, wanted, deletedTopics }]);
+  return carryOutReset(terminal, options, cluster, plan, { group });
 }
 
 /** The offsets in a file of `topic,partition,offset` lines. */
@@ -103,8 +102,9 @@ export function runSeek(
     for (const { partitions, target } of seeks) {
       for (const of of await partitionsOf(cluster, [partitions])) wanted.push({ ...of, target });
     }
-    const offsets = await groupOffsetsOf(cluster, group);
-    return moveGroup(terminal, options, cluster, group, wanted, "seek", offsets);
+    const found = await readGroup(cluster, group);
+    const plan = await planOffsetReset(cluster, [{ group: found, wanted }], { action: "seek" });
+    return carryOutReset(terminal, options, cluster, plan, { group });
   });
 }
 
@@ -138,79 +138,28 @@ export async function committedOf(
   return found === undefined ? [] : valueOf(found);
 }
 
-/** The offsets of a group, and how to change them. */
-interface GroupOffsets {
-  /** Partitions that the group has read, except those of its dead letter topic. */
-  readonly partitions: readonly TopicPartition[];
-  readonly committed: readonly PartitionOffset[];
-  set(positions: readonly PartitionOffset[]): Promise<readonly PartitionOutcome[]>;
-  /** Topics that are deleted when the offsets have moved. */
-  readonly internalTopics?: readonly string[];
-}
-
-/** The offsets of a Kafka Streams program in its source topics. */
-async function streamsOffsetsOf(cluster: Cluster, group: string): Promise<GroupOffsets> {
-  const [described] = await groupsWithLag(cluster, [group]);
-  if (described !== undefined) refuseOtherTypes([described.description], "Streams");
-  const offsets = await groupOffsetsOf(cluster, group);
-  const internalTopics = (await internalTopicsByGroup(cluster, [group])).get(group) ?? [];
-  const isSource = ({ topic }: TopicPartition): boolean => !internalTopics.includes(topic);
-  return { ...offsets, partitions: offsets.partitions.filter(isSource), internalTopics };
-}
-
-/** The offsets of a group. Those of a share group are its start offsets. */
-async function groupOffsetsOf(cluster: Cluster, group: string): Promise<GroupOffsets> {
-  const [described] = await describeGroups(cluster, [group]);
-  if (described?.value?.type !== "Share") {
-    const committed = await committedOf(cluster, group);
-    const set: GroupOffsets["set"] = (positions) =>
-      alterGroupOffsets(cluster, group, withDeadLetterMarks(committed, positions));
-    return { partitions: withoutDeadLetterTopics(committed), committed, set };
-  }
-  const [found] = await listShareGroupOffsets(cluster, [group]);
-  const partitions = found === undefined ? [] : valueOf(found);
-  return {
-    partitions,
-    committed: partitions.flatMap(({ topic, partition, startOffset }) =>
-      startOffset === null ? [] : [{ topic, partition, offset: startOffset }],
-    ),
-    set: (positions) =>
-      alterShareGroupOffsets(
-        cluster,
-        group,
-        positions.map(({ topic, partition, offset }) => ({
-          topic,
-          partition,
-          startOffset: offset,
-        })),
-      ),
-  };
-}
-
 /** The partitions of the topics, or by default all with a committed offset. */
 async function targetsFor(
   cluster: Cluster,
   group: string,
-  offsets: GroupOffsets,
+  read: readonly TopicPartition[],
   topics: readonly string[],
   target: OffsetTarget | undefined,
 ): Promise<WantedOffset[]> {
   if (target === undefined) return [];
-  if (topics.length === 0 && offsets.partitions.length === 0) {
+  if (topics.length === 0 && read.length === 0) {
     throw new Problem("MLD3011", `${group} has no committed offsets`, {
       remedy: "name the topics: -t orders",
     });
   }
-  const partitions = topics.length === 0 ? offsets.partitions : await partitionsOf(cluster, topics);
+  const partitions = topics.length === 0 ? read : await partitionsOf(cluster, topics);
   return partitions.map(({ topic, partition }) => ({ topic, partition, target }));
 }
-
-interface GroupMove extends Change, OffsetMove {}
 
 type MoveOptions = ChangeOptions & Partial<Pick<Options<typeof groupReset>, "to-file">>;
 
 /** Writes the file of `--to-file`. Returns false if the user keeps an existing one. */
-export async function saveMoves(
+async function saveMoves(
   terminal: Terminal,
   options: MoveOptions,
   moves: readonly OffsetMove[],
@@ -222,80 +171,35 @@ export async function saveMoves(
   return true;
 }
 
-export function changesOf(
-  group: string,
-  moves: readonly OffsetMove[],
-  action: "reset" | "seek",
-): GroupMove[] {
-  return moves.map((move): GroupMove => {
-    const isSame = move.committed === move.offset;
-    return {
-      ...move,
-      kind: "offset",
-      name: `${group} ${move.topic}-${move.partition}`,
-      action,
-      differences: isSame ? [] : [difference("committed", move.committed, move.offset)],
-      ...(isSame ? { settled: { result: "unchanged" } } : {}),
-    };
-  });
-}
-
-export function deletionsText(topics: readonly string[]): string {
-  return topics.map((topic) => `delete topic ${topic}\n`).join("");
-}
-
-async function moveGroup(
+/** Presents a reset as a table of offsets, followed by the deleted topics and by `lines`. */
+export async function carryOutReset<C extends Change>(
   terminal: Terminal,
   options: MoveOptions,
   cluster: Cluster,
-  group: string,
-  wanted: readonly WantedOffset[],
-  action: "reset" | "seek",
-  offsets: GroupOffsets,
+  plan: Plan<C> & { readonly moves: readonly OffsetMove[] },
+  { group, lines = "" }: { readonly group: string; readonly lines?: string },
 ): Promise<ExitCode> {
-  const moves = await planOffsetMoves(cluster, offsets.committed, wanted);
-  if (!(await saveMoves(terminal, options, moves))) return ExitCode.failed;
-  const changes = changesOf(group, moves, action);
+  if (!(await saveMoves(terminal, options, plan.moves))) return ExitCode.failed;
   if (!options["dry-run"]) await refuseMembers(cluster, group);
-  const count = changes.filter(({ settled }) => settled === undefined).length;
-  const topics = offsets.internalTopics ?? [];
-  const andDelete =
-    topics.length === 0 ? "" : `, and delete ${countText(topics.length, "internal topic")}`;
-  return carryOutWithUndo<Change | GroupMove>(terminal, options, cluster, {
-    changes: [...changes, ...topics.map(topicDeletion)],
-    subjectsOf: (change) =>
-      "topic" in change
-        ? [{ kind: "group", name: group, topics: [change.topic] }]
-        : ownSubject(change),
-    warnings: offsetRisks(moves),
-    question: `Move the offsets of ${group} in ${countText(count, "partition")}${andDelete}?`,
-    countsOffsets: true,
-    view: (wide) => movesTable(terminal, moves, wide) + deletionsText(topics),
-    empty: "There are no offsets to move.",
-    apply: async (open) => {
-      const wantedMoves = changes.filter((change) => open.includes(change));
-      const moved = wantedMoves.length === 0 ? [] : await offsets.set(wantedMoves);
-      const failure = moved.find(({ error }) => error !== undefined);
-      const deleted =
-        failure === undefined
-          ? await deleteInternalTopics(cluster, topics)
-          : topics.map(() => ({ error: failure.error }));
-      return [...moved, ...deleted];
-    },
+  const deletions = plan.changes.flatMap(({ kind, name }) =>
+    kind === "topic" ? `delete topic ${name}\n` : [],
+  );
+  return carryOutWithUndo(terminal, options, cluster, {
+    ...plan,
+    view: (wide) => movesTable(terminal, plan.moves, wide) + deletions.join("") + lines,
   });
 }
 
 /** Refuses a group with members: they would overwrite the new offsets with their own. */
 export async function refuseMembers(cluster: Cluster, group: string): Promise<void> {
   const [described] = await describeGroups(cluster, [group]);
-  const { value, error } = described ?? {};
-  if (error?.code === "GROUP_ID_NOT_FOUND" || value === undefined) return;
-  if (value.members.length === 0) return;
-  const clients = [...new Set(value.members.map(({ clientId, host }) => `${clientId} (${host})`))];
+  const { state, members = [] } = described?.value ?? {};
+  if (members.length === 0) return;
+  const clients = [...new Set(members.map(({ clientId, host }) => `${clientId} (${host})`))];
   const who = `${clients.slice(0, NAMED_MAX).join(", ")}${clients.length > NAMED_MAX ? ", …" : ""}`;
   throw new Problem(
     "MLD3013",
-    `group ${group} is ${value.state} with ${countText(value.members.length, "member")}: ${who}`,
+    `group ${group} is ${state} with ${countText(members.length, "member")}: ${who}`,
     { remedy: "stop its members first: they would overwrite the new offsets" },
   );
 }
@@ -303,11 +207,7 @@ export async function refuseMembers(cluster: Cluster, group: string): Promise<vo
 const NAMED_MAX = 3;
 
 /** A table of old and new offsets, with the lag before and after. */
-export function movesTable(
-  terminal: Terminal,
-  moves: readonly OffsetMove[],
-  wide: boolean,
-): string {
+function movesTable(terminal: Terminal, moves: readonly OffsetMove[], wide: boolean): string {
   const colorOf = ({ committed, offset }: OffsetMove): keyof Paint | undefined => {
     if (committed === offset) return "dim";
     return offset < (committed ?? 0) ? "yellow" : "green";

@@ -15,7 +15,6 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { write, writesToFile, type Terminal } from "../../terminal/terminal.ts";
 import { parseExactJson } from "../../../core/exact-json.ts";
 import { noteDryRun } from "../../terminal/dry-run.ts";
-import { difference } from "../../../changes/plan.ts";
 
 /** Requests at the same time. */
 const REQUESTS_MAX = 20;
@@ -102,28 +101,13 @@ export async function runDelete(
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
   const version = options.version;
-  const permanent = options.permanent;
   if (version !== undefined && subjects.length > 1)
     throw usageProblem("--version takes one subject");
-  const which = version === undefined ? "" : ` version ${version}`;
-  const { carryOutInRegistry } = await import("../undo.ts");
-  return carryOutInRegistry(terminal, options, client, {
-    changes: subjects.map((name) => ({
-      kind: "schema",
-      name: `${name}${which}`,
-      action: "delete",
-      differences: [],
-    })),
-    question: `Delete ${subjects.join(", ")}${which}${permanent ? " permanently" : ""}?`,
-    apply: () =>
-      Promise.all(
-        subjects.map((name) =>
-          client.delete(name, { version, permanent }).then(
-            (versions) => ({ differences: [difference("versions", versions.join(", "), null)] }),
-            (error: unknown) => ({ error }),
-          ),
-        ),
-      ),
+  const { deleteSchemas } = await import("./schema-delete.ts");
+  return deleteSchemas(terminal, options, client, {
+    subjects,
+    version,
+    isPermanent: options.permanent,
   });
 }
 

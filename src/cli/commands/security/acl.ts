@@ -1,12 +1,4 @@
-import {
-  createAcls,
-  deleteAcls,
-  describeAcls,
-  type AclBinding,
-  type AclFilter,
-  type NewAcl,
-} from "../../../client/admin/acls.ts";
-import { valueOf } from "../../../client/admin/outcome.ts";
+import { describeAcls, type AclBinding, type AclFilter } from "../../../client/admin/acls.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import {
   aclOperation,
@@ -22,13 +14,12 @@ import type { aclCreate, aclDelete, aclList } from "../../specs/security.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { printItems } from "../../output/listing.ts";
-import { countText } from "../../../core/quantity-text.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { AclRow } from "../../shapes/security.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { aclName, resourceText } from "../../../client/admin/names/acl-text.ts";
-import { assessAcls } from "../../../changes/risks/acl-risks.ts";
-import type { Change } from "../../../changes/plan.ts";
+import { listAcls } from "../../../client/admin/requests/list-acls.ts";
+import { planAclChange } from "../../../changes/security/acl-change.ts";
 
 /** `moldau acl list`. */
 export function runList(
@@ -99,10 +90,6 @@ function sortKey(acl: AclBinding): string {
   return `${acl.principal} ${resourceText(acl)} ${acl.operation} ${acl.host}`;
 }
 
-interface Creation extends Change {
-  readonly acl: NewAcl;
-}
-
 /** `moldau acl create`. */
 export function runCreate(
   terminal: Terminal,
@@ -121,26 +108,9 @@ export function runCreate(
     }));
   });
   return withCluster(terminal, options, async (cluster) => {
-    const existing = new Set((await describeAcls(cluster, { principal })).map(aclName));
-    const changes = wanted.map((acl): Creation => {
-      const name = aclName(acl);
-      const base = { kind: "acl", name, action: "create", differences: [], acl } as const;
-      return existing.has(name) ? { ...base, settled: { result: "unchanged" } } : base;
-    });
-    return carryOut(terminal, options, {
-      changes,
-      warnings: await assessAcls(cluster, { created: wanted }),
-      apply: (open) =>
-        createAcls(
-          cluster,
-          open.map(({ acl }) => acl),
-        ),
-    });
+    const present = await listAcls(cluster);
+    return carryOut(terminal, options, await planAclChange(cluster, { created: wanted, present }));
   });
-}
-
-interface Deletion extends Change {
-  readonly acl: AclBinding;
 }
 
 /** `moldau acl delete`. */
@@ -157,27 +127,7 @@ export function runDelete(
       "select ACLs with resources, --principal, --operation, --host, --allow or --deny",
     );
   return withCluster(terminal, options, async (cluster) => {
-    const changes = (await find(cluster, filters)).map((acl): Deletion => ({
-      kind: "acl",
-      name: aclName(acl),
-      action: "delete",
-      differences: [],
-      acl,
-    }));
-    return carryOut(terminal, options, {
-      changes,
-      warnings: await assessAcls(cluster, { deleted: changes.map(({ acl }) => acl) }),
-      question: `Delete ${countText(changes.length, "ACL")}?`,
-      empty: "There are no such ACLs.",
-      apply: async (open) => {
-        const exact = open.map(({ acl }) => acl as AclFilter);
-        const outcomes = await deleteAcls(cluster, exact);
-        return outcomes.map((outcome) => {
-          if (outcome.error !== undefined) return outcome;
-          const [failed] = valueOf(outcome).filter(({ error }) => error !== undefined);
-          return { error: failed?.error };
-        });
-      },
-    });
+    const deleted = await find(cluster, filters);
+    return carryOut(terminal, options, await planAclChange(cluster, { deleted }));
   });
 }

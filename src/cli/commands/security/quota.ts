@@ -1,7 +1,5 @@
 import {
-  alterClientQuotas,
   describeClientQuotas,
-  quotaEntityText,
   type ClientQuotas,
   type QuotaEntity,
   type QuotaFilter,
@@ -19,8 +17,7 @@ import type { QuotaRow } from "../../shapes/security.ts";
 import { BYTE_UNITS } from "../../../core/byte-units.ts";
 import { nearest } from "../../../core/nearest-word.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { quotaRisks } from "../../../changes/risks/client-limits.ts";
-import { difference } from "../../../changes/plan.ts";
+import { entityText, planQuotaChange, readQuotas } from "../../../changes/security/quota-change.ts";
 
 type EntityType = keyof QuotaEntity;
 
@@ -53,14 +50,6 @@ export function splitEntity(words: readonly string[]): {
     else entity[type] = word.slice(equals + 1) || null;
   }
   return { entity, rest };
-}
-
-/** Formats an entity as `user=ada client=app`. */
-function entityText(entity: QuotaEntity): string {
-  const words = Object.entries(entity).map(
-    ([type, name]) => `${type === "client-id" ? "client" : type}=${name ?? ""}`,
-  );
-  return words.join(" ");
 }
 
 /** `moldau quota list`. */
@@ -166,16 +155,11 @@ export function runUnset(
   const { entity, rest } = splitEntity(words);
   if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
   return withCluster(terminal, options, async (cluster) => {
-    const before = await quotasOf(cluster, entity);
+    const before = await readQuotas(cluster, entity);
     const names = rest.length === 0 ? Object.keys(before) : rest;
     const quotas = Object.fromEntries(names.map((name) => [name.replaceAll("-", "_"), null]));
     return alter(terminal, options, cluster, entity, quotas);
   });
-}
-
-async function quotasOf(cluster: Cluster, entity: QuotaEntity): Promise<ClientQuotas["quotas"]> {
-  const [found] = await describeClientQuotas(cluster, filterFor(entity), { strict: true });
-  return found?.quotas ?? {};
 }
 
 async function alter(
@@ -185,28 +169,6 @@ async function alter(
   entity: QuotaEntity,
   quotas: Readonly<Record<string, number | null>>,
 ): Promise<ExitCode> {
-  const before = await quotasOf(cluster, entity);
-  const differences = Object.entries(quotas)
-    .filter(([name, value]) => (before[name] ?? null) !== value)
-    .map(([name, value]) => difference(name, before[name], value));
-  const isUnset = Object.values(quotas).every((value) => value === null);
-  const [checked] =
-    options["dry-run"] && differences.length > 0
-      ? await alterClientQuotas(cluster, [{ entity, quotas }], { validateOnly: true })
-      : [];
-  const error = checked?.error;
-  return carryOut(terminal, options, {
-    changes: [
-      {
-        kind: "quota",
-        name: entityText(entity) || quotaEntityText(entity),
-        action: isUnset ? "unset" : "set",
-        differences,
-        ...(differences.length === 0 ? { settled: { result: "unchanged" } } : {}),
-        ...(error === undefined ? {} : { settled: { result: "failed", error } }),
-      },
-    ],
-    warnings: quotaRisks({ entity, quotas }),
-    apply: () => alterClientQuotas(cluster, [{ entity, quotas }]),
-  });
+  const facts = { present: await readQuotas(cluster, entity), validates: options["dry-run"] };
+  return carryOut(terminal, options, await planQuotaChange(cluster, { entity, quotas }, facts));
 }

@@ -6,7 +6,6 @@ import {
 import { NEW_USER_ITERATIONS } from "../../../core/scram-iterations.ts";
 import { askSecret } from "../../terminal/prompt.ts";
 import { carryOut } from "../change-plan.ts";
-import { alterCredentials } from "../../../changes/security/scram-credentials.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { userDelete, userList, userSet } from "../../specs/security.ts";
 import { passwordIn } from "../../connection/secure.ts";
@@ -19,8 +18,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { UserRow } from "../../shapes/security.ts";
 import { SCRAM_MECHANISMS } from "../../parsing/choices.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { assessLogins } from "../../../changes/risks/login-risks.ts";
-import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
+import { planUserChange } from "../../../changes/security/user-change.ts";
 
 /** `moldau user list`. */
 export function runList(
@@ -77,10 +75,6 @@ function mechanismsOf(
   });
 }
 
-interface Alteration extends Change {
-  readonly alteration: ScramAlteration;
-}
-
 /** `moldau user set`. */
 export async function runSet(
   terminal: Terminal,
@@ -92,36 +86,11 @@ export async function runSet(
   const mechanisms: readonly ScramMechanism[] = asked.length === 0 ? ["SCRAM-SHA-512"] : asked;
   const password = options["dry-run"] ? "" : await newPassword(terminal, options, user);
   return withCluster(terminal, options, async (cluster) => {
-    const [before] = (await describeUserScramCredentials(cluster, null)).filter(
-      ({ name }) => name === user,
-    );
-    const changes = mechanisms.map((mechanism): Alteration => {
-      const had = before?.value?.find((one) => one.mechanism === mechanism);
-      const text = had === undefined ? null : `${had.iterations} iterations`;
-      return {
-        kind: "user",
-        name: user,
-        action: had === undefined ? "create" : "set",
-        differences: [difference(mechanism, text, `${iterations} iterations, password (hidden)`)],
-        alteration: { user, mechanism, iterations, password },
-      };
-    });
-    return carryOut(terminal, options, {
-      changes,
-      warnings: await assessLogins(
-        cluster,
-        changes.map(({ alteration }) => alteration),
-      ),
-      apply: (open) => alter(cluster, open),
-    });
+    // A dry run must fail for a user who has no permissions on the cluster.
+    if (options["dry-run"]) await describeUserScramCredentials(cluster, null);
+    const alterations = mechanisms.map((mechanism) => ({ user, mechanism, iterations, password }));
+    return carryOut(terminal, options, await planUserChange(cluster, alterations));
   });
-}
-
-function alter(cluster: Cluster, changes: readonly Alteration[]): Promise<Outcome[]> {
-  return alterCredentials(
-    cluster,
-    changes.map(({ alteration }) => alteration),
-  );
 }
 
 async function newPassword(
@@ -152,29 +121,14 @@ export function runDelete(
 ): Promise<ExitCode> {
   const only = mechanismsOf(options);
   return withCluster(terminal, options, async (cluster) => {
-    const changes: Alteration[] = [];
+    const alterations: ScramAlteration[] = [];
     for (const { user, credentials } of await usersOf(cluster, users)) {
-      for (const { mechanism, iterations } of credentials) {
+      for (const { mechanism } of credentials) {
         const known = SCRAM_MECHANISMS.find((one) => one === mechanism);
         if (known === undefined || (only.length > 0 && !only.includes(known))) continue;
-        changes.push({
-          kind: "user",
-          name: user,
-          action: "delete",
-          differences: [difference(mechanism, `${iterations} iterations`, null)],
-          alteration: { user, mechanism: known, password: null },
-        });
+        alterations.push({ user, mechanism: known, password: null });
       }
     }
-    return carryOut(terminal, options, {
-      changes,
-      warnings: await assessLogins(
-        cluster,
-        changes.map(({ alteration }) => alteration),
-      ),
-      question: `Delete ${users.join(", ")}? They will not be able to log in.`,
-      empty: "There are no such credentials.",
-      apply: (open) => alter(cluster, open),
-    });
+    return carryOut(terminal, options, await planUserChange(cluster, alterations));
   });
 }

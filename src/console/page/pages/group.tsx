@@ -26,6 +26,7 @@ import { go, linkTo } from "../state/router.ts";
 import { Figure, RecordFigure } from "../parts/common/figure.tsx";
 import { HealthNotice } from "../parts/streams/health.tsx";
 import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
+import { PlanNotice, usePlan } from "../parts/common/plan.tsx";
 
 /** How often members and verdicts are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -440,6 +441,7 @@ function verdictName({ verdict: { kind }, isDeadLetterTopic }: GroupPartition): 
 }
 
 function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
+  const plan = usePlan([{ method: "DELETE", path: apiPath(["groups", name]) }]);
   const remove = async (): Promise<void> => {
     try {
       await callWithUndo("DELETE", apiPath(["groups", name]));
@@ -456,24 +458,20 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
       foot={
         <>
           <AsCode of={deleteGroupSnippets(name)} />
-          <button type="button" class="button danger" onClick={() => void remove()}>
+          <button
+            type="button"
+            class="button danger"
+            disabled={plan.isLoading}
+            onClick={() => void remove()}
+          >
             Delete {name}
           </button>
         </>
       }
     >
-      <p>
-        This deletes the group's committed offsets in all topics. A consumer that uses the same
-        group id later starts where its auto.offset.reset says. A group with members cannot be
-        deleted.
-      </p>
+      <p>This deletes the group's committed offsets in all topics.</p>
+      <PlanNotice plan={plan} />
       <UndoOutlook />
-      {groups.value.get(name)?.program === undefined ? null : (
-        <p class="notice warning">
-          This group belongs to a stream program, whose state depends on these offsets. To remove
-          the program, use moldau streams delete.
-        </p>
-      )}
     </Dialog>
   );
 }

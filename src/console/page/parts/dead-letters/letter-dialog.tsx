@@ -13,13 +13,13 @@ import type {
 import { apiPath, call, problemOf } from "../../state/api.ts";
 import { INTERRUPTED } from "../../state/dead-letters.ts";
 import * as format from "../../state/format.ts";
-import { groups } from "../../state/live.ts";
 import { postForEvents } from "../../state/post-events.ts";
 import { AsCode } from "../code/code.tsx";
 import { letterChangeSnippets } from "../code/dead-letter-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { ProblemNotice } from "../common/page.tsx";
 import { Meter } from "../common/progress.tsx";
+import { LossNotice } from "../topics/loss-notice.tsx";
 
 /** Without a cause, all letters of the group are meant. */
 export interface LetterChange {
@@ -50,7 +50,7 @@ const WORDS = {
     planned: "will be discarded",
     done: "discarded",
     button: (letters: string) => `Discard ${letters}`,
-    about: "They leave the list for good, and the group never processes their records.",
+    about: "They leave the list for good.",
   },
 } as const;
 
@@ -149,11 +149,7 @@ export function LetterDialog({
       <div class="page" style={{ gap: "8px" }} role="status">
         <StepText step={step} action={action} />
       </div>
-      {action === "rerun" && groups.value.get(group)?.members === 0 ? (
-        <p class="notice warning">
-          The group has no members, so the letters wait until one starts.
-        </p>
-      ) : null}
+      {step.kind === "planned" ? <LossNotice losses={step.plan.warnings ?? []} /> : null}
       {step.kind === "unfinished" && step.problem ? <ProblemNotice problem={step.problem} /> : null}
     </Dialog>
   );
@@ -190,7 +186,7 @@ function StepText({ step, action }: { step: Step; action: LetterAction }): JSX.E
         {step.kind === "planned" && letters > 0 ? words.about : ""}
       </p>
       {step.kind === "planned" && letters > 0 ? <Messages plan={step.plan} /> : null}
-      {shortened === 0 ? null : (
+      {step.kind !== "done" || shortened === 0 ? null : (
         <p>Letters that stay dead, because they lack their record: {format.count(shortened)}.</p>
       )}
       {tooLarge === 0 ? null : (

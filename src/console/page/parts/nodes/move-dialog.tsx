@@ -8,6 +8,7 @@ import { movesSnippets } from "../code/change-snippets.ts";
 import { AsCode } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
+import { LossNotice } from "../topics/loss-notice.tsx";
 
 export type MoveKind = NewMoves["kind"];
 
@@ -146,6 +147,7 @@ export function MoveDialog({
         </fieldset>
       ) : null}
       {plan === undefined ? null : plan.rows.length === 0 ? <p>{none}</p> : <Plan plan={plan} />}
+      <LossNotice losses={plan?.warnings ?? []} />
       <div class="row">
         <button
           type="button"

@@ -8,6 +8,7 @@ import { Dialog } from "../common/dialog.tsx";
 import { compatibilitySnippets, deleteSchemaSnippets } from "../code/schema-snippets.ts";
 import { showProblem, showToast } from "../common/toast.tsx";
 import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
+import { PlanNotice, usePlan } from "../common/plan.tsx";
 
 /** Each level with its meaning. */
 const LEVELS = {
@@ -120,11 +121,13 @@ export function DeleteSchemaDialog({
     isPermanent,
     ...(version === undefined ? {} : { version }),
   };
+  const path = apiPath(["schemas", subject, "delete"]);
+  const plan = usePlan([{ method: "POST", path, body: deletion }]);
   const what = version === undefined ? "all versions" : `version ${version}`;
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      await callWithUndo("POST", apiPath(["schemas", subject, "delete"]), deletion);
+      await callWithUndo("POST", path, deletion);
       showToast(`${version === undefined ? subject : `Version ${version}`} deleted`);
       onDone();
     } catch (thrown) {
@@ -139,9 +142,7 @@ export function DeleteSchemaDialog({
       <form class="page" onSubmit={(event) => void submit(event)}>
         <p>
           This deletes {what} of <strong style={{ overflowWrap: "anywhere" }}>{subject}</strong>
-          {isPermanent
-            ? " permanently. Messages with its schemas can no longer be decoded."
-            : ". Messages with its schemas can still be decoded."}
+          {isPermanent ? " permanently." : "."}
         </p>
         {isDeleted ? null : (
           <label class="check">
@@ -153,10 +154,15 @@ export function DeleteSchemaDialog({
             Delete permanently
           </label>
         )}
+        <PlanNotice plan={plan} />
         <UndoOutlook />
         <ConfirmName noun="subject" typed={typed} onInput={setTyped} autofocus />
         <div class="row">
-          <button type="submit" class="button danger" disabled={typed !== subject}>
+          <button
+            type="submit"
+            class="button danger"
+            disabled={typed !== subject || plan.isLoading}
+          >
             Delete
           </button>
           <AsCode of={deleteSchemaSnippets(url, subject, deletion, isDeleted)} />

@@ -1,15 +1,14 @@
-import { describeTopics } from "../../../client/admin/describe-topics.ts";
-import type { PartitionOffset } from "../../../client/admin/log-positions.ts";
-import type { OffsetTarget, WantedOffset } from "../../../changes/groups/offset-moves.ts";
-import { valueOf } from "../../../client/admin/outcome.ts";
-import type { FoundProgram } from "../../../client/admin/stream-programs/find-programs.ts";
-import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
-import { usageProblem } from "../../terminal/problem.ts";
+import { describeTopics } from "../../client/admin/describe-topics.ts";
+import type { PartitionOffset } from "../../client/admin/log-positions.ts";
+import type { OffsetTarget, WantedOffset } from "../groups/offset-moves.ts";
+import { valueOf } from "../../client/admin/outcome.ts";
+import type { FoundProgram } from "../../client/admin/stream-programs/find-programs.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
+import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 
 interface Wishes {
   readonly committed: readonly PartitionOffset[];
-  /** From `--topic` or `--from-file`. */
+  /** The partitions that the user has named. */
   readonly named: readonly WantedOffset[];
   /** For all other partitions of streams. Without it they keep their offsets. */
   readonly target: OffsetTarget | undefined;
@@ -21,15 +20,9 @@ interface Wishes {
  */
 export async function programTargets(
   cluster: Cluster,
-  { name, sources, tableSources }: FoundProgram,
+  { sources, tableSources }: FoundProgram,
   { committed, named, target = { kind: "current" } }: Wishes,
 ): Promise<WantedOffset[]> {
-  const other = named.find(({ topic }) => !sources.includes(topic));
-  if (other !== undefined)
-    throw usageProblem(
-      `${name} does not read ${other.topic}`,
-      `its sources are ${sources.join(", ")}`,
-    );
   const given = new Map(named.map((one) => [keyOf(one), one.target]));
   const begun = new Set(committed.map(keyOf));
   const described = sources.length === 0 ? [] : await describeTopics(cluster, sources);
