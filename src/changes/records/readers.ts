@@ -14,6 +14,8 @@ export interface Reader {
   /** The first offset that the group has not processed, by partition. */
   readonly offsets: Map<number, number>;
   hasMembers: boolean;
+  /** A share group may also have processed records after its offsets. */
+  isShareGroup?: true;
   /** The topic has the group's dead letters, so its offsets do not say which of them are open. */
   ownsDeadLetters: boolean;
 }
@@ -80,8 +82,11 @@ async function readGroups(
     }
   }
   for (const { name, value = [] } of shared) {
-    for (const { topic, partition, startOffset } of value)
-      readerOf(name, topic)?.offsets.set(partition, startOffset ?? 0);
+    for (const { topic, partition, startOffset } of value) {
+      const reader = readerOf(name, topic);
+      reader?.offsets.set(partition, startOffset ?? 0);
+      if (reader !== undefined) reader.isShareGroup = true;
+    }
   }
   for (const { name, value } of described) {
     for (const { topic } of value?.members.flatMap(({ assignment }) => assignment) ?? []) {

@@ -1,16 +1,20 @@
 /** Says how many records a change removes, and how many of them each group has not processed. */
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { countText } from "../../core/quantity-text.ts";
-import { type TopicRanges, countOffsets, knownCount } from "./offset-ranges.ts";
+import { type TopicRanges, knownCount } from "./offset-ranges.ts";
 import { type Reader, type Readers, findReaders } from "./readers.ts";
-import { nameList, sentenceAbout } from "../risks/name-list.ts";
+import { nameList } from "../risks/name-list.ts";
+import { readLogs, recordsBetween, type LogLookup } from "../groups/record-tally.ts";
+import { UNCOUNTED, type Count } from "../../client/admin/counting/record-counts.ts";
 
 /** If more topics than this have no waiting group, they share one sentence. */
 const SINGLE_TOPICS_MAX = 10;
 const GROUPS_PER_TOPIC_MAX = 10;
 
+/** Even a complete count is an upper bound, because an accepted loss leaves offsets without records. */
 const AMOUNTS = {
-  deletion: (records: string): string => `up to ${records}, counted by offsets`,
+  deletion: (records: string): string => `up to ${records}`,
+  damage: (records: string): string => `up to ${records}`,
   size: (records: string): string => `about ${records}, estimated from their size`,
   compaction: (records: string): string => `the older values of each key among up to ${records}`,
 };
@@ -20,45 +24,42 @@ export interface RecordLoss extends TopicRanges {
   readonly cause?: keyof typeof AMOUNTS;
 }
 
+interface CountedLoss extends RecordLoss {
+  readonly records: number;
+  /** The lost records that each group has not processed. */
+  readonly unprocessed: readonly (Reader & Count)[];
+}
+
 /** One warning for each loss. The groups are read once for all topics, and only if a record is lost. */
 export async function recordLossWarnings(
   cluster: Cluster,
-  losses: Iterable<RecordLoss>,
+  losses: readonly RecordLoss[],
+  knownReaders?: Readers,
 ): Promise<string[]> {
-  const real = [...losses].filter((loss) => knownCount(loss) !== 0);
-  return describeLosses(
-    real,
-    await findReaders(
-      cluster,
-      real.map(({ topic }) => topic),
-    ),
-  );
-}
-
-export function describeLosses(losses: readonly RecordLoss[], readers: Readers): string[] {
   const real = losses
     .filter((loss) => knownCount(loss) !== 0)
     .sort((a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic));
   if (real.length === 0) return [];
-  const plain = real.filter(
-    (loss) =>
-      loss.isComplete &&
-      loss.cause === undefined &&
-      readers
-        .of(loss.topic)
-        .every((reader) => !reader.ownsDeadLetters && countUnprocessed(loss, reader) === 0),
-  );
-  const summed = new Set(plain.length > SINGLE_TOPICS_MAX ? plain : []);
-  const sum = countText(countOffsets([...summed].flatMap(({ ranges }) => ranges)), "record");
-  const warnings = [
-    ...sentenceAbout(
-      [...summed].map(({ topic }) => topic),
-      (list) => `The topics ${list} lose ${AMOUNTS.deletion(sum)}.`,
+  const [readers, logOf] = await Promise.all([
+    knownReaders ??
+      findReaders(
+        cluster,
+        real.map(({ topic }) => topic),
+      ),
+    readLogs(
+      cluster,
+      real.flatMap(({ cause, ranges }) => (cause === "damage" ? [] : ranges)),
     ),
-    ...real
-      .filter((loss) => !summed.has(loss))
-      .map((loss) => describeLoss(loss, readers.of(loss.topic))),
-  ];
+  ]);
+  const warnings = describeLosses(
+    real.map((loss) => ({
+      ...loss,
+      records: countLost(loss, logOf).records,
+      unprocessed: readers
+        .of(loss.topic)
+        .map((reader) => ({ ...reader, ...countLost(loss, logOf, reader) })),
+    })),
+  );
   const unknown = "It is unknown whether all groups have processed these records, because";
   if (!readers.mayListAll)
     warnings.push(`${unknown} listing all groups needs the permission Describe on the cluster.`);
@@ -66,34 +67,64 @@ export function describeLosses(losses: readonly RecordLoss[], readers: Readers):
   return warnings;
 }
 
-function describeLoss(loss: RecordLoss, readers: readonly Reader[]): string {
-  const { topic, ranges, isComplete, cause = "deletion" } = loss;
-  const owners = readers.filter(({ ownsDeadLetters }) => ownsDeadLetters);
-  const others = readers.filter(({ ownsDeadLetters }) => !ownsDeadLetters);
+/** Counts all lost records, or those that a group has not processed. Without an offset in a partition, it has processed nothing there. */
+function countLost({ ranges }: RecordLoss, logOf: LogLookup, reader?: Reader): Count {
+  const sum = { records: 0, isUpperBound: reader?.isShareGroup === true };
+  for (const range of ranges) {
+    const from = Math.max(range.first, reader?.offsets.get(range.partition) ?? 0);
+    const log = logOf(range) ?? {
+      startOffset: range.first,
+      endOffset: range.end,
+      counts: UNCOUNTED,
+    };
+    const { records, isUpperBound } = recordsBetween(log, from, range.end);
+    sum.records += records;
+    sum.isUpperBound ||= isUpperBound;
+  }
+  return sum;
+}
+
+function describeLosses(losses: readonly CountedLoss[]): string[] {
+  const plain = losses.filter(
+    ({ isComplete, cause, unprocessed }) =>
+      isComplete &&
+      cause === undefined &&
+      unprocessed.every(({ records, ownsDeadLetters }) => records === 0 && !ownsDeadLetters),
+  );
+  if (plain.length <= SINGLE_TOPICS_MAX) return losses.map(describeLoss);
+  const total = plain.reduce((sum, { records }) => sum + records, 0);
+  const summed = new Set(plain);
+  return [
+    `The topics ${nameList(plain.map(({ topic }) => topic))} lose up to ${countText(total, "record")}.`,
+    ...losses.filter((loss) => !summed.has(loss)).map(describeLoss),
+  ];
+}
+
+function describeLoss(loss: CountedLoss): string {
+  const { topic, unprocessed, isComplete, cause = "deletion" } = loss;
+  const owners = unprocessed.filter(({ ownsDeadLetters }) => ownsDeadLetters);
+  const others = unprocessed.filter(({ ownsDeadLetters }) => !ownsDeadLetters);
   const amount = isComplete
-    ? AMOUNTS[cause](countText(countOffsets(ranges), "record"))
+    ? AMOUNTS[cause](countText(loss.records, "record"))
     : "an unknown number of records";
-  const counts = others.map((reader) => ({
-    group: reader.group,
-    count: countUnprocessed(loss, reader),
-  }));
-  const behind = counts.filter(({ count }) => count > 0).sort((a, b) => b.count - a.count);
+  const behind = others.filter(({ records }) => records > 0).sort((a, b) => b.records - a.records);
   const more = behind.splice(GROUPS_PER_TOPIC_MAX);
-  const level = counts.filter(({ count }) => count === 0);
+  const caughtUp = others.filter(({ records }) => records === 0);
+  const ofThem = isComplete ? "of them" : "of those that can be counted";
   const sentences = [
     `The topic ${topic} loses ${amount}.`,
     ...behind.map(
-      ({ group, count }) =>
-        `The group ${group} has not processed ${count}${isComplete ? "" : " or more"} of them.`,
+      ({ group, records, isUpperBound }) =>
+        `The group ${group} has not processed ${isUpperBound ? "up to " : ""}${records} ${ofThem}.`,
     ),
   ];
   if (more[0] !== undefined)
-    sentences.push(`The ${groupsHave(more)} not processed up to ${more[0].count} of them.`);
-  if (level.length > 0)
+    sentences.push(`The ${groupsHave(more)} not processed up to ${more[0].records} ${ofThem}.`);
+  if (caughtUp.length > 0)
     sentences.push(
       isComplete
-        ? `The ${groupsHave(level)} processed all of them.`
-        : `It is unknown whether the ${groupsHave(level)} processed them.`,
+        ? `The ${groupsHave(caughtUp)} processed all of them.`
+        : `It is unknown whether the ${groupsHave(caughtUp)} processed them.`,
     );
   if (owners.length > 0)
     sentences.push(
@@ -102,17 +133,7 @@ function describeLoss(loss: RecordLoss, readers: readonly Reader[]): string {
   return sentences.join(" ");
 }
 
-/** Without an offset in a partition, the group has processed nothing there. */
-function countUnprocessed({ ranges }: RecordLoss, { offsets }: Reader): number {
-  return countOffsets(
-    ranges.map(({ partition, first, end }) => ({
-      first: Math.max(first, offsets.get(partition) ?? 0),
-      end,
-    })),
-  );
-}
-
-function groupsHave(groups: readonly { readonly group: string }[]): string {
+function groupsHave(groups: readonly Reader[]): string {
   const list = nameList(groups.map(({ group }) => group));
   return groups.length === 1 ? `group ${list} has` : `groups ${list} have`;
 }

@@ -100,7 +100,7 @@ function recordLosses(changes: readonly LossChange[]): RecordLoss[] {
   );
   return [...Map.groupBy(lost, ({ topic }) => topic)]
     .filter(([topic]) => !COORDINATOR_WARNINGS.has(topic))
-    .map(([topic, ranges]) => ({ topic, ranges, isComplete: true }));
+    .map(([topic, ranges]) => ({ topic, ranges, isComplete: true, cause: "damage" }));
 }
 
 function isOfPartition(error: unknown): boolean {

@@ -7,7 +7,7 @@ import { lossOf } from "../../client/admin/names/internal-topics.ts";
 import { type Plan, type PlanOptions, difference, ownSubject } from "../plan.ts";
 import { readRanges, knownCount } from "../records/offset-ranges.ts";
 import { findReaders, type Readers } from "../records/readers.ts";
-import { describeLosses } from "../records/record-loss.ts";
+import { recordLossWarnings } from "../records/record-loss.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
 import { readSettings, liveBrokers } from "../risks/optional-reads.ts";
 import { type TopicChange, failedLookup } from "./topic-change.ts";
@@ -44,7 +44,7 @@ export async function planTopicDeletion(
       };
     }),
     warnings: [
-      ...describeLosses([...logs.values()], readers),
+      ...(await recordLossWarnings(cluster, [...logs.values()], readers)),
       ...(await runningReaderWarnings(cluster, found, readers)),
     ],
     countsOffsets: true,

@@ -14,7 +14,7 @@ import type { ExitCode } from "../terminal/exit-code.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 import { carryOut, type CommandPlan } from "./change-plan.ts";
-import { openChanges, ownSubject, type Change } from "../../changes/plan.ts";
+import { applyPlan, type Result, openChanges, type Change } from "../../changes/plan.ts";
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
 
@@ -25,7 +25,7 @@ export async function carryOutWithUndo<C extends Change>(
   cluster: Cluster,
   plan: CommandPlan<C>,
 ): Promise<ExitCode> {
-  const { subjectsOf = ownSubject } = plan;
+  const { subjectsOf = () => [] } = plan;
   const subjects = openChanges(plan).flatMap(subjectsOf);
   const isAsked = !options.yes && canAsk(terminal);
   const forPeople = plan.isRoutine !== true && (isAsked || readByPeople(terminal, options));
@@ -75,19 +75,27 @@ export async function carryOutWithUndo<C extends Change>(
   }
 }
 
-/** The same for Kafka's tools, which ask no question. */
-export async function withUndo<T>(
+/** Makes the point and the changes, and prints the undo. Kafka's tools use it, because they ask no question. */
+export async function applyWithUndo<C extends Change, Value>(
   terminal: Terminal,
   cluster: Cluster,
-  subjects: readonly UndoSubject[],
-  change: () => Promise<T>,
-): Promise<T> {
-  const undo = await prepareUndo(cluster, subjects);
-  await tellObstacle(terminal, undo.obstacle, canAsk(terminal));
+  plan: Plan<C, Value>,
+): Promise<Result<C, Value>[]> {
+  const { subjectsOf = () => [] } = plan;
+  let harmed = openChanges(plan);
+  const undo = await prepareUndo(cluster, harmed.flatMap(subjectsOf));
+  await tellObstacle(
+    terminal,
+    undo.obstacle ?? plan.undoObstacle,
+    plan.isRoutine !== true && canAsk(terminal),
+  );
   try {
-    return await change();
+    const results = await applyPlan(plan);
+    const made = results.filter(({ error, isPartial }) => error === undefined || isPartial);
+    harmed = openChanges({ changes: made.map(({ change }) => change) });
+    return results;
   } finally {
-    await tellUndo(terminal, undo, subjects);
+    await tellUndo(terminal, undo, harmed.flatMap(subjectsOf));
   }
 }
 

@@ -1,7 +1,7 @@
 import type { MiddlewareHandler } from "hono";
 import { exchangeOf } from "../http/exchange.ts";
 import { bodyRead } from "../http/request.ts";
-import { wasDryRun } from "../http/dry-run.ts";
+import { isDryRun } from "../http/dry-run.ts";
 import { mayChange } from "../http/guard.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { describeChange } from "./recorded-changes.ts";
@@ -12,7 +12,7 @@ export function auditChanges({ audit, kafka }: ConsoleState): MiddlewareHandler 
   return async (context, next) => {
     await next();
     const { method, path } = context.req;
-    if (audit === undefined || !mayChange(context) || wasDryRun(context)) return;
+    if (audit === undefined || !mayChange(context) || isDryRun(context)) return;
     const change = describeChange(method, path, bodyRead(context));
     if (change === undefined) return;
     const { clock } = kafka.cluster.platform;

@@ -7,8 +7,7 @@ const FIELD = "dryRun";
 const REMEDY = 'Write "dryRun": true in the body, or ?dryRun=true in the URL.';
 const TYPING_ERRORS_MAX = 2;
 
-/** A dry run is `honoured` once its route has asked for the flag. */
-const dryRuns = new WeakMap<Request, "requested" | "honoured">();
+const dryRuns = new WeakSet<Request>();
 
 /**
  * Decides whether a request is a dry run, once for the route and the audit log. Refuses a request
@@ -25,15 +24,13 @@ export const readDryRun: MiddlewareHandler = async (context, next) => {
     else if (value !== null) answers.add(parseFlag(value));
   }
   if (answers.size > 1) throw new BadRequest('"dryRun" is both true and false.', REMEDY);
-  if (answers.has(true)) dryRuns.set(context.req.raw, "requested");
+  if (answers.has(true)) treatAsDryRun(context);
   return next();
 };
 
-/** Whether the route must only check the request. Every route that changes something asks this. */
+/** Whether the request must change nothing. The functions of `respond.ts` obey it for every route. */
 export function isDryRun(context: Context): boolean {
-  if (!dryRuns.has(context.req.raw)) return false;
-  treatAsDryRun(context);
-  return true;
+  return dryRuns.has(context.req.raw);
 }
 
 /** Reads the body for a route whose requests must say whether they are a dry run. */
@@ -50,23 +47,7 @@ export async function readChange<T extends { readonly dryRun: boolean }>(
 
 /** Declares that the route changes nothing for this request. */
 export function treatAsDryRun(context: Context): void {
-  dryRuns.set(context.req.raw, "honoured");
-}
-
-/** Whether an answered request was a dry run. A route that ignored the flag has made its change. */
-export function wasDryRun(context: Context): boolean {
-  const state = dryRuns.get(context.req.raw);
-  return state === "honoured" || (state === "requested" && !context.res.ok);
-}
-
-/** The response to a dry run, with the result that the change would have. */
-export function planned(context: Context, result: object = {}): Response {
-  return context.json({ ...result, applied: false });
-}
-
-/** The response of a route that has passed {@link isDryRun} on to the code that makes the change. */
-export function plannedOrDone(context: Context, result: object = {}): Response {
-  return isDryRun(context) ? planned(context, result) : context.json(result);
+  dryRuns.add(context.req.raw);
 }
 
 /** Some routes need no body and ignore an invalid one, unless it mentions a dry run. */

@@ -66,3 +66,18 @@ export async function respond<C extends Change, Value>(
   const advice = advise(done.flatMap(({ change }) => subjectsOf(change)));
   return context.json({ ...(await body?.(results, true)), ...risks, ...advice }, status);
 }
+
+/** A request without a plan, because it destroys no records or offsets. */
+export interface Action {
+  /** Changes nothing, and returns the fields of the dry run. */
+  readonly check: () => Promise<object>;
+  /** Makes the change. It can respond with a stream of its progress. */
+  readonly perform: () => Response | Promise<Response>;
+}
+
+export async function respondToAction(
+  context: Context,
+  { check, perform }: Action,
+): Promise<Response> {
+  return isDryRun(context) ? context.json({ ...(await check()), applied: false }) : perform();
+}

@@ -4,7 +4,7 @@ import type { Connectors } from "../connect/connectors.ts";
 import { BadRequest, object, readBody, text, wholeNumber } from "../http/request.ts";
 import type { NewConnector, ConnectorList } from "../shared/connect-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { isDryRun, planned } from "../http/dry-run.ts";
+import { respondToAction } from "../http/respond.ts";
 
 const ACTIONS = ["pause", "resume", "restart"] as const;
 
@@ -19,9 +19,15 @@ export function connectRoutes(app: Hono, { connectors }: ConsoleState): void {
     });
   };
   /** The dry run of an action checks that the connector exists. */
-  const planAction = async (context: Context): Promise<Response> => {
-    await needed().detail(context.req.param("name") ?? "");
-    return planned(context);
+  const act = (context: Context, action: (name: string) => Promise<unknown>): Promise<Response> => {
+    const name = context.req.param("name") ?? "";
+    return respondToAction(context, {
+      check: () =>
+        needed()
+          .detail(name)
+          .then(() => ({})),
+      perform: () => action(name).then(() => context.json({})),
+    });
   };
   app.get("/api/connectors", async (context) =>
     context.json(
@@ -44,36 +50,31 @@ export function connectRoutes(app: Hono, { connectors }: ConsoleState): void {
   });
   app.post("/api/connectors", async (context) => {
     const body = await readBody<{ name: unknown; config: unknown }>(context, "name", "config");
-    if (isDryRun(context)) return planned(context, await needed().plan(connectorIn(body), true));
-    await needed().create(connectorIn(body));
-    return context.json({}, 201);
+    const client = needed();
+    return respondToAction(context, {
+      check: () => client.plan(connectorIn(body), true),
+      perform: () => client.create(connectorIn(body)).then(() => context.json({}, 201)),
+    });
   });
   app.put("/api/connectors/:name/config", async (context) => {
     const { config } = await readBody<{ config: unknown }>(context, "config");
     const connector = connectorIn({ name: context.req.param("name"), config });
-    if (isDryRun(context)) return planned(context, await needed().plan(connector, false));
-    await needed().configure(connector);
-    return context.json({});
+    const client = needed();
+    return respondToAction(context, {
+      check: () => client.plan(connector, false),
+      perform: () => client.configure(connector).then(() => context.json({})),
+    });
   });
   for (const action of ACTIONS) {
-    app.post(`/api/connectors/:name/${action}`, async (context) => {
-      if (isDryRun(context)) return planAction(context);
-      await needed().act(context.req.param("name"), action);
-      return context.json({});
-    });
+    app.post(`/api/connectors/:name/${action}`, (context) =>
+      act(context, (name) => needed().act(name, action)),
+    );
   }
-  app.post("/api/connectors/:name/tasks/:task/restart", async (context) => {
-    const { name, task } = context.req.param();
-    const taskId = wholeNumber(task, "task");
-    if (isDryRun(context)) return planAction(context);
-    await needed().restartTask(name, taskId);
-    return context.json({});
+  app.post("/api/connectors/:name/tasks/:task/restart", (context) => {
+    const taskId = wholeNumber(context.req.param("task"), "task");
+    return act(context, (name) => needed().restartTask(name, taskId));
   });
-  app.delete("/api/connectors/:name", async (context) => {
-    if (isDryRun(context)) return planAction(context);
-    await needed().delete(context.req.param("name"));
-    return context.json({});
-  });
+  app.delete("/api/connectors/:name", (context) => act(context, (name) => needed().delete(name)));
 }
 
 function connectorIn(body: { readonly name: unknown; readonly config: unknown }): NewConnector {

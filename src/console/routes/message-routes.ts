@@ -27,10 +27,10 @@ import { problemOf } from "../http/problem.ts";
 import { planProduce, produce } from "../messages/produce.ts";
 import { planReplay, replay } from "../messages/replay.ts";
 import { BadRequest, numberIn, readBody, text, wholeNumber } from "../http/request.ts";
-import { isDryRun, planned } from "../http/dry-run.ts";
 import { continuing } from "../audit/change-outcome.ts";
 import { downloadMessages } from "../messages/download.ts";
 import { checkCopyStaysHidden } from "../messages/check-copy.ts";
+import { respondToAction } from "../http/respond.ts";
 
 const LIMIT = 50;
 const LIMIT_MAX = 500;
@@ -130,21 +130,9 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
   app.post("/api/topics/:name/messages", async (context) => {
     const request = await readBody<ProduceRequest>(context, "key", "value");
     const name = context.req.param("name");
-    if (isDryRun(context)) return planned(context, await planProduce(state, name, request));
-    if (context.req.header("accept") !== "text/event-stream") {
-      const done: Produced = await produce(state, name, request, context.req.raw.signal);
-      return context.json(done);
-    }
-    const out = state.streams.open();
-    return out.events(async () => {
-      try {
-        const onProgress = (progress: ProduceProgress): Promise<void> =>
-          out.send("progress", progress);
-        const writing = produce(state, name, request, out.signal, onProgress);
-        await out.send("done", await continuing(context, out.signal, writing));
-      } catch (thrown) {
-        await out.send("problem", problemOf(thrown).body);
-      }
+    return respondToAction(context, {
+      check: () => planProduce(state, name, request),
+      perform: () => sendProduced(context, state, name, request),
     });
   });
 
@@ -154,23 +142,56 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
     checkCopyStaysHidden(state.masks, { source: context.req.param("name"), target });
     if (request.perSecond !== undefined) numberIn(request.perSecond, 1, 1_000_000, "The rate");
     const name = context.req.param("name");
-    if (isDryRun(context)) return planned(context, await planReplay(state.kafka, name, request));
-    const out = state.streams.open();
-    return out.events(async () => {
-      const onProgress = (progress: ReplayProgress): Promise<void> =>
-        out.send("progress", progress);
-      try {
-        const copying = replay(state.kafka, name, request, onProgress, out.signal);
-        await continuing(context, out.signal, copying);
-      } catch (thrown) {
-        await onProgress({
-          copied: 0,
-          total: 0,
-          done: true,
-          error: problemOf(thrown).body.message,
-        });
-      }
+    return respondToAction(context, {
+      check: () => planReplay(state.kafka, name, request),
+      perform: () => streamReplay(context, state, name, request),
     });
+  });
+}
+
+async function sendProduced(
+  context: Context,
+  state: ConsoleState,
+  name: string,
+  request: ProduceRequest,
+): Promise<Response> {
+  if (context.req.header("accept") !== "text/event-stream") {
+    const done: Produced = await produce(state, name, request, context.req.raw.signal);
+    return context.json(done);
+  }
+  const out = state.streams.open();
+  return out.events(async () => {
+    try {
+      const onProgress = (progress: ProduceProgress): Promise<void> =>
+        out.send("progress", progress);
+      const writing = produce(state, name, request, out.signal, onProgress);
+      await out.send("done", await continuing(context, out.signal, writing));
+    } catch (thrown) {
+      await out.send("problem", problemOf(thrown).body);
+    }
+  });
+}
+
+function streamReplay(
+  context: Context,
+  state: ConsoleState,
+  name: string,
+  request: ReplayRequest,
+): Response {
+  const out = state.streams.open();
+  return out.events(async () => {
+    const onProgress = (progress: ReplayProgress): Promise<void> => out.send("progress", progress);
+    try {
+      const copying = replay(state.kafka, name, request, onProgress, out.signal);
+      await continuing(context, out.signal, copying);
+    } catch (thrown) {
+      await onProgress({
+        copied: 0,
+        total: 0,
+        done: true,
+        error: problemOf(thrown).body.message,
+      });
+    }
   });
 }
 

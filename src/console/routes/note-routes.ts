@@ -2,7 +2,7 @@ import type { Hono } from "hono";
 import { readBody, wholeIn } from "../http/request.ts";
 import type { TopicNoteChange } from "../shared/topic-note.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
+import { respondToAction } from "../http/respond.ts";
 
 const CALL_MAX_MS = 10_000;
 
@@ -19,7 +19,11 @@ export function noteRoutes(app: Hono, { kafka, notes }: ConsoleState): void {
     const change = await readBody<TopicNoteChange>(context, "description", "labels", "noteOffset");
     wholeIn(change.noteOffset, -1, Number.MAX_SAFE_INTEGER, "The noteOffset");
     const { name } = await kafka.admin.describeTopic(context.req.param("name"), bounds);
-    await notes.set(name, change, isDryRun(context));
-    return plannedOrDone(context, await notes.get(name));
+    const set = (isDry: boolean): Promise<object> =>
+      notes.set(name, change, isDry).then(() => notes.get(name));
+    return respondToAction(context, {
+      check: () => set(true),
+      perform: async () => context.json(await set(false)),
+    });
   });
 }

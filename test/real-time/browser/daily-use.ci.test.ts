@@ -58,9 +58,9 @@ test("a shorter retention says first what it deletes", async () => {
   await button("Edit retention.ms").click();
   // The records are from 60, 59 … 41 minutes ago.
   await page.getByLabel(/^Value/).fill("50m");
-  await page.getByText(/^1\d of 20 offsets are older than that/).waitFor();
-  await page.getByLabel(/^Value/).fill("7 days");
-  await page.getByText("No record is older than that.").waitFor();
+  await page.getByText(/^The topic orders loses up to 1\d records/).waitFor();
+  await page.getByLabel(/^Value/).fill("2 days");
+  await page.getByText("No record of orders is beyond the new limits yet.").waitFor();
   await page.keyboard.press("Escape");
 });
 
