@@ -11,6 +11,8 @@ export const topicRead = struct("TopicRead", {
 });
 export type TopicRead = ValueOf<typeof topicRead>;
 
+const offsetRange = struct("OffsetRange", { first: int64("0+"), end: int64("0+") });
+
 const savedLog = struct("SavedLog", {
   first: int64("0+"),
   end: int64("0+"),
@@ -26,7 +28,7 @@ const groupProgress = struct("GroupProgress", {
   offset: int64("0+"),
   metadata: string("0+"),
   /** The later offsets that a share group has finished. */
-  finished: array("0+", struct("FinishedRange", { first: int64("0+"), end: int64("0+") })),
+  finished: array("0+", offsetRange),
 });
 export type GroupProgress = ValueOf<typeof groupProgress>;
 
@@ -42,6 +44,8 @@ export const savedTopic = struct("SavedTopic", {
   /** The point that has the topic which this one has replaced, or an empty string. */
   replacedPoint: string("0+"),
   logs: array("0+", savedLog),
+  /** For the source of a restore: the last batches of its open transactions, which the restore aborts. */
+  openBatches: array("0+", struct("OpenBatch", { partition: int32("0+"), ...offsetRange.fields })),
   /** Null if the offsets of groups are damaged, or were not read. */
   progress: array("0+", groupProgress, { nullableVersions: "0+" }),
 });
@@ -54,6 +58,7 @@ export const NO_SAVED_TOPIC: SavedTopic = {
   sources: [],
   replacedPoint: "",
   logs: [],
+  openBatches: [],
   progress: [],
 };
 

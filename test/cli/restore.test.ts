@@ -60,6 +60,7 @@ test("--dry-run and --read-only name missing records, and leave the bucket as it
   assert.partialDeepStrictEqual(
     await machines.lines(`restore ${BUCKET} --dry-run --skip-damaged --differences`),
     [
+      { kind: "offsets-reused", subject: "orders", partition: 0, fromOffset: 2, toOffset: -1 },
       { kind: "records-missing", subject: "orders", partition: 0, fromOffset: 0, toOffset: 2 },
       { kind: "cleanup-suspended", subject: "orders" },
     ],

@@ -41,17 +41,6 @@ test("the recipe for a shutdown finishes its record, and commits it", async () =
   assert.deepEqual([billed, committed?.offset], [[1, 2], 2]);
 });
 
-test("the recipe for a database counts a record once that is read twice", async () => {
-  await using shop = await openShop(1, 2, 3);
-  using database = new DatabaseSync(":memory:");
-  database.exec("CREATE TABLE revenue (total); INSERT INTO revenue VALUES (0)");
-  await shop.run("once", { database });
-  await shop.scene.pause(1_000);
-  await shop.kafka.admin.deleteGroup("billing");
-  await shop.run("once", { database });
-  assert.equal(database.prepare("SELECT total FROM revenue").get()?.["total"], 6);
-});
-
 test("the recipe for retries sets an invalid order aside at once, and retries others", async () => {
   await using shop = await openShop(1, -2, 3);
   await shop.kafka.producer().send("orders", { value: "{" });

@@ -1,8 +1,8 @@
 /**
  * Ships paid orders and updates the stock.
  *
- * Processes each payment exactly once: the database stores the offset in `payments` in the same transaction as the stock,
- * and skips payments below that offset. The same transaction stores the events to send. They are deleted once the broker has
+ * Processes each payment exactly once: the database stores the id of the order in the same transaction as the stock,
+ * and skips the orders that it has. The same transaction stores the events to send. They are deleted once the broker has
  * acknowledged them, so a crash in between only sends them again.
  */
 import { join } from "node:path";
@@ -16,9 +16,7 @@ const BATCH_MAX = 500;
 const TABLES = `
   CREATE TABLE IF NOT EXISTS stock (item TEXT PRIMARY KEY, quantity INTEGER);
   CREATE TABLE IF NOT EXISTS shipments (order_id TEXT PRIMARY KEY, shipped_ms INTEGER);
-  CREATE TABLE IF NOT EXISTS outbox (order_id TEXT PRIMARY KEY, shipment TEXT, traceparent TEXT);
-  CREATE TABLE IF NOT EXISTS offsets (
-    topic TEXT, partition INTEGER, next_offset INTEGER, PRIMARY KEY (topic, partition))`;
+  CREATE TABLE IF NOT EXISTS outbox (order_id TEXT PRIMARY KEY, shipment TEXT, traceparent TEXT)`;
 
 await runService("inventory", async ({ kafka, stopping, folder, send }) => {
   const database = openDatabase(join(folder, "inventory.db"), TABLES);
@@ -31,10 +29,6 @@ await runService("inventory", async ({ kafka, stopping, folder, send }) => {
   const addEvent = database.prepare("INSERT OR REPLACE INTO outbox VALUES (?, ?, ?)");
   const storedEvents = database.prepare("SELECT order_id, shipment, traceparent FROM outbox");
   const deleteEvent = database.prepare("DELETE FROM outbox WHERE order_id = ?");
-  const storeOffset = database.prepare("INSERT OR REPLACE INTO offsets VALUES (?, ?, ?)");
-  const storedOffset = database.prepare(
-    "SELECT next_offset FROM offsets WHERE topic = ? AND partition = ?",
-  );
   const producer = kafka.producer();
   const consumer = kafka.consume(payments, {
     group: "shop.inventory",
@@ -42,8 +36,6 @@ await runService("inventory", async ({ kafka, stopping, folder, send }) => {
     onDecodeError: { deadLetter: unreadablePayments.name },
     signal: stopping,
   });
-  const nextOf = (topic: string, partition: number): number =>
-    Number(storedOffset.get(topic, partition)?.["next_offset"] ?? 0);
   /** Sends the stored events and deletes them after the acknowledgement. */
   const sendEvents = async (): Promise<void> => {
     const rows = storedEvents.all();
@@ -61,14 +53,9 @@ await runService("inventory", async ({ kafka, stopping, folder, send }) => {
   send({ kind: "ready" });
 
   for await (const batch of consumer.batches({ max: BATCH_MAX })) {
-    // The database's offset decides, because the group's committed offset may be older.
-    const unprocessed = batch.filter(
-      (record) => record.offset >= nextOf(record.topic, record.partition),
-    );
     transaction(database, () => {
-      for (const record of unprocessed) {
+      for (const record of batch) {
         const { orderId, item, quantity } = record.value;
-        storeOffset.run(record.topic, record.partition, record.offset + 1);
         // There may be two payments for an order, but only one shipment.
         if (ship.run(orderId, Date.now()).changes === 0) continue;
         const row = take.get(item, DELIVERY - quantity, quantity, quantity);
@@ -78,7 +65,6 @@ await runService("inventory", async ({ kafka, stopping, folder, send }) => {
       }
     });
     await sendEvents();
-    // Only for tools that show the lag of the group.
     await consumer.commit();
   }
   await producer.close();

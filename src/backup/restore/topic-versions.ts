@@ -3,7 +3,7 @@ import { unlessLost } from "../format/framing.ts";
 import { isCutName } from "../timeline/cut-choice.ts";
 import { readSavedOffsets } from "../topic-restore/saved-offsets.ts";
 import { SavedPoint, type BucketReader } from "../topic-restore/saved-point.ts";
-import { describeSaved } from "../topic-restore/saved-topic.ts";
+import { describeSaved, describeSource } from "../topic-restore/saved-topic.ts";
 import type { RestorePlan } from "./restore-plan.ts";
 import { applicationTopics } from "./restored-cleanup.ts";
 
@@ -19,12 +19,16 @@ export async function readTopicVersions(
   const byGroup = latest && (await unlessLost(readSavedOffsets(reader, latest, () => true)));
   const byTopic = byGroup && Map.groupBy([...byGroup.values()].flat(), ({ topic }) => topic);
   const topics = [image, latest?.image ?? image].flatMap(applicationTopics);
-  return Array.from(new Set(topics.map(({ name }) => name)), (name) => {
+  const versions: TopicVersions[] = [];
+  for (const name of new Set(topics.map((topic) => topic.name))) {
     const [before, after] = [image.topic(name), latest?.image.topic(name)];
-    return {
+    versions.push({
       name,
-      restored: before && describeSaved(restored, before),
+      restored:
+        before &&
+        (after ? await describeSource(reader, restored, before) : describeSaved(restored, before)),
       latest: latest && after && describeSaved(latest, after, byTopic && [byTopic.get(name) ?? []]),
-    };
-  });
+    });
+  }
+  return versions;
 }

@@ -6,13 +6,21 @@ import { PACK_BYTES } from "../copying/pack-writer.ts";
 import { unlessLost } from "../format/framing.ts";
 import { pointName } from "../format/keys.ts";
 import { listHistory, notInBackup } from "../history/history.ts";
-import { batchesOfRange, piecesOf } from "../partition/pieces.ts";
+import {
+  batchesOfCopies,
+  batchesOfRange,
+  copiesOf,
+  piecesOf,
+  type NamedBackup,
+} from "../partition/pieces.ts";
 import { undoPointOf } from "./replaced-topic.ts";
 import { readSavedOffsets, type SavedOffset } from "./saved-offsets.ts";
 import { SavedPoint, type BucketReader } from "./saved-point.ts";
 
 /** The delivery states "acknowledged" and "archived" of KIP-932. */
 const FINISHED_STATES = new Set([2, 4]);
+/** A plan looks for open transactions in this much of the end of each partition. */
+const TAIL_BYTES = 1024 * 1024;
 
 /** @param offsets the offsets of groups in this topic, if they are known */
 export function describeSaved(
@@ -30,8 +38,43 @@ export function describeSaved(
       end: endOffset,
       epochs: leaderEpochs,
     })),
+    openBatches: [],
     progress: offsets === undefined ? null : [...offsets].flat().map(progressOf),
   };
+}
+
+/** Also finds the open transactions, whose records a group may have processed after their commit. */
+export async function describeSource(
+  reader: BucketReader,
+  saved: SavedPoint,
+  topic: TopicImage,
+): Promise<SavedTopic> {
+  const hasTransactions = saved.image.topic("__transaction_state") !== undefined;
+  const found: SavedTopic["openBatches"][] = [];
+  for (const log of hasTransactions ? saved.partitions(topic) : [])
+    found.push((await unlessLost(findOpenBatches(reader, { ...log, topic: topic.name }))) ?? []);
+  return { ...describeSaved(saved, topic), openBatches: found.flat() };
+}
+
+async function findOpenBatches(
+  reader: BucketReader,
+  log: NamedBackup,
+): Promise<SavedTopic["openBatches"]> {
+  const open: SavedTopic["openBatches"][number][] = [];
+  const ended = new Set<number>();
+  let bytesLeft = TAIL_BYTES;
+  for (const piece of piecesOf(log).reverse()) {
+    for (const copy of (await copiesOf(reader.store, [piece])).reverse()) {
+      for (const batch of (await Array.fromAsync(batchesOfCopies(reader, [copy]))).reverse()) {
+        if (batch.isControl) ended.add(batch.producerId);
+        else if (batch.isTransactional && !ended.has(batch.producerId))
+          open.push({ partition: log.partition, first: batch.baseOffset, end: batch.nextOffset });
+      }
+      bytesLeft -= copy.sizeBytes;
+      if (bytesLeft <= 0) return open;
+    }
+  }
+  return open;
 }
 
 /** Describes a topic, or returns the next batches of one partition. There are no batches at its end. */

@@ -24,7 +24,7 @@ import { planGroups } from "./group-differences.ts";
 import { TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
 import { sourcesOf } from "../../metadata/topic-notes.ts";
 import { gapDifferences, planGaps } from "./gaps.ts";
-import { describeSaved } from "./saved-topic.ts";
+import { describeSaved, describeSource } from "./saved-topic.ts";
 import { NO_SAVED_TOPIC } from "../../protocol/saved-topic.ts";
 
 /** The order is the value of a setting, which has at most 32,767 bytes. */
@@ -87,7 +87,10 @@ export async function planTopicRestore(
       ...readers.differences,
     ],
     gaps: formatGaps(order),
-    source: describeSaved(saved, topic),
+    source:
+      choice.replace || readers.latest
+        ? await describeSource(context, saved, topic)
+        : describeSaved(saved, topic),
     latest: readers.latest ?? NO_SAVED_TOPIC,
     isUnderWay: running !== undefined,
   };

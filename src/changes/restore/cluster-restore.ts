@@ -24,6 +24,7 @@ export function clusterConsequences(topics: readonly TopicVersions[]): Consequen
       ...latest,
       name,
       shared,
+      openBatches: restored?.openBatches ?? [],
       progress:
         restored === undefined
           ? []

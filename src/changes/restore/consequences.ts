@@ -12,7 +12,7 @@ import {
   type DifferenceKind,
   type RestoreDifference,
 } from "../../protocol/restore-difference.ts";
-import type { GroupProgress } from "../../protocol/saved-topic.ts";
+import type { GroupProgress, SavedTopic } from "../../protocol/saved-topic.ts";
 import { UNCOUNTED, type RecordCounts } from "../../client/admin/counting/record-counts.ts";
 
 const NAMED_PARTITIONS_MAX = 10;
@@ -39,6 +39,8 @@ export interface LaterTopic {
   readonly counts?: readonly (RecordCounts | undefined)[] | undefined;
   /** For each partition, the offset below which the restored topic has the same records. */
   readonly shared: readonly number[];
+  /** The batches that the restore aborts. This version may have committed them. */
+  readonly openBatches: SavedTopic["openBatches"];
   /** Null if the offsets of all groups are unknown. */
   readonly progress: readonly Progress[] | null;
   readonly unknownGroups?: readonly string[];
@@ -171,7 +173,7 @@ function groupConsequences(later: LaterTopic): Consequence[] {
 }
 
 function countProgress(
-  { logs, shared, counts: known }: LaterTopic,
+  { logs, shared, counts: known, openBatches }: LaterTopic,
   own: readonly Progress[],
 ): Counts {
   const counts = { processed: 0, unprocessed: 0, isExact: true };
@@ -196,6 +198,14 @@ function countProgress(
     const areFinishedKnown = most === 0 || (least === most && openRecords === lengthOf(open));
     counts.isExact &&= areFinishedKnown && deleted === 0 && records.isExact(from, end);
   }
+  for (const batch of openBatches) {
+    const [log, sharedEnd = 0] = [logs[batch.partition], shared[batch.partition]];
+    if (log === undefined || batch.end > sharedEnd || log.end <= sharedEnd) continue;
+    const { offset = -1, isShareGroup = false } = byPartition.get(batch.partition) ?? {};
+    counts.processed += overlap(batch, { first: 0, end: isShareGroup ? log.end : offset });
+    counts.unprocessed += overlap(batch, { first: Math.max(log.first, offset), end: log.end });
+    counts.isExact = false;
+  }
   return counts;
 }
 
@@ -206,7 +216,7 @@ function keeping(
   const from = point === undefined ? [] : [`--point ${point}`];
   if (canKeep)
     return {
-      advice: `To keep ${which === "all" ? "them all" : "the unprocessed records"}, run after the restore`,
+      advice: `If they are valid, keep ${which === "all" ? "them all" : "the unprocessed ones"} after the restore`,
       command: commandFor("topic keep-newer", name, which === "all" ? [...from, "--all"] : from),
     };
   if (point === undefined)

@@ -195,7 +195,7 @@ async function* wantedRecords(
   { cluster, topic, groups }: Job,
   log: RemovedLog,
 ): AsyncGenerator<RecordView[]> {
-  const { saved, partition, first, end } = log;
+  const { saved, partition, first } = log;
   const known = progressIn(log);
   const readers = groups.length === 0 ? [undefined] : groups.map((group) => known.get(group));
   const offset = Math.max(first, smallest(readers.map((progress) => progress?.offset ?? first)));
@@ -204,7 +204,7 @@ async function* wantedRecords(
   for await (const records of committedRecords(
     cluster,
     { topic, point: saved.point, partition, offset },
-    end,
+    log,
   )) {
     for (const record of records) {
       if (readers.every((progress) => hasProcessed(progress, record.offset))) continue;

@@ -17,6 +17,7 @@ import { readPresentTopic, readProgress } from "./present-topic.ts";
 import { describeSavedTopic } from "./saved-records.ts";
 import { sharedWithPresent, sharedWithSaved, type TopicVersion } from "./shared-offsets.ts";
 import { readLogs } from "../groups/record-tally.ts";
+import { largest, smallest } from "../../core/lists.ts";
 
 export interface LaterWork {
   readonly consequences: readonly Consequence[];
@@ -28,7 +29,7 @@ interface Restore {
   readonly cluster: Cluster;
   readonly plan: TopicRestorePlan;
   readonly restored: TopicVersion;
-  readonly topic: Pick<LaterTopic, "name" | "readers" | "isWhole" | "canKeep">;
+  readonly topic: Pick<LaterTopic, "name" | "readers" | "openBatches" | "isWhole" | "canKeep">;
 }
 
 export async function findLaterWork(
@@ -43,6 +44,7 @@ export async function findLaterWork(
   const topic = {
     name,
     readers: plan.groups,
+    openBatches: plan.source.openBatches,
     isWhole: plan.offsets === restored.logs.reduce((sum, { end }) => sum + end, 0),
     canKeep: !isOlderBroker && !holdsState(name, names),
   };
@@ -74,14 +76,14 @@ async function ofPresent(restore: Restore, former: readonly Consequence[]): Prom
     sources[0]?.topicId === restored.topicId ? await ofReplaced(restore, plan.undoPoint) : [];
   const isRelated = [present, ...sources].some((version) => version.topicId === restored.topicId);
   return {
-    consequences: [
+    consequences: withOneReuse([
       ...consequencesOf({ ...topic, logs, counts, shared, progress: null, ...groups }),
       ...previous.map((line) => ({
         ...line,
         message: `From the previous restore: ${line.message}`,
       })),
       ...(isRelated ? [] : former),
-    ],
+    ]),
     recount: (point) => ofReplaced(restore, point, { topicId, counts }),
   };
 }
@@ -120,6 +122,27 @@ function ofDeletedSource(restore: Restore): Consequence[] {
     ({ kind, toOffset }) => kind === "records-missing" && toOffset < 0,
   );
   return counted.length === 0 && mayHaveUnsaved ? reusedFromEnd(restore) : counted;
+}
+
+/** Joins the offsets that several versions of the topic have used into one line. */
+function withOneReuse(lines: readonly Consequence[]): Consequence[] {
+  const { reused = [], others = [] } = Object.groupBy(lines, ({ kind }) =>
+    kind === "offsets-reused" ? "reused" : "others",
+  );
+  const ranges = Array.from(
+    Map.groupBy(reused, ({ partition }) => partition),
+    ([partition, same]) => {
+      const ends = same.map(({ toOffset }) => toOffset);
+      const first = smallest(same.map(({ fromOffset }) => fromOffset));
+      return {
+        topic: same[0]!.subject,
+        partition,
+        first,
+        end: ends.includes(-1) ? -1 : largest(ends),
+      };
+    },
+  );
+  return [...others, ...reusedOffsets(ranges)];
 }
 
 function reusedFromEnd({ restored, topic: { name: topic } }: Restore): Consequence[] {

@@ -8,6 +8,7 @@ import { describeRestored, type RestoredTopic } from "../../client/admin/restore
 import { listShareGroupOffsets } from "../../client/admin/share-offsets.ts";
 import type { CallOptions, Cluster } from "../../client/cluster/cluster.ts";
 import type { Progress } from "./consequences.ts";
+import { ZERO_UUID } from "../../core/uuid.ts";
 
 export interface PresentTopic extends RestoredTopic {
   readonly name: string;
@@ -34,7 +35,7 @@ export async function readPresentTopic(
     partitions.map((_, partition) => ({ topic: name, partition })),
     options,
   );
-  return { ...notes, name, topicId, partitions: logs.length, logs };
+  return { ...notes, name, topicId: topicId ?? ZERO_UUID, partitions: logs.length, logs };
 }
 
 export async function readProgress(

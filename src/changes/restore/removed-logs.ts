@@ -7,11 +7,16 @@ import type { SavedTopic } from "../../protocol/saved-topic.ts";
 import type { PresentTopic } from "./present-topic.ts";
 import { describeSavedTopic } from "./saved-records.ts";
 import { sharedWithPresent, sharedWithSaved } from "./shared-offsets.ts";
+import { smallest } from "../../core/lists.ts";
+import { findTorn, type TornTransactions } from "./torn-transactions.ts";
 
 /** The offsets of a saved partition whose records the present topic lacks. */
 export interface RemovedLog extends LogBounds {
   readonly saved: SavedTopic;
   readonly partition: number;
+  /** Below this offset, the present topic lacks only the records of the torn transactions. */
+  readonly sharedEnd: number;
+  readonly torn: TornTransactions;
   /** The offsets whose records are also in an earlier removed log. */
   readonly inherited: readonly LogBounds[];
 }
@@ -58,7 +63,14 @@ export async function findRemoved(
         first: version.logs[partition]?.first ?? 0,
         end: ends[partition]!,
       }));
-      logs.push({ saved, partition, first: Math.max(first, shared[partition]!), end, inherited });
+      const [sharedEnd, now] = [shared[partition]!, present.logs[partition]];
+      const mayBeTorn =
+        now !== undefined && now.first < sharedEnd && sharedEnd < Math.min(end, now.end);
+      const torn = mayBeTorn
+        ? await findTorn(cluster, { topic, partition, offset: sharedEnd })
+        : new Map<number, number>();
+      const from = Math.max(first, smallest([sharedEnd, ...torn.values()]));
+      logs.push({ saved, partition, first: from, end, sharedEnd, torn, inherited });
     }
   }
   const ends = isSameTopic ? shared : (sources[0]?.endOffsets ?? []);

@@ -6,6 +6,7 @@ import { BackupAction } from "../../protocol/backup-request.ts";
 import type { SavedTopic, TopicRead } from "../../protocol/saved-topic.ts";
 import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
 import type { RecordView } from "../../records/record-cursor.ts";
+import type { TornTransactions } from "./torn-transactions.ts";
 
 /** The key of a control record has a version and then its type. */
 const CONTROL_TYPE_AT = 2;
@@ -19,15 +20,20 @@ export async function describeSavedTopic(
   return (await requestBackup(cluster, { action: BackupAction.READ_TOPIC, read })).savedTopic;
 }
 
-/** The committed records of a saved partition from an offset on, one batch at a time. */
+/** The committed records of a saved partition from an offset on, one batch at a time. Below `sharedEnd`, only torn transactions count. */
 export async function* committedRecords(
   cluster: Cluster,
   from: TopicRead,
-  endOffset: number,
+  {
+    end: endOffset,
+    sharedEnd,
+    torn,
+  }: { readonly end: number; readonly sharedEnd: number; readonly torn: TornTransactions },
 ): AsyncGenerator<RecordView[]> {
   let uncommitted: ReadonlySet<number> | undefined;
   for await (const batch of savedBatches(cluster, from, endOffset)) {
-    if (batch.isControl) continue;
+    const isTorn = batch.baseOffset >= (torn.get(batch.producerId) ?? Infinity);
+    if (batch.isControl || (batch.nextOffset <= sharedEnd && !isTorn)) continue;
     if (batch.isTransactional) {
       uncommitted ??= await findUncommitted(
         savedBatches(cluster, { ...from, offset: batch.baseOffset }, endOffset),

@@ -64,11 +64,21 @@ export async function planTopicRestore(
         : ["The replaced topic is saved. To bring it back", ""];
       const undoCommands = undoPoint === "" ? [] : [undoReplaceCommand(target, undoPoint) + flag];
       const recounted = (await recount(undoPoint))
-        .filter(({ message }) => !counted.includes(message))
+        .filter((line) => !consequences.some((known) => covers(known, line)))
         .map((line) => ({ ...line, message: `Final count: ${line.message}` }));
       return [{ undoAdvice, undoCommands, recounted }];
     },
   };
+}
+
+/** Whether a line of the plan has already said what a later line says. */
+function covers(known: Consequence, line: Consequence): boolean {
+  if (known.kind !== "offsets-reused") return known.message === line.message;
+  return (
+    known.partition === line.partition &&
+    known.fromOffset <= line.fromOffset &&
+    (known.toOffset < 0 || line.toOffset <= known.toOffset)
+  );
 }
 
 function differencesOf(plan: TopicRestorePlan, { withGroups }: RestoreChoice): Difference[] {

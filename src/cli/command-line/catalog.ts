@@ -77,7 +77,7 @@ const rows: readonly Row[] = [
     section: "cluster",
     words: "topic topics",
     about:
-      "list, describe, offsets, create, alter, move, delete, empty, restore, resume-cleanup, accept-loss",
+      "list, describe, offsets, create, alter, move, delete, empty, restore, keep-newer, resume-cleanup, accept-loss",
     from: topic,
   },
   {

@@ -68,7 +68,7 @@ export function backupRoutes(app: Hono, { kafka, masks }: ConsoleState): void {
         ...summary,
         retentionCommand: plan.cleanupCommand,
         finalCounts: messagesOf(started?.recounted ?? []),
-        undoCommands: started?.undoCommands ?? [],
+        undoCommands: started?.undoCommands,
       }),
     });
   });

@@ -41,7 +41,7 @@ export interface RestoreAnswer extends Omit<
   /** The lines of the plan whose numbers have changed until the topic was replaced. */
   readonly finalCounts: readonly string[];
   /** The command that brings the replaced topic back. */
-  readonly undoCommands: readonly string[];
+  readonly undoCommands?: readonly string[] | undefined;
   /** The command that switches the topic's retention on again. */
   readonly retentionCommand?: string | undefined;
 }

@@ -31,7 +31,7 @@ test("each record that is acknowledged during a replacement is in the saved topi
     const printed = await replacing;
     assert.match(
       printed,
-      /is saved in a new.*segment.ms goes back from 77777.*would be restored.*bring it back/s,
+      /orders loses .*newer records.*segment.ms goes back from 77777.*would be restored.*bring it back/s,
     );
     const [first, ...later] = await operator.values();
     await operator.fails(REPLACE, /restored already.*To undo that restore/s);

@@ -77,8 +77,8 @@ export async function checkApplication(scene: Scene, restored: Restored): Promis
 }
 
 /** Writes a last record to each partition, and returns the values that the group gets up to these. */
-async function catchUp(
-  { site, writer }: Scene,
+export async function catchUp(
+  { site, writer, model }: Scene,
   { group, topic }: Subscription,
 ): Promise<Set<string>> {
   await using kafka = await site.connect(HOST);
@@ -88,6 +88,7 @@ async function catchUp(
   const delivered = new Set<string>();
   const receive = ({ value }: { readonly value: unknown }): boolean => {
     delivered.add(String(value));
+    model.database.insert({ group, topic }, String(value))();
     return last.every((wanted) => delivered.has(wanted));
   };
   if (group === SHARE_GROUP) {

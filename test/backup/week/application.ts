@@ -15,6 +15,7 @@ import {
   SHARE_GROUP,
   TOPICS,
   TOTALS,
+  type Subscription,
 } from "./shop.ts";
 import type { Site } from "./site.ts";
 import { confirm, since } from "./timeline.ts";
@@ -106,11 +107,11 @@ export class Application {
     const group = CONSUMER_GROUP;
     const consumer = kafka.consume([ORDERS, JOBS], { group, commit: "manual", ...MEMBERSHIP });
     return this.#repeat(kafka, async () => {
-      const facts = (await consumer.poll(PAUSE_MS_MAX, { max: 2 })).map(({ topic, value }) =>
-        this.#model.processed({ group, topic }).add(String(value), since(this.#site.nowMs)),
+      const confirmations = (await consumer.poll(PAUSE_MS_MAX, { max: 2 })).map(
+        ({ topic, value }) => this.#process({ group, topic }, String(value)),
       );
-      if (facts.length > 0) await consumer.commit();
-      for (const fact of facts) confirm(fact, this.#site.nowMs);
+      if (confirmations.length > 0) await consumer.commit();
+      for (const noteCommit of confirmations) noteCommit();
     });
   }
 
@@ -121,18 +122,23 @@ export class Application {
     const accept = async (): Promise<void> => {
       for await (const record of consumer) {
         if (record.deliveryCount === 1 && this.#random.chance(0.4)) continue;
-        const fact = this.#model
-          .processed({ group, topic: JOBS })
-          .add(String(record.value), since(this.#site.nowMs));
+        const noteCommit = this.#process({ group, topic: JOBS }, String(record.value));
         // If the acknowledgement fails, the job may or may not count as finished.
-        record.accept().then(
-          () => confirm(fact, this.#site.nowMs),
-          () => undefined,
-        );
+        record.accept().then(noteCommit, () => undefined);
       }
     };
     const stopping = this.#repeat(kafka, () => Promise.resolve());
     await Promise.all([accept(), stopping.then(() => consumer.close())]);
+  }
+
+  /** Returns a function that notes the group's commit. */
+  #process(subscription: Subscription, value: string): () => void {
+    const fact = this.#model.processed(subscription).add(value, since(this.#site.nowMs));
+    const noteCommit = this.#model.database.insert(subscription, value);
+    return () => {
+      confirm(fact, this.#site.nowMs);
+      noteCommit();
+    };
   }
 
   async #repeat(kafka: Kafka, step: () => Promise<unknown>): Promise<void> {

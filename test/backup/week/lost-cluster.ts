@@ -6,11 +6,14 @@ import { SCHEMAS } from "./registry.ts";
 import { allowCleanup, goUnnoticed, noteTime, roughly, work, type NotedTime } from "./routine.ts";
 import type { Scene } from "./scene.ts";
 import { differencesIn, type Outcome, type ShellOptions } from "./shell.ts";
-import { TOPICS, TOTALS } from "./shop.ts";
+import { STORED_TOPICS, TOPICS, TOTALS } from "./shop.ts";
 import { GATEWAY_HOST, REGISTRY_HOST } from "./site.ts";
 import { instant } from "./timeline.ts";
 import { checkRestored } from "./topic-checks.ts";
 import { hideSegments } from "./unnoticed-loss.ts";
+import { followAdvice, noteWritten } from "./database-checks.ts";
+import type { ShopRecord } from "./model.ts";
+import { report } from "./violation.ts";
 
 /** Every restore needs more calls than these. */
 const DISK_CALLS_MAX = 100;
@@ -22,10 +25,20 @@ export async function loseCluster(scene: Scene): Promise<void> {
     await work(scene);
     await goUnnoticed(scene);
   }
-  await restoreCluster(scene, noted);
+  const saved = new Map<string, readonly ShopRecord[]>();
+  if (noted !== undefined && scene.random.chance(0.5)) {
+    for (const topic of STORED_TOPICS) saved.set(topic, await noteWritten(scene, topic));
+    await scene.shell.ok("backup now");
+  }
+  await restoreCluster(scene, noted, saved);
 }
 
-export async function restoreCluster(scene: Scene, noted: NotedTime | undefined): Promise<void> {
+/** @param saved the records of topics in the last point of the lost cluster, if they are known */
+export async function restoreCluster(
+  scene: Scene,
+  noted: NotedTime | undefined,
+  saved: ReadonlyMap<string, readonly ShopRecord[]> = new Map(),
+): Promise<void> {
   const { site, shell, application, registry } = scene;
   const wish = noted ?? roughly(scene, instant(site.nowMs));
   for (const name of [GATEWAY_HOST, REGISTRY_HOST, ...site.addresses.map(({ host }) => host)]) {
@@ -62,6 +75,13 @@ export async function restoreCluster(scene: Scene, noted: NotedTime | undefined)
     TOPICS.map((topic) => ({ topic, target: topic, expected: expectationOf(topic) })),
   );
   await checkApplication(scene, new Map(names.map((topic) => [topic, expectationOf(topic)])));
+  const unnamed = TOPICS.find(
+    (topic) =>
+      !differences.some(({ kind, subject }) => kind === "offsets-reused" && subject === topic),
+  );
+  report("honest-plan", unnamed && `the plan does not say that ${unnamed} uses offsets again`);
+  for (const [topic, written] of saved)
+    await followAdvice(scene, { topic, written, output: stderr });
   await allowCleanup(scene, stderr);
 }
 

@@ -18,6 +18,7 @@ import { since } from "./timeline.ts";
 import { restoreCopy, undo } from "./topic-restore.ts";
 import { Violation } from "./violation.ts";
 import { KEYS } from "./writer.ts";
+import { refreshCache } from "./database-checks.ts";
 
 const HOST = "script";
 const DELETABLE = TOPICS.filter((topic) => topic !== PRICES);
@@ -76,6 +77,7 @@ export async function setWrongRetention(scene: Scene): Promise<void> {
 /** A faulty release overwrites all prices, and compaction removes the good ones. */
 export async function overwritePrices(scene: Scene): Promise<void> {
   const { site, writer } = scene;
+  await refreshCache(scene);
   const wish = await noteTime(scene);
   const kafka = await site.connect(HOST);
   for (const key of KEYS) await writer.send(kafka, PRICES, { key });

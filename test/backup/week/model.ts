@@ -1,5 +1,6 @@
 import { EVENT_PERIODS, EVENTS, PRICES, type Subscription } from "./shop.ts";
 import { NEVER, since, Timeline, type Fact, type Span } from "./timeline.ts";
+import { Database } from "./database.ts";
 
 export interface ShopRecord {
   readonly partition: number;
@@ -15,6 +16,7 @@ export interface ShopRecord {
 export class Model {
   /** Each item is a subject with the id of its schema. */
   readonly schemas = new Timeline<string>();
+  readonly database = new Database();
   readonly #records = new Map<string, Timeline<ShopRecord>>();
   readonly #processed = new Map<string, Timeline<string>>();
   readonly #eventRetentionMs: number;

@@ -1,11 +1,12 @@
 /** The steps that all incidents share. */
 import type { Wish } from "./comparisons.ts";
 import type { Scene } from "./scene.ts";
-import { adviceIn } from "./shell.ts";
+import { adviceIn, OPERATOR_HOST, type Outcome } from "./shell.ts";
 import { settingsOf, TOPICS } from "./shop.ts";
 import { instant, type Span } from "./timeline.ts";
 import { report } from "./violation.ts";
 
+const FAULT_DELAY_MS_MAX = 300;
 const SHIFT_MS_MAX = 3000;
 /** After 24 periods the backup begins to drop points. */
 export const THINNING_PERIODS = 30;
@@ -48,6 +49,19 @@ export async function goUnnoticed({ site, application, random }: Scene): Promise
   const periods = random.pick(UNNOTICED_PERIODS);
   site.world.trace.milestone("periods pass", periods);
   await site.passPeriods(periods);
+}
+
+/** Runs a command, often during a fault. Only then may it fail. */
+export async function runDisturbed(scene: Scene, line: string): Promise<Outcome> {
+  if (!scene.random.chance(0.5)) return scene.shell.ok(line);
+  return (await Promise.all([scene.shell.run(line), disturb(scene)]))[0];
+}
+
+async function disturb({ site, random }: Scene): Promise<void> {
+  await site.sleep(random.below(FAULT_DELAY_MS_MAX));
+  if (random.chance(0.8)) return site.bringFault(random);
+  site.note("killed commands");
+  site.world.host(OPERATOR_HOST).kill();
 }
 
 /** Runs the command for that in the output of a restore. Then the topics must have their former settings. */

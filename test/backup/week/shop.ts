@@ -6,9 +6,13 @@ export const CLICKS = "shop.clicks";
 export const EVENTS = "shop.events";
 export const TOTALS = "totals";
 export const TOPICS: readonly string[] = [ORDERS, JOBS, PRICES, CLICKS, EVENTS];
+/** The topics whose records reach the application's database. */
+export const STORED_TOPICS: readonly string[] = [ORDERS, JOBS, PRICES];
 
 export const CONSUMER_GROUP = "billing";
 export const SHARE_GROUP = "workers";
+/** Copies {@link PRICES} into the database. */
+export const CACHE_GROUP = "cache";
 export const PROGRAM = "counter";
 export const SUBSCRIPTIONS: readonly Subscription[] = [
   { group: CONSUMER_GROUP, topic: ORDERS },

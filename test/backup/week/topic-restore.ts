@@ -1,14 +1,13 @@
 import { checkApplication } from "./application-checks.ts";
 import type { Expectation, Wish } from "./comparisons.ts";
-import { allowCleanup } from "./routine.ts";
+import { allowCleanup, runDisturbed } from "./routine.ts";
 import type { Scene } from "./scene.ts";
-import { adviceIn, differencesIn, OPERATOR_HOST, type Outcome } from "./shell.ts";
+import { adviceIn, differencesIn, type Outcome } from "./shell.ts";
 import { TOPICS } from "./shop.ts";
 import { instant } from "./timeline.ts";
 import { checkRecords, checkRestored } from "./topic-checks.ts";
 import { Violation } from "./violation.ts";
-
-const FAULT_DELAY_MS_MAX = 300;
+import { followAdvice, noteWritten } from "./database-checks.ts";
 
 interface Result {
   readonly expected: Expectation;
@@ -22,12 +21,14 @@ export async function undo(
   { topic, command }: Record<"topic" | "command", string>,
   wish: Wish,
 ): Promise<void> {
+  const written = await noteWritten(scene, topic);
   const before = instant(scene.site.nowMs);
   const { expected, output } = await restore(scene, command, wish);
   await checkRestored(scene, TOPICS.includes(topic) ? [{ topic, target: topic, expected }] : []);
   if (scene.model.records(topic).certain(before).length > 0)
     await checkReplaced(scene, topic, { output, expected: { ...expected, time: before } });
   await checkApplication(scene, new Map([[topic, expected]]));
+  await followAdvice(scene, { topic, written, output });
   await allowCleanup(scene, output);
 }
 
@@ -49,12 +50,9 @@ export async function restoreCopy(
 
 /** Reads the plan, and runs the command, often during a fault. If it fails then, it is run once more. */
 async function restore(scene: Scene, command: string, wish: Wish): Promise<Result> {
-  const { site, shell, random } = scene;
+  const { site, shell } = scene;
   const { line, plan } = await readPlan(scene, command);
-  const hasFault = random.chance(0.5);
-  const [first] = await Promise.all([shell.run(`${line} --yes`), hasFault && disturb(scene)]);
-  if (first.code !== 0 && !hasFault)
-    throw new Violation("working-advice", `moldau ${line} fails: ${first.stderr}`);
+  const first = await runDisturbed(scene, `${line} --yes`);
   const outcomes = [plan, first];
   if (first.code !== 0) {
     site.note("repeated topic restores");
@@ -89,13 +87,6 @@ async function readPlan(scene: Scene, line: string): Promise<{ line: string; pla
   if (option !== undefined && !line.includes("--as")) return readPlan(scene, `${line} ${option}`);
   if (plan.code === 0) return { line, plan };
   throw new Violation("working-advice", `moldau ${line} is refused: ${plan.stderr}`);
-}
-
-async function disturb({ site, random }: Scene): Promise<void> {
-  await site.sleep(random.below(FAULT_DELAY_MS_MAX));
-  if (random.chance(0.8)) return site.bringFault(random);
-  site.note("killed commands");
-  site.world.host(OPERATOR_HOST).kill();
 }
 
 /** The plan must name the topic that a restore replaces, and the printed point must have its records. */

@@ -2,6 +2,7 @@ export type Checker =
   | "same-records"
   | "whole-transactions"
   | "same-progress"
+  | "right-database"
   | "same-totals"
   | "same-schemas"
   | "same-readers"

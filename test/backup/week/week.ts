@@ -19,6 +19,7 @@ import { Site } from "./site.ts";
 import { Violation } from "./violation.ts";
 import { Writer } from "./writer.ts";
 import { changeAccess, eraseTopic, shiftClock } from "./disturbed-history.ts";
+import { restoreWhileBusy } from "./busy-restore.ts";
 
 export const INCIDENT_COUNT = 3;
 export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
@@ -40,6 +41,7 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
   "damaged source": restoreFromDamage,
   "damaged undo": deleteAfterDamage,
   "replaced results": mistakes.replaceResults,
+  "busy restore": restoreWhileBusy,
 };
 
 /** With the first period, points are made while the application works. The second is the default. */

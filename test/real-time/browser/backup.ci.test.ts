@@ -47,7 +47,7 @@ test("the backup page shows the points and a deleted topic, which its button res
   await dialog.getByLabel("Replace the present orders").check();
   await dialog.getByRole("button", { name: "Show the plan" }).click();
   await hurry(
-    dialog.getByLabel("Differences").getByText("The present topic orders is saved").waitFor(),
+    dialog.getByLabel("Differences").getByText("The present orders is replaced").waitFor(),
   );
   await dialog.getByRole("button", { name: "Restore" }).click();
   await hurry(dialog.getByText(/The brokers are restoring/).waitFor());

@@ -90,7 +90,7 @@ function Started({ name, answer }: { name: string; answer: RestoreAnswer }): JSX
         records are back.
       </p>
       <Differences plan={answer} />
-      {answer.undoCommands.map((command) => (
+      {answer.undoCommands?.map((command) => (
         <div key={command} class="page">
           <p>To bring the replaced topic back, run:</p>
           <Code text={`${command}${addressFlag()}`} label="undo command" />

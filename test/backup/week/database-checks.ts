@@ -1,0 +1,121 @@
+/** The operator follows the advice of a restore about the newer records. Then the application's database must be right. */
+import { catchUp } from "./application-checks.ts";
+import { MEMBERSHIP } from "./application.ts";
+import { formatRecord } from "./comparisons.ts";
+import type { ShopRecord } from "./model.ts";
+import { runDisturbed } from "./routine.ts";
+import type { Scene } from "./scene.ts";
+import { adviceIn } from "./shell.ts";
+import { CACHE_GROUP, PRICES, STORED_TOPICS, SUBSCRIPTIONS } from "./shop.ts";
+import { instant } from "./timeline.ts";
+import { readTopic } from "./topic-checks.ts";
+import { report } from "./violation.ts";
+
+export interface Aftermath {
+  readonly topic: string;
+  /** The acknowledged records that the topic had before the restore. */
+  readonly written: readonly ShopRecord[];
+  /** The messages of the restore. */
+  readonly output: string;
+}
+
+/** Lets the cache read the last prices before a restore, and returns the records that the topic has for certain. */
+export async function noteWritten(scene: Scene, topic: string): Promise<ShopRecord[]> {
+  const written = scene.model.records(topic).certain(instant(scene.site.nowMs));
+  if (topic === PRICES && written.length > 0) await refreshCache(scene);
+  return written;
+}
+
+/** The operator decides whether the newer records were valid. */
+export async function followAdvice(scene: Scene, aftermath: Aftermath): Promise<void> {
+  if (!STORED_TOPICS.includes(aftermath.topic) || aftermath.written.length === 0) return;
+  const areValid = scene.random.chance(0.5);
+  await (areValid ? keepNewer : rebuildDatabase)(scene, aftermath);
+  await checkDatabase(scene, aftermath, { areValid });
+}
+
+/** A table needs all its newer records, and the other topics only the unprocessed ones. */
+export async function keepNewer(
+  scene: Scene,
+  { topic, output }: Omit<Aftermath, "written">,
+): Promise<void> {
+  const wantsAll = topic === PRICES || scene.random.chance(0.3);
+  const lines = output.split("\n").filter((line) => line.endsWith("--all") === wantsAll);
+  const advice = adviceIn(lines.join("\n"), `topic keep-newer ${topic}`);
+  if (advice === undefined) return;
+  await runDisturbed(scene, `${advice} --yes`);
+  await scene.shell.ok(`${advice} --yes`);
+  scene.site.note("kept newer records");
+}
+
+async function rebuildDatabase(
+  { shell, model, site }: Scene,
+  { topic, output }: Aftermath,
+): Promise<void> {
+  for (const group of new Set([CACHE_GROUP, ...SUBSCRIPTIONS.map((reader) => reader.group)])) {
+    const advice = adviceIn(output, `group reset ${group} --topic=${topic}`);
+    if (advice === undefined) continue;
+    (group === CACHE_GROUP
+      ? model.database.prices
+      : model.database.table({ group, topic })
+    ).clear();
+    await shell.ok(`${advice} --yes`);
+    site.note("rebuilt tables");
+  }
+}
+
+/** Lets the stopped groups catch up first. Afterwards the model continues from the state that was found. */
+export async function checkDatabase(
+  scene: Scene,
+  { topic, written }: Omit<Aftermath, "output">,
+  { areValid }: { readonly areValid: boolean },
+): Promise<void> {
+  const { site, model } = scene;
+  const fromMs = site.nowMs;
+  const records = await readTopic(site, topic);
+  const values = new Set(records.map(({ value }) => value));
+  if (values.size < records.length) report("right-database", `${topic} has a record twice`);
+  const wrong = areValid ? [] : written.filter(({ value }) => !values.has(value));
+  const wanted = areValid ? [...records, ...written] : records;
+  model.adopt(topic, records, await site.spanFrom(fromMs));
+  if (topic === PRICES) return checkCache(scene, { wanted, written });
+  for (const subscription of SUBSCRIPTIONS.filter((reader) => reader.topic === topic)) {
+    const { group } = subscription;
+    const delivered = await site.inTime(`the group ${group}`, catchUp(scene, subscription));
+    const table = model.database.table(subscription);
+    const missing = wanted.find(({ value }) => !table.has(value));
+    report("right-database", missing && `${group} lacks ${formatRecord(missing)} of ${topic}`);
+    const kept = wrong.find(({ value }) => table.get(value)?.isCommitted);
+    report("right-database", kept && `${group} keeps ${formatRecord(kept)} of ${topic}`);
+    model
+      .processed(subscription)
+      .replace(new Set([...values, ...delivered]), await site.spanFrom(fromMs));
+  }
+}
+
+/** Compares the keys that were written before the restore. */
+async function checkCache(
+  scene: Scene,
+  { wanted, written }: Record<"wanted" | "written", readonly ShopRecord[]>,
+): Promise<void> {
+  await refreshCache(scene);
+  const last = new Map(wanted.map(({ key, value }) => [key, value]));
+  for (const { key } of written) {
+    const cached = scene.model.database.prices.get(key);
+    if (cached !== last.get(key))
+      report("right-database", `the cache has ${cached} for ${key} instead of ${last.get(key)}`);
+  }
+}
+
+export async function refreshCache({ site, model }: Scene): Promise<void> {
+  await using kafka = await site.connect("cache");
+  const read = async (): Promise<void> => {
+    for await (const { key, value } of kafka.consume(PRICES, {
+      group: CACHE_GROUP,
+      until: "end",
+      ...MEMBERSHIP,
+    }))
+      model.database.prices.set(String(key), String(value));
+  };
+  await site.inTime("the cache", read());
+}
