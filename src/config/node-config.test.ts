@@ -301,3 +301,26 @@ test("the controller takes any port beside the listeners of moldau secure --port
   };
   assert.deepEqual([9092, 19_092].map(controllerPort), [9093, 0]);
 });
+
+test("--advertised keeps the listener between brokers, and --port keeps a port mapping", () => {
+  const secured = `listeners=CLIENTS://127.0.0.1:1,NODES://127.0.0.1:0
+listener.security.protocol.map=CLIENTS:PLAINTEXT,NODES:PLAINTEXT
+inter.broker.listener.name=NODES
+`;
+  const proxy = "advertised.listeners=CLIENTS://proxy:443,NODES://127.0.0.1:0";
+  for (const [more, flags, bound, advertised] of [
+    ["", { advertised: "new" }, "0.0.0.0:1", "new:1"],
+    ["", { advertised: "CLIENTS://new:2" }, "127.0.0.1:1", "new:2"],
+    [proxy, { advertised: "new", port: 2 }, "127.0.0.1:2", "new:2"],
+    [proxy, { port: 2 }, "127.0.0.1:2", "proxy:443"],
+  ] as const) {
+    const baseFile = { name: "server.properties", text: secured + more };
+    const listeners = nodeListeners(
+      loadNodeConfig({ dataDirectory: "/data", baseFile, flags }).config,
+    );
+    assert.deepEqual(
+      [listeners.brokers, listeners.advertised].map(addresses),
+      [bound, advertised].map((address) => [`CLIENTS://${address}`, "NODES://127.0.0.1:0"]),
+    );
+  }
+});

@@ -79,9 +79,24 @@ function loadWithDefaults(
   const given = wholeNode ? operators : [...presetLayers(inputs.preset), ...operators];
   const implied = impliedLayer([...given, set], inputs.dataDirectory, wholeNode, flags);
   const base = [implied, ...given, set];
-  const layers = [...base.slice(0, -1), flagLayer(flags, merged(base), operators), set];
+  const ofFlags = flagLayer(flags, merged(base), hasChosenInterface(inputs, operators));
+  const layers = [...base.slice(0, -1), ofFlags, set];
   return loadBrokerConfig(
     withControllerListener(layers, wholeNode, controllerAddress(implied, base)),
+  );
+}
+
+/** Whether the operator has said where to listen. The loopback listener of a plain `moldau secure` is only a default. */
+function hasChosenInterface(
+  { baseFile, flags }: NodeConfigInputs,
+  operators: readonly ConfigLayer[],
+): boolean {
+  const at = operators.findLastIndex(({ texts }) => texts.has("listeners"));
+  const texts = operators[at]?.texts;
+  if (texts === undefined) return false;
+  if (at > 0 || baseFile === undefined || flags?.advertised?.includes("://") === true) return true;
+  return (
+    texts.has("advertised.listeners") || !texts.get("listeners")?.startsWith(`CLIENTS://${LOCAL}:`)
   );
 }
 
@@ -237,7 +252,7 @@ function freeControllerPort(listeners: string): number {
 function flagLayer(
   flags: NodeFlags,
   texts: ReadonlyMap<string, string>,
-  operators: readonly ConfigLayer[],
+  keepsInterface: boolean,
 ): ConfigLayer {
   const own = new Map<string, string>();
   const origins = new Map<string, string>();
@@ -255,14 +270,29 @@ function flagLayer(
   if (flags.advertised !== undefined) {
     const first = /^\s*([^:,\s]+):\/\/.*?:(\d+)\s*(?:,|$)/.exec(listeners);
     const [, name = "PLAINTEXT", port = String(DEFAULT_PORT)] = first ?? [];
-    put("advertised.listeners", advertisedListeners(flags.advertised, name, port), "--advertised");
+    const advertised = advertisedListeners(flags.advertised, name, port);
+    put("advertised.listeners", withBrokerListener(advertised, texts), "--advertised");
     // Clients on other machines are expected, so the default must not be loopback alone.
-    if (!operators.some((layer) => layer.texts.has("listeners"))) {
+    if (!keepsInterface) {
       const [client = "", ...rest] = listeners.split(",");
       put("listeners", [onEveryInterface(client), ...rest].join(","), "--advertised");
     }
   }
   return { origin: "the flags", texts: own, origins };
+}
+
+/** `--advertised` is for clients, so a separate listener between the brokers keeps its address. */
+function withBrokerListener(advertised: string, texts: ReadonlyMap<string, string>): string {
+  const name = (
+    texts.get("inter.broker.listener.name") ??
+    texts.get("security.inter.broker.protocol") ??
+    "PLAINTEXT"
+  ).trim();
+  if (mentions(advertised, name, "://")) return advertised;
+  const kept = ["advertised.listeners", "listeners"]
+    .flatMap((setting) => (texts.get(setting) ?? "").split(","))
+    .find((listener) => mentions(listener, name, "://"));
+  return kept === undefined ? advertised : `${advertised},${kept.trim()}`;
 }
 
 function advertisedListeners(advertised: string, name: string, port: string): string {

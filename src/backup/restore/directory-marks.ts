@@ -1,4 +1,4 @@
-/** Empty files with which a restore marks data directories. */
+/** Files with which a restore marks data directories. */
 import { DiskError, type Disk } from "../../platform/disk.ts";
 import { restoreRefused } from "./refusal.ts";
 

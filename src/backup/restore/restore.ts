@@ -8,6 +8,7 @@ import { damageMarkKey } from "../format/keys.ts";
 import { logDefaultsOf, type LogDefaults } from "../format/log-defaults.ts";
 import { inheritDamage } from "../points/known-point.ts";
 import { decideKeptDefaults } from "./kept-defaults.ts";
+import { formatOriginalAddresses } from "./original-addresses.ts";
 import { damagedPack } from "./refusal.ts";
 import type { RestorePlan } from "./restore-plan.ts";
 import { reviewRestore, type RestoreReview } from "./restore-review.ts";
@@ -73,7 +74,8 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const differences = isLate ? [] : review.differences;
   await options.onPlan?.({ ...target, protection, differences });
   const { clusterId, ownerId, generation } = claim;
-  for (const node of nodes) beginNode(node);
+  const markText = isReadOnly ? formatOriginalAddresses(plan.image) : "";
+  for (const node of nodes) beginNode(node, markText);
   options.onBegin?.(clusterId);
   const generations = generation - plan.point.generation;
   const cluster = { ownerId, generation, generations, brokerIds, isReadOnly, keptDefaults };

@@ -109,7 +109,7 @@ export function directoryInUse(path: string): Error {
 }
 
 /** Marks the directories, and removes the files that an interrupted restore has left there. */
-export function beginNode(node: RestoreNode): void {
+export function beginNode(node: RestoreNode, markText = ""): void {
   const { disk } = node.platform;
   refuseUsedDirectories(node);
   for (const path of nodeDirectories(node)) {
@@ -118,7 +118,7 @@ export function beginNode(node: RestoreNode): void {
     if (lock === undefined)
       throw restoreRefused(`another process uses ${path}`, "Wait until it has ended.");
     try {
-      writeFileAtomically(disk, `${path}/${UNFINISHED_FILE}`, Buffer.alloc(0));
+      writeFileAtomically(disk, `${path}/${UNFINISHED_FILE}`, Buffer.from(markText));
       for (const left of listNodeData(disk, path).map((name) => `${path}/${name}`)) {
         if (disk.status(left)?.kind === "directory") disk.removeTree(left);
         else disk.remove(left);

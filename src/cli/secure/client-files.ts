@@ -1,8 +1,8 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { parseProperties } from "../../config/properties.ts";
 import { parseJaas } from "../../config/security/jaas.ts";
 import type { Random } from "../../platform/random.ts";
+import { readProperties } from "../files/read-file.ts";
 import type { SecureFolder } from "./secure-folder.ts";
 
 /** The first user. */
@@ -139,11 +139,11 @@ await kafka.close();
 export function bootstrapOf(folder: SecureFolder): string | undefined {
   const file = folder.clientOf(ADMIN);
   if (!existsSync(file)) return undefined;
-  return parseProperties(readFileSync(file, "utf8")).get("bootstrap.servers");
+  return readProperties(file).get("bootstrap.servers")?.trim();
 }
 
 /** The password in the properties of a user's client. */
 export function passwordOf(folder: SecureFolder, user: string): string | undefined {
-  const properties = parseProperties(readFileSync(folder.clientOf(user), "utf8"));
+  const properties = readProperties(folder.clientOf(user));
   return parseJaas(properties.get("sasl.jaas.config") ?? "")?.options.get("password");
 }

@@ -5,28 +5,29 @@ import { parseScramArgument } from "../../controller/scram-argument.ts";
 import { NEW_USER_ITERATIONS } from "../../core/scram-iterations.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { randomUuid } from "../../platform/random.ts";
-import { issueCertificate, type Credential } from "../../security/certificates.ts";
 import { usageProblem } from "../terminal/problem.ts";
+import { renewNode, type Issuer } from "./authority.ts";
 import { MECHANISM, passwordOf } from "./client-files.ts";
-import { SecureFolder } from "./secure-folder.ts";
-import { machineSettings, NODE_NAME, type Machines } from "./settings-text.ts";
+import type { NodeSettings } from "./node-settings.ts";
+import type { SecureFolder } from "./secure-folder.ts";
+import { machineSettings, type Machines } from "./settings-text.ts";
 
-const LOCAL_NAMES = ["localhost", "127.0.0.1", "::1"];
-const DATA = "data";
+export const DATA = "data";
 
-export interface Issued {
-  readonly authority: Credential;
-  readonly nowMs: number;
-  readonly days: number;
+/** A machine that joins an existing cluster. */
+export interface NewMachine {
+  readonly host: string;
+  readonly nodeId: number;
+  readonly clusterId: string;
+  readonly isController: boolean;
+  readonly settings: NodeSettings;
 }
 
 /** The machines for which the folder has folders. */
 export function machinesIn(folder: SecureFolder): readonly string[] {
   if (!existsSync(folder.path)) return [];
   return readdirSync(folder.path, { withFileTypes: true })
-    .filter(
-      (entry) => entry.isDirectory() && new SecureFolder(join(folder.path, entry.name)).exists,
-    )
+    .filter((entry) => entry.isDirectory() && folder.ofMachine(entry.name).exists)
     .map(({ name }) => name);
 }
 
@@ -49,17 +50,17 @@ export function parseHosts(text: string): readonly string[] {
 export async function makeMachines(
   platform: Platform,
   folder: SecureFolder,
-  machines: Machines,
+  machines: Machines & { readonly clusterId: string | undefined },
   users: readonly string[],
-  issued: Issued,
+  issuer: Issuer,
 ): Promise<void> {
-  const clusterId = randomUuid(platform.random);
+  const clusterId = machines.clusterId ?? randomUuid(platform.random);
   const scramRecords = users.map((user) => {
     const credential = `name=${user},iterations=${NEW_USER_ITERATIONS},password=${passwordOf(folder, user)}`;
     return parseScramArgument(`${MECHANISM}=[${credential}]`, platform.random);
   });
   for (const [index, host] of machines.hosts.entries()) {
-    const own = new SecureFolder(join(folder.path, host));
+    const own = folder.ofMachine(host);
     own.create();
     own.write("server.properties", machineSettings(machines, index));
     const data = join(own.path, DATA);
@@ -75,19 +76,40 @@ export async function makeMachines(
       scramRecords,
     });
   }
-  await renewMachines(folder, machines.hosts, issued);
+  await renewMachines(folder, machines.hosts, issuer);
+}
+
+/** Writes the settings last, because a folder without them is no machine yet, so an interrupted command can be repeated. */
+export async function addMachine(
+  platform: Platform,
+  folder: SecureFolder,
+  { host, settings, ...node }: NewMachine,
+  issuer: Issuer,
+): Promise<void> {
+  const own = folder.ofMachine(host);
+  own.create();
+  const data = join(own.path, DATA);
+  formatStorage({
+    ...node,
+    platform,
+    logDirs: [data],
+    metadataLogDir: data,
+    quorum: { kind: "none" },
+    ignoreFormatted: true,
+  });
+  await renewMachines(folder, [host], issuer);
+  own.write("server.properties", settings.text);
 }
 
 /** New certificates, which a running node uses when they replace its files. */
 export async function renewMachines(
   folder: SecureFolder,
   hosts: readonly string[],
-  { authority, nowMs, days }: Issued,
+  issuer: Issuer,
 ): Promise<void> {
   for (const host of hosts) {
-    const own = new SecureFolder(join(folder.path, host));
-    const names = [...new Set([host, ...LOCAL_NAMES])];
-    own.writeCertificate(authority.certificate);
-    own.writeNode(await issueCertificate(authority, { commonName: NODE_NAME, names, nowMs, days }));
+    const own = folder.ofMachine(host);
+    own.writeCertificate(issuer.authority.certificate);
+    await renewNode(own, [host], issuer);
   }
 }

@@ -8,6 +8,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
+import { shellWord } from "../../core/shell-word.ts";
 import type { Credential } from "../../security/certificates.ts";
 
 /** Readable by the owner only. */
@@ -49,6 +50,16 @@ export class SecureFolder {
   static shown(path: string): string {
     const short = relative(process.cwd(), path);
     return short.startsWith("..") ? path : short;
+  }
+
+  /** A path as one word of a printed command. Slashes work on Windows too, and need no quotes. */
+  static shellPath(path: string): string {
+    return shellWord(SecureFolder.shown(path).replaceAll(sep, "/") || ".");
+  }
+
+  /** The folder that `--nodes` makes for a machine. */
+  ofMachine(host: string): SecureFolder {
+    return new SecureFolder(join(this.path, host));
   }
 
   /** The settings of the nodes. */
@@ -126,7 +137,9 @@ export class SecureFolder {
     if (!existsSync(this.node)) return [];
     const { subjectAltName = "" } = new X509Certificate(readFileSync(this.node));
     return [...subjectAltName.matchAll(/(?:DNS|IP Address):([^,\s]+)/g)].map(
-      ([, name = ""]) => name,
+      // OpenSSL writes IPv6 addresses in full, so each renewal would otherwise add ::1 again.
+      ([, name = ""]) =>
+        name.includes(":") ? new URL(`http://[${name}]`).hostname.slice(1, -1) : name,
     );
   }
 

@@ -23,14 +23,22 @@ export interface SecuredConfiguration {
   readonly secured: SecureFolder | undefined;
 }
 
+function isSet(env: Terminal["env"], name: string): boolean {
+  return /^\s*(true|1)\s*$/i.test(env[name] ?? "");
+}
+
+/** Reads `--own-address`, or its variable. */
+export function hasOwnAddress({ env }: Terminal, options: StartOptions): boolean {
+  return options["own-address"] || isSet(env, "MOLDAU_OWN_ADDRESS");
+}
+
 /** Reads `--unprotected` and `--reset-protection`, or their variables. */
 export function protectionOverrideOf(
   { env }: Terminal,
   options: StartOptions,
 ): ProtectionOverride | undefined {
-  const isSet = (name: string): boolean => /^\s*(true|1)\s*$/i.test(env[name] ?? "");
-  if (options["reset-protection"] || isSet("MOLDAU_RESET_PROTECTION")) return "reset";
-  return options.unprotected || isSet("MOLDAU_UNPROTECTED") ? "once" : undefined;
+  if (options["reset-protection"] || isSet(env, "MOLDAU_RESET_PROTECTION")) return "reset";
+  return options.unprotected || isSet(env, "MOLDAU_UNPROTECTED") ? "once" : undefined;
 }
 
 /**

@@ -1,8 +1,10 @@
+import { addressText } from "../../wire/address.ts";
 import { ADMIN, MECHANISM } from "./client-files.ts";
 import type { SecureFolder } from "./secure-folder.ts";
 
 /** The common name in the certificate of the nodes. */
 export const NODE_NAME = "moldau";
+export const DEFAULT_PORT = 9092;
 
 export interface SecureAddress {
   /** Names of this machine for clients on others; without one the node listens on this machine only. */
@@ -25,8 +27,8 @@ export function settingsText(folder: SecureFolder, { hosts, port }: SecureAddres
   const advertised =
     host === undefined
       ? ""
-      : `advertised.listeners=CLIENTS://${host}:${port},NODES://127.0.0.1:0\n`;
-  return `# Written by "moldau secure". Change what you like: later runs renew only the certificates.
+      : `advertised.listeners=CLIENTS://${addressText({ host, port })},NODES://127.0.0.1:0\n`;
+  return `# Written by "moldau secure". Change what you like: later runs keep your edits.
 listeners=CLIENTS://${host === undefined ? "127.0.0.1" : ""}:${port},NODES://127.0.0.1:0
 ${advertised}listener.security.protocol.map=CLIENTS:SASL_SSL,NODES:SSL,CONTROLLER:SSL
 inter.broker.listener.name=NODES
@@ -57,7 +59,7 @@ export function machineSettings({ hosts, port }: Machines, index: number): strin
   const host = hosts[index];
   const voters = hosts.map((voter, other) => `${other + 1}@${voter}:${quorumPort}`);
   const replicas = Math.min(REPLICAS, hosts.length);
-  return `# Written by "moldau secure" for ${host}. Change what you like: later runs renew only the certificates.
+  return `# Written by "moldau secure" for ${host}. Change what you like: later runs keep your edits.
 # Start the node in this folder: moldau start server.properties
 process.roles=broker,controller
 node.id=${index + 1}

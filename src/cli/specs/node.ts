@@ -6,7 +6,7 @@ import { BROKERS_MAX } from "./start.ts";
 
 export const secure = command({
   name: "secure",
-  about: "Create a CA, certificates, users and client files; run it again to renew them",
+  about: "Create a CA, certificates, users and client files; run it again to renew or change them",
   args: [{ name: "[user...]", about: "more users besides admin" }],
   options: {
     data: text({
@@ -21,8 +21,14 @@ export const secure = command({
     }),
     nodes: text({
       takes: "host,…",
-      about: "machines of a cluster: makes a folder for each, to be copied there",
+      about: "machines of a cluster: makes a folder for each new one, to be copied there",
     }),
+    controller: flag({ about: "make the added machines controllers as well as brokers" }),
+    "cluster-id": text({
+      takes: "id",
+      about: "cluster id for the added machines, after a restore",
+    }),
+    rename: texts({ takes: "old=new", about: "give a machine of --nodes a new name" }),
     port: whole({
       short: "p",
       takes: "port",
@@ -36,6 +42,7 @@ export const secure = command({
     ["moldau secure --nodes one,two,three", "a cluster of three machines"],
     ["moldau secure", "then moldau start runs with TLS and logins"],
     ["moldau secure shop billing --host kafka.example.com", "two users, on other machines"],
+    ["moldau secure --host new.example.com --port 9192", "later: a new address for the node"],
   ],
 });
 

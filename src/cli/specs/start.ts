@@ -26,6 +26,7 @@ const nodeOptions = {
     takes: "host[:port]",
     about: "address for clients on other machines; listens on all interfaces",
   }),
+  "own-address": flag({ about: "let a read-only copy advertise an address of its original" }),
   tier: text({
     takes: "bucket",
     about: "keep older records and a backup in s3://bucket/prefix, or in a folder",

@@ -36,3 +36,8 @@ test("the suggested commands have the port, and start like the current one", () 
   assert.match(text, /npm run -s moldau -- consume greetings -b box:9192/);
   assert.match(text, /data +deleted when it stops/);
 });
+
+test("a suggested command never relies on the address in a client file", () => {
+  const text = bannerFor({ clientConfig: "admin.properties" });
+  assert.match(text, /greetings -b 127\.0\.0\.1:9092 --command-config admin\.properties/);
+});

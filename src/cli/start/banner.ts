@@ -39,7 +39,8 @@ export function banner(terminal: Streams, facts: NodeFacts): string {
   const line = (title: string, text: string, note = ""): string =>
     `  ${paint.dim(title.padEnd(9))} ${text}${note === "" ? "" : `  ${paint.dim(note)}`}\n`;
   const [first = { host: "localhost", port: 9092 }] = facts.bootstrap;
-  const usual = isLocal(first.host) && first.port === 9092;
+  // A client file has an address too, which may be that of the original if this node is a copy.
+  const usual = isLocal(first.host) && first.port === 9092 && facts.clientConfig === undefined;
   const login = facts.clientConfig === undefined ? "" : ` --command-config ${facts.clientConfig}`;
   const where = `${usual ? "" : ` -b ${addressOf(first)}`}${login}`;
   const command = commandOf(terminal);

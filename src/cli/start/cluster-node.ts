@@ -1,6 +1,6 @@
 import { parseCommandLine } from "../command-line/parse.ts";
 import { FiguresSource } from "../../host/console/insight/figures-source.ts";
-import { namedFolder, protectionOverrideOf } from "../secure/secured-start.ts";
+import { hasOwnAddress, namedFolder, protectionOverrideOf } from "../secure/secured-start.ts";
 import { readOptions } from "../specs/option.ts";
 import { start } from "../specs/start.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -43,6 +43,7 @@ export async function runClusterNode(
     signal: ending.abort,
     secured: namedFolder(options),
     protectionOverride: protectionOverrideOf(terminal, options),
+    hasOwnAddress: hasOwnAddress(terminal, options),
     removesDisconnected: options.development,
   };
   const { monitor } = options;

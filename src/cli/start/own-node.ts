@@ -1,3 +1,6 @@
+import { exists, READ_ONLY_FILE } from "../../backup/restore/directory-marks.ts";
+import { metadataLogDirOf } from "../../config/config-checks.ts";
+import { tieringConfigOf } from "../../config/tiering/tiering-config.ts";
 import { hostNode, type HostedNode } from "../../host/hosted-node.ts";
 import type { NodeMonitor } from "../../host/monitor/node-monitor.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -22,6 +25,8 @@ export interface OwnNodeOptions {
   /** The files of `moldau secure`, if the node has its settings from there. */
   readonly secured: SecureFolder | undefined;
   readonly protectionOverride: ProtectionOverride | undefined;
+  /** The operator confirms that the advertised addresses lead to this node, even if it is a copy. */
+  readonly hasOwnAddress: boolean;
   /** Groups remove a member soon after its connections close, as under `moldau dev`. */
   readonly removesDisconnected: boolean;
   readonly declared: StartDeclaration | undefined;
@@ -41,6 +46,14 @@ export async function startOwnNode(
   { platform, env }: Pick<Terminal, "platform" | "env">,
   options: OwnNodeOptions,
 ): Promise<OwnNode | undefined> {
+  const { config } = options.configuration.loaded;
+  const isCopy =
+    tieringConfigOf(config)?.isReadOnly === true ||
+    exists(platform.disk, `${metadataLogDirOf(config)}/${READ_ONLY_FILE}`);
+  if (isCopy && !options.hasOwnAddress) {
+    const { checkCopyAddress } = await import("./copy-guard.ts");
+    await checkCopyAddress({ platform, config, logger: options.logger });
+  }
   const address = monitorAddress(options.monitor, env);
   const port = address && (await startMonitor({ platform, logger: options.logger, ...address }));
   let hosted: HostedNode | undefined;

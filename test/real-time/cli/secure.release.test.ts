@@ -66,7 +66,6 @@ test("three nodes that start in copies of their folders are a cluster", async ()
   assert.ok(hosts.every((host, index) => of(host) !== before[index]));
   for (const [more, reason] of [
     [["ada"], /has its users already/],
-    [["--nodes", "127.0.0.1,four"], /four is not one of the machines/],
     [["--host", "kafka"], /--host is for one machine/],
   ] as const) {
     const { code, stderr } = await moldauOnMachine([...args, ...more]);

@@ -1,9 +1,13 @@
 import { existsSync } from "node:fs";
+import { isIPv6 } from "node:net";
 import { hostname } from "node:os";
-import { issueCertificate } from "../../../security/certificates.ts";
+import { EVERY_INTERFACE } from "../../../config/listeners.ts";
+import { shellWord } from "../../../core/shell-word.ts";
+import { addressText } from "../../../wire/address.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { secure } from "../../specs/node.ts";
-import { NODE_DAYS, renewAuthority } from "../../secure/authority.ts";
+import { planAddressChange, type AddressChange } from "../../secure/address-change.ts";
+import { renewAuthority, renewNode } from "../../secure/authority.ts";
 import {
   ADMIN,
   bootstrapOf,
@@ -12,9 +16,10 @@ import {
   newPassword,
   writeClientFiles,
 } from "../../secure/client-files.ts";
-import { machinesIn, parseHosts } from "../../secure/machine-folders.ts";
+import { saveEdit } from "../../secure/edited-file.ts";
+import { machinesIn } from "../../secure/machine-folders.ts";
 import { SecureFolder } from "../../secure/secure-folder.ts";
-import { NODE_NAME, settingsText } from "../../secure/settings-text.ts";
+import { DEFAULT_PORT, settingsText } from "../../secure/settings-text.ts";
 import { DATA_FOLDER } from "../../start/node-configuration.ts";
 import { commandOf } from "../../start/banner.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
@@ -22,15 +27,13 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { plannedChanges } from "../../secure/planned-changes.ts";
 import { reportDryRun } from "../../terminal/dry-run.ts";
-import { updatePaths } from "../../secure/moved-folder.ts";
+import { originalOf, updatePaths } from "../../secure/moved-folder.ts";
 
-const PORT = 9092;
 const RIGHTS = [
   ["producer topic:orders", "to write"],
   ["consumer topic:orders group:GROUP", "to read in a group"],
   ["read topic:_schemas", "to use the schema registry"],
 ] as const;
-const LOCAL_NAMES = ["localhost", "127.0.0.1", "::1"];
 
 /** `moldau secure`: everything that TLS and logins need, for the nodes of one data folder. */
 export async function run(
@@ -42,42 +45,90 @@ export async function run(
   if (wrong !== undefined) {
     throw usageProblem(`"${wrong}" is not a user name`, "use letters, digits, dots and dashes");
   }
-  const hosts = options.host;
-  const port = options.port ?? PORT;
   const folder = SecureFolder.of(options.data ?? DATA_FOLDER);
-  const isNew = !folder.exists;
-  const nodes = options.nodes;
-  const known = machinesIn(folder);
-  if (nodes !== undefined || known.length > 0) {
-    if (hosts.length > 0) throw usageProblem("--host is for one machine, --nodes for several");
-    const wanted = nodes === undefined ? known : parseHosts(nodes);
+  if (options.nodes !== undefined || machinesIn(folder).length > 0) {
+    if (options.host.length > 0) {
+      throw usageProblem(
+        "--host is for one machine, --nodes for several",
+        "add a machine with --nodes NAME, or give one a new name with --rename OLD=NEW",
+      );
+    }
     const { secureMachines } = await import("./secure-machines.ts");
-    return secureMachines(terminal, folder, { hosts: wanted, port }, users, options["dry-run"]);
+    return secureMachines(terminal, folder, users, options);
   }
+  if (options.rename.length > 0 || options.controller || options["cluster-id"] !== undefined) {
+    throw usageProblem(
+      "--rename, --controller and --cluster-id are for a folder that --nodes has made",
+      "give a single machine a new name with --host",
+    );
+  }
+  return secureMachine(terminal, folder, users, options);
+}
+
+async function secureMachine(
+  terminal: Terminal,
+  folder: SecureFolder,
+  users: readonly string[],
+  options: Options<typeof secure>,
+): Promise<ExitCode> {
+  const { data, port = DEFAULT_PORT } = options;
+  const hosts = options.host.map(parseHost);
+  // A wildcard is a name for the certificate, but not an address.
+  const reachable = hosts.filter((host) => !host.includes("*") && !EVERY_INTERFACE.has(host));
+  const isNew = !folder.exists;
   const added = [...new Set([ADMIN, ...users])].filter(
     (user) => !existsSync(folder.clientOf(user)),
   );
-  if (options["dry-run"]) return reportDryRun(terminal, plannedChanges(folder, isNew, added));
+  const change = planAddressChange(folder, { hosts: reachable, port: options.port });
+  for (const warning of isNew ? [] : listWarnings(folder, change))
+    await write(terminal.stderr, `warning: ${warning}\n`);
+  if (options["dry-run"]) {
+    const edits = change.edits.map(
+      ({ path }) => `change the address in ${SecureFolder.shown(path)}`,
+    );
+    return reportDryRun(terminal, [...plannedChanges(folder, isNew, added), ...edits]);
+  }
   folder.create();
+  for (const edit of change.edits) saveEdit(edit);
   updatePaths(folder);
   const nowMs = terminal.platform.clock.nowMs();
   const authority = await renewAuthority(folder, nowMs);
-  const names = [...new Set([...hosts, ...folder.namesOfNode(), ...LOCAL_NAMES, hostname()])];
-  folder.writeNode(
-    await issueCertificate(authority, { commonName: NODE_NAME, names, nowMs, days: NODE_DAYS }),
-  );
-  // Later runs keep the settings, which the user may have changed.
-  if (isNew) folder.write("server.properties", settingsText(folder, { hosts, port }));
-  const bootstrap = bootstrapOf(folder) ?? `${hosts[0] ?? "localhost"}:${port}`;
+  await renewNode(folder, [...hosts, ...folder.namesOfNode(), hostname()], { authority, nowMs });
+  if (isNew) folder.write("server.properties", settingsText(folder, { hosts: reachable, port }));
+  const bootstrap =
+    bootstrapOf(folder) ??
+    change.address ??
+    addressText({ host: reachable[0] ?? "localhost", port });
   for (const user of added) {
     writeClientFiles(folder, { user, password: newPassword(terminal.platform.random), bootstrap });
   }
   for (const user of new Set([ADMIN, ...users])) completeClientFiles(folder, user);
   folder.newUsers = [...new Set([...folder.newUsers, ...added])];
-  const data = options.data;
-  const start = data === undefined ? "start" : `start --data ${data}`;
-  await write(terminal.stdout, summary(terminal, folder, { isNew, added, hosts, start }));
+  const start = data === undefined ? "start" : `start --data ${SecureFolder.shellPath(data)}`;
+  await write(terminal.stdout, summary(terminal, folder, { isNew, added, hosts, change, start }));
   return ExitCode.ok;
+}
+
+function parseHost(text: string): string {
+  const host = text.replace(/^\[(.*)\]$/, "$1");
+  if (isIPv6(host) || /^[\w*][\w.-]*$/.test(host)) return host;
+  throw usageProblem(
+    `"${text}" is not the name of a machine`,
+    "write --host kafka.example.com --port 9092, and repeat --host for more names",
+  );
+}
+
+function listWarnings(folder: SecureFolder, { edits, warnings }: AddressChange): string[] {
+  const shown = SecureFolder.shown(folder.path);
+  const all = [...warnings];
+  const original = originalOf(folder);
+  if (edits.length === 0 && original !== undefined)
+    all.push(
+      `${shown} is a copy of ${SecureFolder.shown(original.path)}; if both nodes are to run, give this one its own address with --host or --port`,
+    );
+  if (folder.readAuthority() === undefined)
+    all.push(`${shown} lacks its CA and gets a new one, so all clients need the new authority.pem`);
+  return all;
 }
 
 interface Summary {
@@ -85,6 +136,7 @@ interface Summary {
   /** New users. */
   readonly added: readonly string[];
   readonly hosts: readonly string[];
+  readonly change: AddressChange;
   /** The command that starts the nodes. */
   readonly start: string;
 }
@@ -92,22 +144,32 @@ interface Summary {
 function summary(
   terminal: Terminal,
   folder: SecureFolder,
-  { isNew, added, hosts, start }: Summary,
+  { isNew, added, hosts, change, start }: Summary,
 ): string {
   const { bold, dim, cyan } = paintFor(terminal, terminal.stdout);
   const shown = SecureFolder.shown(folder.path);
   const command = commandOf(terminal);
-  const asAdmin = `--command-config ${shown}/${ADMIN}.properties`;
+  // A client file that keeps an address of the user's own may lead to another cluster.
+  const where =
+    change.warnings.length > 0 && change.address !== undefined
+      ? ` -b ${shellWord(change.address)}`
+      : "";
+  const asAdmin = `--command-config ${SecureFolder.shellPath(folder.clientOf(ADMIN))}${where}`;
   const others = added.filter((user) => user !== ADMIN);
   const lines = [
     isNew
       ? `${bold(shown)} has a CA, a certificate and settings for TLS and logins.`
       : `Certificates in ${bold(shown)} are renewed. A running node uses them within ten seconds.`,
-    ...(hosts.length > 0 && !isNew
-      ? [
-          `It is valid for ${hosts.join(", ")} too. Listeners stay as they are in ${shown}/server.properties.`,
-        ]
+    ...(hosts.length > 0 && !isNew ? [`It is valid for ${hosts.join(", ")} too.`] : []),
+    ...(change.edits.length === 0 && change.address !== undefined
+      ? [`The node keeps the address ${change.address}.`]
       : []),
+    ...(change.edits.length === 0
+      ? []
+      : [
+          `After its next start the node has the address ${change.address}. These files have changed:`,
+          ...change.edits.map(({ path }) => `  ${SecureFolder.shown(path)}`),
+        ]),
     ...added.flatMap(clientFileNames).map(([file, about]) => `  ${file}  ${dim(about)}`),
     ...(hosts.length === 0 && isNew
       ? [dim("The node listens on this machine only; --host NAME is for clients on others.")]

@@ -46,6 +46,7 @@ export interface ClusterStart {
   readonly file: string | undefined;
   /** The cluster stops when this input closes. */
   readonly input: Readable | undefined;
+  readonly warnings: readonly string[];
   /** See `NodeFacts`. */
   readonly clientConfig?: string;
 }
@@ -67,6 +68,7 @@ export async function startCluster(
   const isJson = logFormat(options, forPeople) === "json";
   const logger = makeLogger(terminal, options, forPeople, environment.logLevels);
   for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
+  for (const warning of start.warnings) logger.warn(warning);
   const folder = openClusterFolder(platform, start.folder, brokers, environment.clusterId);
   const listeners = await listenersOfNodes(loaded.config, folder.nodes, new FreePorts(platform));
   const readyFile = new ClusterReadyFile(options["ready-file"]);
@@ -214,6 +216,7 @@ function plansOf(
       ...(secureFolder === undefined ? [] : [`--secure-folder=${secureFolder}`]),
       ...(options.unprotected ? ["--unprotected"] : []),
       ...(options["reset-protection"] ? ["--reset-protection"] : []),
+      ...(options["own-address"] ? ["--own-address"] : []),
       ...(options.development ? ["--development"] : []),
       "--monitor",
       monitorFlagOfNode(monitor, index),

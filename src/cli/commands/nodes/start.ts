@@ -14,7 +14,11 @@ import type { Logger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { dev, start } from "../../specs/start.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { protectionOverrideOf, readSecuredConfiguration } from "../../secure/secured-start.ts";
+import {
+  hasOwnAddress,
+  protectionOverrideOf,
+  readSecuredConfiguration,
+} from "../../secure/secured-start.ts";
 import { checkConsoleOptions } from "../../console/start-console.ts";
 import { SecureFolder } from "../../secure/secure-folder.ts";
 import { usageProblem } from "../../terminal/problem.ts";
@@ -85,15 +89,17 @@ async function startAndServe(
   const options = withNeededRegistry(withRegistryOf(terminal, given), declared, loaded.config);
   const clientConfig = secured === undefined ? {} : { clientConfig: adminConfig(secured) };
   const cluster = clusterToStart(terminal.platform.disk, loaded.config, options);
+  const warnings = await prepareSecuredAddress(terminal, secured, loaded.config, options);
   if (cluster !== undefined) {
     const { startCluster } = await import("./start-cluster.ts");
     const isTemporary = temporary !== undefined;
     const ofNodes = { ...options, "secure-folder": secured?.path };
-    const plan = { ...cluster, ...clientConfig, file, isTemporary, input };
+    const plan = { ...cluster, ...clientConfig, file, isTemporary, input, warnings };
     return startCluster(terminal, ofNodes, plan);
   }
   const logger = makeLogger(terminal, options, forPeople, environment.logLevels);
   for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
+  for (const warning of warnings) logger.warn(warning);
   const ending = new Ending(terminal.platform.clock);
   if (input !== undefined) ending.stopWith(input);
   const signal = ending.abort;
@@ -108,6 +114,7 @@ async function startAndServe(
       signal,
       secured,
       protectionOverride: protectionOverrideOf(terminal, options),
+      hasOwnAddress: hasOwnAddress(terminal, options),
       removesDisconnected: options.development,
       declared,
     },
@@ -126,6 +133,17 @@ async function startAndServe(
   const readyFile = options["ready-file"];
   if (readyFile !== undefined) fs.rmSync(readyFile, { force: true });
   return ExitCode.ok;
+}
+
+async function prepareSecuredAddress(
+  { platform }: Terminal,
+  folder: SecureFolder | undefined,
+  config: BrokerConfig,
+  { advertised }: Options<typeof start>,
+): Promise<readonly string[]> {
+  if (folder === undefined) return [];
+  const { prepareAddress } = await import("../../secure/start-address.ts");
+  return prepareAddress(platform, { folder, config, hasAdvertisedFlag: advertised !== undefined });
 }
 
 /** `MOLDAU_SCHEMA_REGISTRY` stands for the flag, which the scripts of the image cannot pass. */

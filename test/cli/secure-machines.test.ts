@@ -1,0 +1,89 @@
+/** Later runs of `moldau secure` in the folder of a cluster. */
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import * as fs from "node:fs";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { readProperties } from "../../src/cli/files/read-file.ts";
+import { loadNodeConfig } from "../../src/config/node-config.ts";
+import { moldauHere, scratchFolder, type CommandOutcome } from "./moldau.fixture.ts";
+
+const scratch = scratchFolder();
+after(() => scratch.remove());
+const data = join(scratch.path, "data");
+const pathOf = (name: string): string => join(`${data}-secure`, name);
+const read = (name: string): string => fs.readFileSync(pathOf(name), "utf8");
+
+function secure(flags: string): Promise<CommandOutcome> {
+  return moldauHere(["secure", "--data", data, ...flags.split(" ")]);
+}
+
+async function assertSays(flags: string, code: number, text: RegExp): Promise<void> {
+  const outcome = await secure(flags);
+  assert.match(outcome.stderr + outcome.stdout, text);
+  assert.equal(outcome.code, code, flags);
+}
+
+function assertMachine(host: string, expected: Readonly<Record<string, string | undefined>>): void {
+  const name = `${host}/server.properties`;
+  loadNodeConfig({ dataDirectory: "/data", file: { name, text: read(name) } });
+  const settings = readProperties(pathOf(name));
+  for (const [setting, value] of Object.entries(expected))
+    assert.equal(settings.get(setting), value);
+  const certificate = new X509Certificate(read(`${host}/node.pem`));
+  assert.ok(certificate.verify(new X509Certificate(read("authority.pem")).publicKey));
+  assert.equal(certificate.checkHost(host), host);
+}
+
+test("an edited folder of an early version gets machines, names and ports with its CA", async () => {
+  await secure("--nodes one --port 1000");
+  const authority = read("authority.pem");
+  const clusterId = readProperties(pathOf("one/data/meta.properties")).get("cluster.id");
+  // The first version advertised no controller, and wrote fewer files.
+  const early = read("one/server.properties").replace("CONTROLLER://one:1001,", "");
+  fs.writeFileSync(pathOf("one/server.properties"), `${early}num.partitions=6\nbroker.rack=a`);
+  for (const name of ["admin.conf", "admin-client.py", ".gitignore"]) fs.rmSync(pathOf(name));
+
+  await assertSays("--nodes two --dry-run", 0, /Would create a folder for two, as node 2/);
+  assert.doesNotMatch(read("admin.properties"), /two:/);
+  await assertSays("--nodes one,two", 0, /own broker.rack[^]*node add 2/);
+  assertMachine("two", {
+    "process.roles": "broker",
+    "advertised.listeners": "CLIENTS://two:1000,NODES://two:1002",
+    "num.partitions": "6",
+    "broker.rack": undefined,
+  });
+  assert.equal(readProperties(pathOf("two/data/meta.properties")).get("cluster.id"), clusterId);
+
+  await assertSays("--rename one=first --port 2000", 0, /restart their nodes/);
+  assertMachine("two", { "controller.quorum.voters": "1@first:2001" });
+
+  fs.renameSync(pathOf("first"), join(scratch.path, "first"));
+  await assertSays("--nodes first", 2, /is a voter of the cluster, but its folder is missing/);
+  fs.rmSync(pathOf("two"), { recursive: true });
+  await assertSays("--nodes first,two,three", 2, /not the folders of its machines/);
+  fs.renameSync(join(scratch.path, "first"), pathOf("first"));
+  fs.rmSync(pathOf("first/data"), { recursive: true });
+  await assertSays("--nodes three", 2, /add --cluster-id/);
+  await assertSays(`--nodes three --controller --cluster-id=${clusterId}`, 0, /kraft.version=1/);
+  assertMachine("three", { "node.id": "3", "process.roles": "broker,controller" });
+  assertMachine("first", {
+    "controller.quorum.voters": undefined,
+    "controller.quorum.bootstrap.servers": "first:2001,three:2001",
+    "advertised.listeners": "CLIENTS://first:2000,NODES://first:2002,CONTROLLER://first:2001",
+  });
+
+  fs.rmSync(pathOf("authority-key.pem"));
+  for (const [flags, reason] of [
+    ["--nodes four", /lacks the cluster's CA/],
+    ["--rename first=three", /is in use/],
+    ["--rename first=../up", /takes OLD=NEW/],
+    ["--rename nine=ten", /not one of the machines/],
+    ["--nodes three --controller", /has no folder yet/],
+    ["--nodes four --cluster-id short", /22 characters/],
+    ["--port 65535", /too high/],
+  ] as const)
+    await assertSays(flags, 2, reason);
+  assert.match(read("admin.mjs"), /"first:2000,two:1000,three:2000"/);
+  assert.equal(read("authority.pem"), authority);
+});
