@@ -2,6 +2,7 @@ import type { Clock } from "../../platform/clock.ts";
 import type { LeaderEpochEntry } from "../../storage/leader-epoch-cache.ts";
 import type { Log } from "../../storage/log.ts";
 import { encodeProducerSnapshot } from "../../storage/producers/producer-snapshot.ts";
+import { epochAt } from "../../tiering/catalogue/log-history.ts";
 import type { RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
 import type { SegmentCatalogue, TieredRange } from "../../tiering/catalogue/segment-catalogue.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
@@ -136,10 +137,6 @@ export function savedLogOf(backup: PartitionBackup): SavedLog {
     lastEpoch: epochAt(backup.leaderEpochs, endOffset - 1),
     lastTieredId: backup.tiered.at(-1)?.id,
   };
-}
-
-export function epochAt(entries: readonly LeaderEpochEntry[], offset: number): number {
-  return entries.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
 }
 
 /**

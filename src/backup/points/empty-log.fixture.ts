@@ -1,6 +1,7 @@
 import type { LogConfig } from "../../config/log-config.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import type { Disk } from "../../platform/disk.ts";
+import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
 import { logConfig, settings } from "../../storage/storage.fixture.ts";
@@ -24,4 +25,17 @@ export function emptyLog(
   const config = logConfig({ segmentIndexBytes: 1024, ...changes });
   const log = logs.createLog({ topic, partition: 0 }, { topicId: ORDERS.topicId, config });
   return { log, disk: platform.disk };
+}
+
+/** The local batches from the log start on. */
+export function readBatches(log: Log): RecordBatchView[] {
+  const parts: Buffer[] = [];
+  const upToOffset = log.logEndOffset;
+  for (let offset = Math.max(log.localStartOffset, log.logStartOffset); offset < upToOffset;) {
+    const read = log.read(offset, { maxBytes: 1_000_000, upToOffset, minOneBatch: true });
+    parts.push(Buffer.concat(read.chunks));
+    read.release?.();
+    offset = read.sizeBytes === 0 ? Infinity : read.nextOffset;
+  }
+  return [...batchesIn(Buffer.concat(parts))];
 }

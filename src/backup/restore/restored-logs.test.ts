@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
-import type { Log } from "../../storage/log.ts";
+import type { RecordBatchView } from "../../records/record-batch.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import { segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
 import { BucketScene, ID } from "../points/bucket-scene.fixture.ts";
-import { emptyLog } from "../points/empty-log.fixture.ts";
+import { emptyLog, readBatches } from "../points/empty-log.fixture.ts";
 import {
   savedPartition,
   savePack,
@@ -37,17 +36,6 @@ const produced = (producerEpoch: number, isTransactional: boolean): Buffer =>
     baseSequence: 0,
     isTransactional,
   });
-
-function readBatches(log: Log): RecordBatchView[] {
-  const read = log.read(Math.max(log.localStartOffset, log.logStartOffset), {
-    maxBytes: 1_000_000,
-    upToOffset: log.logEndOffset,
-    minOneBatch: true,
-  });
-  const bytes = Buffer.concat(read.chunks);
-  read.release?.();
-  return [...batchesIn(bytes)];
-}
 
 function describeBatch(batch: RecordBatchView): string {
   const { baseOffset, producerId, producerEpoch } = batch;
@@ -107,27 +95,32 @@ const rows: Readonly<Record<string, Row>> = {
   },
   "damaged copies leave gaps": {
     pieces: [produced(3, false), DAMAGED, plain(2), DAMAGED, plain(4)],
-    expected: "0 2 4",
+    expected: "0 1:999999999/0 2 3:999999999/0 4",
     skipped: [
       [1, 1],
       [3, 3],
     ],
   },
-  "no record follows a gap in a transaction": {
+  "a transaction is aborted within a gap, in the epoch of its later records": {
     pieces: [produced(3, true), DAMAGED, plain(2)],
-    expected: "0 2:999999999/0 3:7/4",
-    skipped: [[1, 2]],
+    expected: "0 1:7/3 2",
+    skipped: [[1, 1]],
+  },
+  "a producer is also fenced after a gap at the end": {
+    pieces: [produced(3, true), DAMAGED],
+    expected: "0 1:999999999/0 2:7/4",
+    skipped: [[1, 1]],
   },
   "no record follows a gap in the offsets of groups": {
     topic: "__consumer_offsets",
     pieces: [DAMAGED, plain(1)],
-    expected: "1:999999999/0",
+    expected: "0:999999999/0 1:999999999/0",
     skipped: [[0, 1]],
   },
   "no record follows a gap in the state of share groups": {
     topic: "__share_group_state",
     pieces: [DAMAGED, plain(1)],
-    expected: "1:999999999/0",
+    expected: "0:999999999/0 1:999999999/0",
     skipped: [[0, 1]],
   },
 };

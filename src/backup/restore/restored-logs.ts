@@ -1,23 +1,21 @@
 import { MoldauError } from "../../core/errors.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { buildBatch, buildControlBatch, type BatchOptions } from "../../records/build.ts";
+import { buildBatch } from "../../records/build.ts";
 import { batchesIn } from "../../records/record-batch.ts";
 import type { Log } from "../../storage/log.ts";
-import { decodeProducerSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import { SegmentState, type RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
 import { encodeSegmentEvent, metadataPartitionOf } from "../../tiering/catalogue/segment-event.ts";
 import { unlessLost } from "../format/framing.ts";
 import { readCopy } from "../format/points.ts";
-import type { PartitionBackup } from "../format/schemas.ts";
-import { createCorrection, type Correction } from "./corrections.ts";
+import type { PartitionBackup, RecordCopy } from "../format/schemas.ts";
+import { LogWriter } from "../partition/log-writer.ts";
+import { createCorrection } from "./corrections.ts";
 import { damagedPack } from "./refusal.ts";
-import { CATALOGUE_TOPIC, firstProducerId, type NewCluster } from "./restored-metadata.ts";
 import type { RestorePlan } from "./restore-plan.ts";
+import { CATALOGUE_TOPIC, firstProducerId, type NewCluster } from "./restored-metadata.ts";
 
 const SEGMENTS_PER_BATCH = 200;
-const PRODUCER_EPOCH_MAX = 32_767;
-const COORDINATOR_TOPICS = new Set(["__consumer_offsets", "__share_group_state"]);
 
 /** Offsets whose records were left out because of a damaged pack. */
 export interface SkippedRecords {
@@ -73,37 +71,25 @@ export class RestoredLogs {
   async fill(log: Log, saved: PartitionBackup, partitionLeaderEpoch: number): Promise<void> {
     const { image, point } = this.#plan;
     const correction = createCorrection(log.topic, this.#plan, this.#cluster.generations);
-    await this.#initializeLogStart(log, saved);
-    await this.#download(log, saved, correction);
-    // If the last records were compacted or skipped, a marker of an unused producer id preserves the log end
-    // offset.
-    if (log.logEndOffset < saved.endOffset)
-      this.#appendAbortMarker(log, 0, {
-        baseOffset: saved.endOffset - 1,
-        partitionLeaderEpoch,
-        producerId: firstProducerId(image, this.#cluster) - 1,
-        producerEpoch: 0,
-      });
-    for (const open of log.activeProducers()) {
-      if (open.currentTransactionStartOffset < 0) continue;
-      const producerEpoch = Math.min(open.producerEpoch + 1, PRODUCER_EPOCH_MAX);
-      this.#appendAbortMarker(log, Math.max(0, open.coordinatorEpoch), {
-        baseOffset: log.logEndOffset,
-        partitionLeaderEpoch,
-        producerId: open.producerId,
-        producerEpoch,
-      });
+    const writer = new LogWriter(log, saved, {
+      timeMs: point.timeMs,
+      unusedProducerId: firstProducerId(image, this.#cluster) - 1,
+      fencesProducers: true,
+      download: async (copy, write) => {
+        const bytes = await this.#read(copy);
+        if (bytes === undefined) return;
+        await write(bytes);
+        if (correction !== undefined) for (const batch of batchesIn(bytes)) correction.read(batch);
+      },
+      append: (batches) => this.#append(log, batches),
+      unwritable: (reason) => unwritable(log.folder, reason),
+    });
+    const { topic, partition } = log;
+    for (const { startOffset: firstOffset, nextOffset } of await writer.writeCopies()) {
+      const range = { topic, partition, firstOffset, lastOffset: nextOffset - 1 };
+      this.#skipped.set(`${log.name} ${firstOffset}`, range);
     }
-    for (const record of correction?.records() ?? [])
-      this.#append(
-        log,
-        buildBatch([{ ...record, timestamp: point.timeMs }], {
-          baseOffset: log.logEndOffset,
-          partitionLeaderEpoch,
-        }),
-      );
-    log.advanceHighWatermark(log.logEndOffset);
-    log.advanceLogStartOffset(saved.logStartOffset);
+    writer.finish(partitionLeaderEpoch, correction?.records() ?? []);
   }
 
   /**
@@ -127,57 +113,13 @@ export class RestoredLogs {
     );
   }
 
-  async #initializeLogStart(log: Log, saved: PartitionBackup): Promise<void> {
-    const { logStartOffset, copyStartOffset: offset, leaderEpochs, openTransactions } = saved;
-    if (offset > logStartOffset) {
-      const producers =
-        openTransactions.length === 0 ? [] : decodeProducerSnapshot(openTransactions, log.name);
-      if (
-        !(await log.tiering.startAt(
-          { logStartOffset, offset, leaderEpochs, producers },
-          () => true,
-        ))
-      )
-        throw unwritable(log.folder);
-    } else if (offset > 0) log.truncateFullyAndStartAt(offset);
-  }
-
-  async #download(
-    log: Log,
-    saved: PartitionBackup,
-    correction: Correction | undefined,
-  ): Promise<void> {
-    for (const copy of saved.copies) {
-      const bytes = await unlessLost(readCopy(this.#store, copy));
-      this.onCopy?.(copy.sizeBytes);
-      if (bytes === undefined) this.damagedPacks.add(copy.pack);
-      if (bytes === undefined) {
-        if (!this.#skipsDamaged) throw damagedPack(this.#store.url, copy.pack);
-        const { topic, partition } = log;
-        const nextOffset = allowsGap(log) ? copy.nextOffset : saved.endOffset;
-        const range = {
-          topic,
-          partition,
-          firstOffset: log.logEndOffset,
-          lastOffset: nextOffset - 1,
-        };
-        this.#skipped.set(`${log.name} ${range.firstOffset}`, range);
-        if (nextOffset === saved.endOffset) return;
-        continue;
-      }
-      const [first] = batchesIn(bytes);
-      // DeleteRecords may have put the log start within the first copy.
-      if (
-        copy === saved.copies[0] &&
-        saved.tiered.length === 0 &&
-        first !== undefined &&
-        first.baseOffset < log.logEndOffset
-      )
-        log.truncateFullyAndStartAt(first.baseOffset);
-      this.#append(log, bytes);
-      log.advanceHighWatermark(log.logEndOffset);
-      if (correction !== undefined) for (const batch of batchesIn(bytes)) correction.read(batch);
-    }
+  async #read(copy: RecordCopy): Promise<Buffer | undefined> {
+    const bytes = await unlessLost(readCopy(this.#store, copy));
+    this.onCopy?.(copy.sizeBytes);
+    if (bytes !== undefined) return bytes;
+    this.damagedPacks.add(copy.pack);
+    if (!this.#skipsDamaged) throw damagedPack(this.#store.url, copy.pack);
+    return undefined;
   }
 
   #appendSegmentEvents(
@@ -199,40 +141,20 @@ export class RestoredLogs {
         }),
       ]);
       const records = values.map((value) => ({ timestamp, key: null, value }));
-      this.#append(
-        log,
-        buildBatch(records, { baseOffset: log.logEndOffset, partitionLeaderEpoch }),
-      );
+      const batch = buildBatch(records, { baseOffset: log.logEndOffset, partitionLeaderEpoch });
+      const errorCode = this.#append(log, batch);
+      if (errorCode !== ErrorCode.NONE) throw unwritable(log.folder, errorName(errorCode));
     }
   }
 
-  #appendAbortMarker(log: Log, coordinatorEpoch: number, options: BatchOptions): void {
-    // The key version, the value version and the type of an abort marker are all 0.
-    const marker = {
-      timestamp: this.#plan.point.timeMs,
-      key: Buffer.alloc(4),
-      value: Buffer.alloc(6),
-    };
-    marker.value.writeInt32BE(coordinatorEpoch, 2);
-    this.#append(log, buildControlBatch(marker, { ...options, isTransactional: true }));
+  #append(log: Log, batches: Buffer): ErrorCode {
+    const [first] = batchesIn(batches);
+    const isEmpty = log.logStartOffset === log.logEndOffset;
+    // DeleteRecords may have put the log start within the first copy.
+    if (isEmpty && first !== undefined && first.baseOffset < log.logStartOffset)
+      log.truncateFullyAndStartAt(first.baseOffset);
+    return log.appendAsFollower(batches, this.#plan.point.timeMs).errorCode;
   }
-
-  #append(log: Log, batches: Buffer): void {
-    const { errorCode } = log.appendAsFollower(batches, this.#plan.point.timeMs);
-    if (errorCode !== ErrorCode.NONE) throw unwritable(log.folder, errorName(errorCode));
-  }
-}
-
-/**
- * Whether the log may continue after skipped records. Not with an open transaction: its abort marker may be
- * in the gap, and the producer's next commit would expose aborted records. Not for coordinators either, whose
- * records depend on earlier ones.
- */
-function allowsGap(log: Log): boolean {
-  return (
-    !COORDINATOR_TOPICS.has(log.topic) &&
-    log.activeProducers().every((producer) => producer.currentTransactionStartOffset < 0)
-  );
 }
 
 export function unwritable(path: string, reason = "the disk has refused a write"): MoldauError {

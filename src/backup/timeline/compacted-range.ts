@@ -3,9 +3,9 @@ import { sourcesOf, suspendedOf } from "../../metadata/topic-notes.ts";
 import type { OffsetRange } from "../copying/pinned-records.ts";
 import { unlessLost } from "../format/framing.ts";
 import type { PartitionId, RecordCopy } from "../format/schemas.ts";
+import { batchesOfRange, type NamedBackup } from "../partition/pieces.ts";
 import type { PointReader } from "../topic-restore/saved-point.ts";
 import type { RestoredHoles, Sources } from "./cut-partition.ts";
-import { batchesOfRange, type NamedBackup } from "./saved-ranges.ts";
 
 /**
  * The offsets from `fromOffset` on in which compaction has removed records of the earlier point. The timeline

@@ -1,23 +1,19 @@
 /** Joins the records that a partition had at some time from the points before and after that time. */
 import type { ObjectStore } from "../../platform/object-store.ts";
-import {
-  decodeProducerSnapshot,
-  encodeProducerSnapshot,
-} from "../../storage/producers/producer-snapshot.ts";
+import { encodeProducerSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import type { RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
-import { objectKey } from "../../tiering/objects/object-keys.ts";
-import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
 import type { OffsetRange } from "../copying/pinned-records.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
-import { isClusterTopic } from "../topic-restore/deleted-topics.ts";
-import type { PointReader } from "../topic-restore/saved-point.ts";
 import {
   batchesOfRange,
-  copiesOfRange,
-  segmentsOf,
-  validEnd,
+  copiesOf,
+  endsSegment,
+  piecesOf,
   type NamedBackup,
-} from "./saved-ranges.ts";
+} from "../partition/pieces.ts";
+import { findOpenOffsets, openTransactionsAfter } from "../partition/producers.ts";
+import { isClusterTopic } from "../topic-restore/deleted-topics.ts";
+import type { PointReader } from "../topic-restore/saved-point.ts";
 
 export type Sources = Readonly<Record<"earlier" | "later", NamedBackup>>;
 
@@ -67,7 +63,8 @@ export async function cutPartition(
     return { saved: await joinRecords(store, sources, wanted) };
   // The records of coordinators depend on each other, and an open transaction may have lost its marker.
   const staysBehind =
-    isClusterTopic(earlier.topic) || (await endsInTransaction(reader, earlier, head));
+    isClusterTopic(earlier.topic) ||
+    (await findOpenOffsets(reader, piecesOf(earlier, head))).length > 0;
   const saved = await joinRecords(store, sources, staysBehind ? head : wanted);
   return {
     saved,
@@ -84,15 +81,14 @@ export async function joinRecords(
   if (startOffset === earlier.logStartOffset && nextOffset === earlier.endOffset) return earlier;
   const tiered: RemoteSegment[] = [];
   let copyStartOffset = startOffset;
-  for (const source of [earlier, later]) {
-    for (const segment of segmentsOf(source)) {
-      const endOffset = validEnd(source, segment);
-      const isNext = segment.startOffset <= copyStartOffset && endOffset > copyStartOffset;
-      if (!isNext || endOffset <= segment.endOffset || endOffset > nextOffset) continue;
-      tiered.push(segment);
-      copyStartOffset = endOffset;
-    }
+  for (const piece of [...piecesOf(earlier), ...piecesOf(later)].filter(endsSegment)) {
+    const isNext =
+      piece.segment.startOffset <= copyStartOffset && piece.nextOffset > copyStartOffset;
+    if (!isNext || piece.nextOffset > nextOffset) continue;
+    tiered.push(piece.segment);
+    copyStartOffset = piece.nextOffset;
   }
+  const open = await openTransactionsAfter(store, tiered.at(-1));
   const seam = Math.min(Math.max(copyStartOffset, earlier.endOffset), nextOffset);
   const lastEpoch = earlier.leaderEpochs.at(-1)?.epoch ?? -1;
   const leaderEpochs = [
@@ -112,25 +108,12 @@ export async function joinRecords(
     endOffset: nextOffset,
     leaderEpochs,
     tiered,
-    openTransactions: await openTransactionsAfter(store, tiered.at(-1)),
-    copies: [
-      ...(await copiesOfRange(store, earlier, { startOffset: copyStartOffset, nextOffset: seam })),
-      ...(await copiesOfRange(store, later, { startOffset: seam, nextOffset })),
-    ],
+    openTransactions: open.length === 0 ? Buffer.alloc(0) : encodeProducerSnapshot(open),
+    copies: await copiesOf(store, [
+      ...piecesOf(earlier, { startOffset: copyStartOffset, nextOffset: seam }),
+      ...piecesOf(later, { startOffset: seam, nextOffset }),
+    ]),
   };
-}
-
-async function openTransactionsAfter(
-  store: ObjectStore,
-  segment: RemoteSegment | undefined,
-): Promise<Buffer> {
-  if (segment === undefined) return Buffer.alloc(0);
-  const { indexes } = await readManifest(store, segment);
-  const snapshot = await readIndex(store, segment, indexes.producerSnapshot);
-  const open = decodeProducerSnapshot(snapshot, objectKey(segment, "indexes")).filter(
-    ({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0,
-  );
-  return open.length === 0 ? Buffer.alloc(0) : encodeProducerSnapshot(open);
 }
 
 async function hasHoles(
@@ -144,21 +127,4 @@ async function hasHoles(
     offset = nextOffset;
   }
   return offset < range.nextOffset;
-}
-
-async function endsInTransaction(
-  reader: PointReader,
-  saved: NamedBackup,
-  range: OffsetRange,
-): Promise<boolean> {
-  const open = new Set<number>();
-  for await (const { isControl, isTransactional, producerId } of batchesOfRange(
-    reader,
-    saved,
-    range,
-  )) {
-    if (isControl) open.delete(producerId);
-    else if (isTransactional) open.add(producerId);
-  }
-  return open.size > 0;
 }

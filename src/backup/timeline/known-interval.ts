@@ -1,16 +1,16 @@
 /** Finds what the bucket knows about the cluster shortly before and after a time. */
 import { isCommitMarker } from "../../coordinator/runtime/end-marker.ts";
+import { epochAt } from "../../tiering/catalogue/log-history.ts";
 import { partitionIdKey } from "../../tiering/catalogue/remote-segment.ts";
-import { epochAt } from "../copying/log-cut.ts";
 import type { OffsetRange } from "../copying/pinned-records.ts";
 import { comparePoints, parseTimesKey, type PointNumber, type TimesName } from "../format/keys.ts";
 import type { PartitionBackup, PartitionId, PartitionTimes, Times } from "../format/schemas.ts";
+import { batchesOfRange, type NamedBackup } from "../partition/pieces.ts";
 import { inSlices } from "../slices.ts";
 import type { PointReader, SavedPoint } from "../topic-restore/saved-point.ts";
 import type { CommitMarker, Growth, Interval } from "./cut-instant.ts";
 import { digestSettings } from "./cut-metadata.ts";
 import { decodeRuns, runsBetween } from "./runs.ts";
-import { batchesOfRange, type NamedBackup } from "./saved-ranges.ts";
 import { listTimeline, readTimes } from "./timeline-objects.ts";
 
 /** If the clocks may differ by more, the times of the leaders are not used. */

@@ -1,20 +1,16 @@
 /** The offsets that `topic restore --skip-damaged` leaves out. The plan decides them, and the leaders follow it. */
-import { pushAll, smallest } from "../../core/lists.ts";
+import { smallest } from "../../core/lists.ts";
 import { countText } from "../../core/quantity-text.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { RestoreGap } from "../../metadata/restore-order.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
 import { differenceOf, type RestoreDifference } from "../../protocol/restore-difference.ts";
-import { batchesIn } from "../../records/record-batch.ts";
-import { decodeProducerSnapshot } from "../../storage/producers/producer-snapshot.ts";
-import { objectKey } from "../../tiering/objects/object-keys.ts";
-import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
 import type { OffsetRange } from "../copying/pinned-records.ts";
-import { readCopy } from "../format/points.ts";
-import type { PartitionBackup, RecordCopy } from "../format/schemas.ts";
-import { inSlices } from "../slices.ts";
-import { copiesOfRange, type NamedBackup } from "../timeline/saved-ranges.ts";
-import { findLost, piecesOf, type Piece } from "./saved-pieces.ts";
+import { mayContinueAfter } from "../partition/log-writer.ts";
+import { findLost } from "../partition/lost-pieces.ts";
+import { copiesOf, endsSegment, piecesOf } from "../partition/pieces.ts";
+import type { NamedBackup, Piece } from "../partition/pieces.ts";
+import { findOpenOffsets } from "../partition/producers.ts";
 import type { BucketReader } from "./saved-point.ts";
 
 export interface PlannedGap extends RestoreGap {
@@ -29,7 +25,7 @@ export async function planGaps(
   reader: BucketReader,
   partitions: readonly NamedBackup[],
 ): Promise<PlannedGap[]> {
-  const byPartition = partitions.map(piecesOf);
+  const byPartition = partitions.map((saved) => piecesOf(saved));
   const lost = new Set(await findLost(reader, byPartition.flat()));
   const gaps: PlannedGap[] = [];
   for (const pieces of byPartition) {
@@ -37,8 +33,7 @@ export async function planGaps(
     let gap: PlannedGap | undefined;
     for (const piece of pieces) {
       const { owner, startOffset, nextOffset } = piece;
-      const isTooSmall =
-        gap !== undefined && gap.nextOffset - gap.startOffset < gap.openOffsets.length;
+      const isTooSmall = gap !== undefined && !mayContinueAfter(gap, gap.openOffsets.length);
       if (!lost.has(piece) && !isTooSmall) intact.push(piece);
       else if (gap?.nextOffset === startOffset) gap.nextOffset = nextOffset;
       else {
@@ -79,7 +74,7 @@ export async function withoutGaps(
   store: ObjectStore,
   saved: NamedBackup,
   gaps: readonly OffsetRange[],
-): Promise<PartitionBackup> {
+): Promise<NamedBackup> {
   const [first] = gaps;
   if (first === undefined) return saved;
   const pieces = piecesOf(saved).filter(
@@ -96,46 +91,4 @@ export async function withoutGaps(
     openTransactions: Buffer.alloc(0),
     copies: await copiesOf(store, pieces.slice(last + 1)),
   };
-}
-
-/** Whether the producer snapshot of a tiered segment describes the end of the piece. */
-function endsSegment(piece: Piece): boolean {
-  return "segment" in piece && piece.segment.endOffset + 1 === piece.nextOffset;
-}
-
-async function copiesOf(store: ObjectStore, pieces: readonly Piece[]): Promise<RecordCopy[]> {
-  const copies: RecordCopy[] = [];
-  for (const piece of pieces) {
-    if ("copy" in piece) copies.push(piece.copy);
-    else
-      pushAll(
-        copies,
-        await copiesOfRange(store, { ...piece.owner, tiered: [piece.segment], copies: [] }, piece),
-      );
-  }
-  return copies;
-}
-
-async function findOpenOffsets(
-  { store, clock }: BucketReader,
-  pieces: readonly Piece[],
-): Promise<number[]> {
-  const open = new Map<number, number>();
-  const last = pieces.findLastIndex(endsSegment);
-  const piece = pieces[last];
-  if (piece !== undefined && "segment" in piece) {
-    const { indexes } = await readManifest(store, piece.segment);
-    const snapshot = await readIndex(store, piece.segment, indexes.producerSnapshot);
-    for (const producer of decodeProducerSnapshot(snapshot, objectKey(piece.segment, "indexes")))
-      if (producer.currentTxnFirstOffset >= 0)
-        open.set(producer.producerId, producer.currentTxnFirstOffset);
-  }
-  for (const copy of await copiesOf(store, pieces.slice(last + 1))) {
-    for await (const batch of inSlices(clock, batchesIn(await readCopy(store, copy)))) {
-      if (batch.isControl) open.delete(batch.producerId);
-      else if (batch.isTransactional && !open.has(batch.producerId))
-        open.set(batch.producerId, batch.baseOffset);
-    }
-  }
-  return [...open.values()];
 }

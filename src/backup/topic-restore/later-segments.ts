@@ -2,6 +2,7 @@
 import { listKeys, type ObjectStore } from "../../platform/object-store.ts";
 import type { DamagedRange } from "../../storage/damage/log-damage.ts";
 import { parseLeaderEpochs } from "../../storage/leader-epoch-cache.ts";
+import { epochAt } from "../../tiering/catalogue/log-history.ts";
 import { SegmentState, type RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
 import { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
 import { decodeManifest, decodeSegmentOfManifest } from "../../tiering/objects/manifest.ts";
@@ -9,7 +10,6 @@ import { objectKey, parseObjectKey, partitionPrefix } from "../../tiering/object
 import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
 import { findForeignSegments } from "../claim/foreign-segments.ts";
 import { FIRST_GENERATION } from "../format/keys.ts";
-import { epochAt } from "../copying/log-cut.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
 
 export interface SavedPartition extends PartitionBackup {

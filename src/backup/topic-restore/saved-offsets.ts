@@ -5,9 +5,8 @@ import {
 import { isCommitMarker } from "../../coordinator/runtime/end-marker.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
-import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
-import { readCopy } from "../format/points.ts";
-import { inSlices } from "../slices.ts";
+import type { RecordBatchView } from "../../records/record-batch.ts";
+import { batchesOfCopies } from "../partition/pieces.ts";
 import type { BucketReader, SavedPoint } from "./saved-point.ts";
 import { Timeline } from "../../coordinator/runtime/timeline.ts";
 import { ShareStateMachine } from "../../coordinator/share/share-state-machine.ts";
@@ -72,7 +71,7 @@ export function isShareGroup(offsets: readonly SavedOffset[]): boolean {
 }
 
 async function replayTopic(
-  { store, clock }: BucketReader,
+  reader: BucketReader,
   saved: SavedPoint,
   name: string,
   newReplay: () => OffsetReplay | ShareReplay,
@@ -81,10 +80,7 @@ async function replayTopic(
   const offsets: SavedOffset[][] = [];
   for (const { copies } of topic === undefined ? [] : saved.partitions(topic)) {
     const replay = newReplay();
-    for (const copy of copies) {
-      for await (const batch of inSlices(clock, batchesIn(await readCopy(store, copy))))
-        replay.read(batch);
-    }
+    for await (const batch of batchesOfCopies(reader, copies)) replay.read(batch);
     offsets.push(replay.offsets());
   }
   return offsets.flat();

@@ -4,22 +4,10 @@ import {
   SCHEMAS_TOPIC,
   type RegisteredSchema,
 } from "../../core/registered-schemas.ts";
-import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
-import { readCopy } from "../format/points.ts";
-import type { PartitionBackup } from "../format/schemas.ts";
-import { inSlices } from "../slices.ts";
+import { batchesOfCopies } from "../partition/pieces.ts";
 import type { BucketReader, SavedPoint } from "./saved-point.ts";
 
 type SchemasByKey = Map<string, RegisteredSchema | undefined>;
-
-/** The batches of a compacted topic, which has no tiered segments. */
-export async function* savedBatches(
-  { store, clock }: BucketReader,
-  partitions: readonly PartitionBackup[],
-): AsyncGenerator<RecordBatchView> {
-  for (const copy of partitions.flatMap(({ copies }) => copies))
-    yield* inSlices(clock, batchesIn(await readCopy(store, copy)));
-}
 
 /**
  * The schemas at a recovery point that records of these topics may use. A subject that is not named
@@ -34,7 +22,9 @@ export async function readSavedSchemas(
   const registry = saved.image.topic(isRegistry ? topics[0]! : SCHEMAS_TOPIC);
   const committed: SchemasByKey = new Map();
   const open = new Map<number, SchemasByKey>();
-  for await (const batch of savedBatches(reader, registry ? saved.partitions(registry) : [])) {
+  // A compacted topic has no tiered segments.
+  const copies = (registry ? saved.partitions(registry) : []).flatMap((each) => each.copies);
+  for await (const batch of batchesOfCopies(reader, copies)) {
     const { producerId, isTransactional, isControl } = batch;
     const written: SchemasByKey = isTransactional ? (open.get(producerId) ?? new Map()) : committed;
     for (const { key, value } of batch.records()) {

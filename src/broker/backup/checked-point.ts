@@ -1,13 +1,14 @@
 /** A command may promise an undo only if the bucket has all objects of the topics that it destroys. */
 import { unlessLost } from "../../backup/format/framing.ts";
+import { readParts } from "../../backup/format/points.ts";
 import type { RecoveryPoint } from "../../backup/format/schemas.ts";
 import { readHistory } from "../../backup/history/history.ts";
-import { findLost, piecesOf, type Piece } from "../../backup/topic-restore/saved-pieces.ts";
+import { findLost } from "../../backup/partition/lost-pieces.ts";
+import { piecesOf, type Piece } from "../../backup/partition/pieces.ts";
 import { SavedPoint } from "../../backup/topic-restore/saved-point.ts";
 import type { BucketAccess } from "../../backup/verification/item.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { PointMaker } from "./point-maker.ts";
-import { readParts } from "../../backup/format/points.ts";
 
 /** Makes a point, and finds those of the topics that it cannot restore in full. Lost packs and descriptions are written again. */
 export async function makeCheckedPoint(
@@ -58,10 +59,11 @@ async function findLostIn(
 ): Promise<Piece[]> {
   if (topics.length === 0) return [];
   const saved = await SavedPoint.read(bucket, point);
-  const partitions = [...new Set(topics)]
+  const pieces = [...new Set(topics)]
     .flatMap((name) => saved.image.topic(name) ?? [])
-    .flatMap((topic) => saved.partitions(topic).map((each) => ({ ...each, topic: topic.name })));
-  return findLost(bucket, partitions.flatMap(piecesOf));
+    .flatMap((topic) => saved.partitions(topic).map((each) => ({ ...each, topic: topic.name })))
+    .flatMap((partition) => piecesOf(partition));
+  return findLost(bucket, pieces);
 }
 
 function topicsOf(pieces: readonly Piece[]): string[] {

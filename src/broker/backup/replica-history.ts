@@ -1,4 +1,3 @@
-import { epochAt } from "../../backup/copying/log-cut.ts";
 import {
   isComplete,
   type PartitionBackup,
@@ -8,6 +7,7 @@ import {
 import { encodeRuns } from "../../backup/timeline/runs.ts";
 import { WatermarkRecorder } from "../../backup/timeline/watermark-recorder.ts";
 import type { Log } from "../../storage/log.ts";
+import { epochAt } from "../../tiering/catalogue/log-history.ts";
 import { SHARE_GROUP_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { BackupContext } from "./backup-context.ts";

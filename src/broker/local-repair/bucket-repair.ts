@@ -1,9 +1,9 @@
-import { epochAt } from "../../backup/copying/log-cut.ts";
 import { newestClaims, readClaim } from "../../backup/format/claims.ts";
 import { holdPoint, listHolds, releaseHold } from "../../backup/history/holds.ts";
 import { DAY_MS } from "../../backup/history/thinning.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { LeaderEpochEntry } from "../../storage/leader-epoch-cache.ts";
+import { epochAt } from "../../tiering/catalogue/log-history.ts";
 import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import type { Partition } from "../partition/partition.ts";

@@ -1,4 +1,9 @@
-import { epochAt } from "../../backup/copying/log-cut.ts";
+import {
+  spansOfCopies,
+  spansOfSegment,
+  type Download,
+  type IntactSpan,
+} from "../../backup/partition/intact-spans.ts";
 import { baseOffsetAt, nextOffsetAt } from "../../records/record-batch.ts";
 import type { DamagedRange } from "../../storage/damage/log-damage.ts";
 import type { LeaderEpochEntry } from "../../storage/leader-epoch-cache.ts";
@@ -6,14 +11,14 @@ import type { Log } from "../../storage/log.ts";
 import type { BatchOrGap } from "../../storage/mending/log-mender.ts";
 import type { OffsetSpan } from "../../storage/mending/offset-span.ts";
 import { isUncompactedFrom } from "../../storage/mending/sound-batches.ts";
+import { epochAt, findDivergence } from "../../tiering/catalogue/log-history.ts";
 import type { SavedLog, SavedState } from "./saved-log.ts";
-import { piecesOfCopies, piecesOfSegment, type Download, type Piece } from "./saved-records.ts";
 
 /** A tiered segment, or the copies of a recovery point. */
 interface Source extends OffsetSpan {
   readonly leaderEpochs: readonly LeaderEpochEntry[];
   readonly state?: SavedState;
-  pieces(span: OffsetSpan): AsyncIterable<Piece>;
+  spans(span: OffsetSpan): AsyncIterable<IntactSpan>;
 }
 
 /** Supplies the records of damaged ranges from the bucket. Each source fills what the newer ones lack. */
@@ -40,14 +45,18 @@ export class BucketSupply {
     let { fromOffset } = span;
     const { toOffset } = span;
     for await (const source of this.#sources(span)) {
-      const wanted = this.#sharedPart(source, { fromOffset, toOffset });
+      const wanted = {
+        fromOffset: Math.max(fromOffset, source.fromOffset),
+        toOffset: Math.min(toOffset, source.toOffset),
+      };
+      wanted.toOffset = findDivergence(this.#log.leaderEpochs.entries, source.leaderEpochs, wanted);
       if (wanted.fromOffset >= wanted.toOffset || !(await this.#isCurrent(source, range))) continue;
-      for await (const piece of this.#piecesWithin(source, wanted)) {
-        if (piece.fromOffset > fromOffset)
-          yield* this.#fill(range, { fromOffset, toOffset: piece.fromOffset });
+      for await (const intact of this.#spansWithin(source, wanted)) {
+        if (intact.fromOffset > fromOffset)
+          yield* this.#fill(range, { fromOffset, toOffset: intact.fromOffset });
         if (source.state?.isNewest === false) this.usedPoints.add(source.state.pointKey);
-        if (piece.batch !== undefined) yield piece.batch;
-        fromOffset = piece.toOffset;
+        if (intact.batch !== undefined) yield intact.batch;
+        fromOffset = intact.toOffset;
       }
       if (fromOffset === toOffset) return;
     }
@@ -61,7 +70,7 @@ export class BucketSupply {
       toOffset: state.endOffset,
       leaderEpochs: state.leaderEpochs,
       state,
-      pieces: (wanted) => piecesOfCopies(download, state, wanted),
+      spans: (wanted) => spansOfCopies(download, state, wanted),
     });
     const newest = await this.#saved.newest();
     if (newest !== undefined) yield ofState(newest);
@@ -70,7 +79,7 @@ export class BucketSupply {
         fromOffset: segment.startOffset,
         toOffset: segment.endOffset + 1,
         leaderEpochs: segment.leaderEpochs,
-        pieces: () => piecesOfSegment(download, segment),
+        spans: () => spansOfSegment(download, segment),
       };
     }
     if (newest === undefined) return;
@@ -81,12 +90,12 @@ export class BucketSupply {
     }
   }
 
-  async *#piecesWithin(source: Source, span: OffsetSpan): AsyncGenerator<Piece> {
+  async *#spansWithin(source: Source, span: OffsetSpan): AsyncGenerator<IntactSpan> {
     const mayBeginEarlier = span.fromOffset <= this.#log.logStartOffset;
-    for await (const piece of source.pieces(span)) {
-      const { batch } = piece;
-      const fromOffset = Math.max(piece.fromOffset, span.fromOffset);
-      const toOffset = Math.min(piece.toOffset, span.toOffset);
+    for await (const intact of source.spans(span)) {
+      const { batch } = intact;
+      const fromOffset = Math.max(intact.fromOffset, span.fromOffset);
+      const toOffset = Math.min(intact.toOffset, span.toOffset);
       if (fromOffset < toOffset) {
         if (batch === undefined || baseOffsetAt(batch, 0) >= toOffset)
           yield { fromOffset, toOffset };
@@ -98,19 +107,6 @@ export class BucketSupply {
       }
       if (toOffset === span.toOffset) return;
     }
-  }
-
-  /** After an unclean election or a power loss, the bucket has other records at the same offsets, with other leader epochs. */
-  #sharedPart(source: Source, span: OffsetSpan): OffsetSpan {
-    const own = this.#log.leaderEpochs.entries;
-    const fromOffset = Math.max(span.fromOffset, source.fromOffset);
-    let toOffset = Math.min(span.toOffset, source.toOffset);
-    for (const { startOffset } of [...own, ...source.leaderEpochs]) {
-      const offset = Math.max(startOffset, fromOffset);
-      if (offset < toOffset && epochAt(own, offset) !== epochAt(source.leaderEpochs, offset))
-        toOffset = offset;
-    }
-    return { fromOffset, toOffset };
   }
 
   /**
@@ -154,10 +150,10 @@ export class BucketSupply {
     const isAtEnd = hole.endPosition >= segment.sizeBytes;
     const end = Math.max(hole.endPosition, isAtEnd ? segment.loss.expected.sizeBytes : 0);
     let { position, fromOffset } = hole;
-    for await (const piece of this.#piecesWithin(source, hole)) {
-      if (piece.fromOffset > fromOffset) return false;
-      position += piece.batch?.length ?? 0;
-      fromOffset = piece.toOffset;
+    for await (const intact of this.#spansWithin(source, hole)) {
+      if (intact.fromOffset > fromOffset) return false;
+      position += intact.batch?.length ?? 0;
+      fromOffset = intact.toOffset;
     }
     return position === end && fromOffset === hole.toOffset;
   }

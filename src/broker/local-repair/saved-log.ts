@@ -1,9 +1,11 @@
 import { findForeignSegments } from "../../backup/claim/foreign-segments.ts";
 import { unlessLost, readObject } from "../../backup/format/framing.ts";
 import { listPointKeys, readParts } from "../../backup/format/points.ts";
-import { partSchema, type PartitionBackup } from "../../backup/format/schemas.ts";
+import { partSchema } from "../../backup/format/schemas.ts";
 import { readHistory, type HistoryPoint } from "../../backup/history/history.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
+import { spansOfSegment, type Download } from "../../backup/partition/intact-spans.ts";
+import type { NamedBackup } from "../../backup/partition/pieces.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { listKeys } from "../../platform/object-store.ts";
@@ -21,7 +23,6 @@ import {
 import { decodeSegmentOfManifest } from "../../tiering/objects/manifest.ts";
 import { objectKey, parseObjectKey, partitionPrefix } from "../../tiering/objects/object-keys.ts";
 import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
-import { piecesOfSegment, type Download } from "./saved-records.ts";
 
 /** Segments of different leaders overlap, so a search backwards ends only after so many that end too early. */
 const MISSES_MAX = 4;
@@ -32,7 +33,7 @@ const DAMAGE_CODES = [
   "STORAGE_FILE_DAMAGED",
 ];
 
-export interface SavedState extends PartitionBackup {
+export interface SavedState extends NamedBackup {
   readonly pointKey: string;
   readonly generation: number;
   /** When the state was copied. In a point with a stale partition that is before the time of the point. */
@@ -86,6 +87,7 @@ export class SavedLog {
       if (saved === undefined) continue;
       last = {
         ...saved,
+        topic: this.#partition.topic,
         pointKey: point.key,
         generation: point.generation,
         timeMs,
@@ -141,7 +143,7 @@ export class SavedLog {
     const [before] = await this.segments({ fromOffset: startOffset - 1, toOffset: startOffset });
     const state = new ProducerState();
     state.restore((before && (await this.producersAt(before, startOffset))) ?? [], startOffset);
-    for await (const { batch, toOffset } of piecesOfSegment(this.#download, segment)) {
+    for await (const { batch, toOffset } of spansOfSegment(this.#download, segment)) {
       if (toOffset > offset) break;
       if (batch !== undefined) state.apply(batch, 0);
     }

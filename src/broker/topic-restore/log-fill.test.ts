@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PartitionBackup } from "../../backup/format/schemas.ts";
 import { emptyPartition } from "../../backup/topic-restore/saved-point.ts";
+import { TransferPool } from "../../backup/topic-restore/transfer-pool.ts";
 import { parseBucketLocation } from "../../core/bucket-location.ts";
 import { crc32c } from "../../core/crc32c.ts";
 import { batchesIn } from "../../records/record-batch.ts";
@@ -9,9 +10,8 @@ import { factsOf } from "../../storage/append.ts";
 import type { Log } from "../../storage/log.ts";
 import { encodeProducerSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import { batchOf, TOPIC_ID } from "../../storage/storage.fixture.ts";
-import { TransferPool } from "../../backup/topic-restore/transfer-pool.ts";
 import { contentOf, ReplicaHost, storedBatches } from "../partition/replica-host.fixture.ts";
-import { LogFill } from "./log-fill.ts";
+import { fillLog } from "./log-fill.ts";
 
 const LEADER_EPOCH = 9;
 const LEADER_EPOCHS = [{ epoch: 1, startOffset: 0 }];
@@ -54,14 +54,11 @@ function fill(
     copies,
     ...changes,
   };
-  const logFill = new LogFill(
-    { store, clock: host.clock, transferPool: new TransferPool() },
-    log,
-    saved,
-    signal,
-  );
+  const context = { store, clock: host.clock, transferPool: new TransferPool() };
   log.assignLeaderEpoch(LEADER_EPOCH);
-  return host.clock.wait(logFill.download().then(() => logFill.finish(LEADER_EPOCH, 0)));
+  return host.clock.wait(
+    fillLog(context, log, { saved, leaderEpoch: LEADER_EPOCH, timeMs: 0, added: [], signal }),
+  );
 }
 
 interface Row {

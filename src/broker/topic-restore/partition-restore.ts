@@ -1,13 +1,14 @@
-import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
+import { segmentsOf } from "../../backup/partition/pieces.ts";
+import { withTieredProducers } from "../../backup/partition/producers.ts";
+import { withoutGaps } from "../../backup/topic-restore/gaps.ts";
 import type { SavedPoint } from "../../backup/topic-restore/saved-point.ts";
-import { withTieredProducers } from "../../backup/topic-restore/tiered-producers.ts";
+import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import type { RestoreOrder } from "../../metadata/restore-order.ts";
 import type { Partition } from "../partition/partition.ts";
-import { LogFill } from "./log-fill.ts";
+import { fillLog } from "./log-fill.ts";
 import { loadCatalogue, restoreStalled, type FillContext } from "./restore-context.ts";
 import { skippedSchemaIds } from "./skipped-schema-ids.ts";
-import { withoutGaps } from "../../backup/topic-restore/gaps.ts";
 
 /** Fills a partition of a topic that is being restored. It leaves out only the gaps of the order. */
 export async function restorePartition(
@@ -22,19 +23,17 @@ export async function restorePartition(
   const gaps = (order.gaps ?? []).filter((gap) => gap.partition === origin.partition);
   const saved = await withoutGaps(context.store, { ...source.partition(origin), topic }, gaps);
   if (saved.tiered.length > 0) {
-    const segments = saved.tiered.map((segment) => ({ ...segment, ...origin }));
-    await transferSegments(
-      context,
-      segments,
-      await loadCatalogue(context, partition, signal),
-      signal,
-    );
+    const catalogue = await loadCatalogue(context, partition, signal);
+    await transferSegments(context, segmentsOf(saved), catalogue, signal);
   }
-  const state = await withTieredProducers(context.store, saved, topic, signal);
-  const fill = new LogFill(context, partition.log, state, signal);
-  await fill.download(gaps, source.point.timeMs);
-  const added = await skippedSchemaIds(context, partition, saved);
-  await fill.finish(partition.leaderEpoch, source.point.timeMs, added);
+  await fillLog(context, partition.log, {
+    saved: await withTieredProducers(context.store, saved, signal),
+    added: await skippedSchemaIds(context, partition, saved),
+    leaderEpoch: partition.leaderEpoch,
+    timeMs: source.point.timeMs,
+    gaps,
+    signal,
+  });
 }
 
 export function sourceTopic({ image }: SavedPoint, { sourceId }: RestoreOrder): TopicImage {

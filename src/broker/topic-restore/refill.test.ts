@@ -92,6 +92,15 @@ for (const damage of ["missing", "changed"]) {
     }));
 }
 
+test("the records after a lost pack return", () =>
+  RestoreScene.run(async (scene, { store }) => {
+    const { log, refill } = arrange(scene);
+    await store.delete(keyOf("pack", 0));
+    await refill();
+    const { chunks } = log.read(1, { maxBytes: 9000, upToOffset: Infinity, minOneBatch: true });
+    assert.deepEqual(Buffer.concat(chunks), storedBatches(1, [1]));
+  }));
+
 for (const [name, saved, leaderEpoch, idMax] of [
   ["its point", {}, 5, 600_000],
   ["the same point again", {}, 6, 700_000],

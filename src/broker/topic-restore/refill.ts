@@ -1,5 +1,7 @@
 /** A leader that was elected with an empty disk continues behind the records in the bucket. */
 import { unlessLost } from "../../backup/format/framing.ts";
+import { segmentsOf } from "../../backup/partition/pieces.ts";
+import { withTieredProducers } from "../../backup/partition/producers.ts";
 import {
   withLaterSegments,
   withoutExpired,
@@ -7,11 +9,10 @@ import {
 } from "../../backup/topic-restore/later-segments.ts";
 import { emptyPartition } from "../../backup/topic-restore/saved-point.ts";
 import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
-import { withTieredProducers } from "../../backup/topic-restore/tiered-producers.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { checkRunning } from "../../tiering/tasks/sleep.ts";
 import type { Partition } from "../partition/partition.ts";
-import { LogFill } from "./log-fill.ts";
+import { fillLog, hasOtherRecords } from "./log-fill.ts";
 import { removeRefillMark, writeRefillMark } from "./refill-mark.ts";
 import { loadCatalogue, restoreStalled, type FillContext } from "./restore-context.ts";
 import { skippedSchemaIdsOfRefill } from "./skipped-schema-ids.ts";
@@ -48,12 +49,16 @@ export async function refillPartition(
   const isUsable = found?.leaderEpochs.every(({ epoch }) => epoch < leaderEpoch) === true;
   const saved = isUsable ? found : emptyPartition(partition.topicId, partition.partition);
   const added = await skippedSchemaIdsOfRefill(context, partition, found ?? saved);
-  if (saved.endOffset > 0 || added.length > 0) {
-    const fill = new LogFill(context, log, saved, signal);
-    await unlessDamaged(context, partition, fill.download());
-    // If the broker has served the log without backups, its open transactions may be running.
-    if (!fill.hasOtherRecords) await fill.finish(leaderEpoch, context.clock.nowMs(), added);
-  }
+  // If the broker has served the log without backups, its open transactions may be running.
+  if ((saved.endOffset > 0 || added.length > 0) && !hasOtherRecords(log, saved))
+    await fillLog(context, log, {
+      saved,
+      added,
+      leaderEpoch,
+      timeMs: context.clock.nowMs(),
+      skipDamage: (work) => unlessDamaged(context, partition, work),
+      signal,
+    });
   checkRunning(signal);
   // Empty batches cover these offsets, and consumers would skip them without an error.
   if (isUsable && found.lost !== undefined && !log.damage.setFilled(found.lost))
@@ -116,19 +121,9 @@ async function adoptSegments(
         partition,
         withLaterSegments(context.store, atPoint, catalogue, signal),
       );
-  const saved = withoutExpired(extended ?? atPoint, catalogue);
-  const owner = {
-    topic: partition.topic,
-    topicId: partition.topicId,
-    partition: partition.partition,
-  };
-  await transferSegments(
-    context,
-    saved.tiered.map((segment) => ({ ...segment, ...owner })),
-    catalogue,
-    signal,
-  );
-  const reading = withTieredProducers(context.store, saved, partition.topic, signal);
+  const saved = { ...withoutExpired(extended ?? atPoint, catalogue), topic: partition.topic };
+  await transferSegments(context, segmentsOf(saved), catalogue, signal);
+  const reading = withTieredProducers(context.store, saved, signal);
   return { ...extended, ...((await unlessDamaged(context, partition, reading)) ?? saved) };
 }
 

@@ -1,12 +1,12 @@
 import { unlessLost } from "../../backup/format/framing.ts";
 import type { PartitionBackup } from "../../backup/format/schemas.ts";
+import { batchesOfCopies } from "../../backup/partition/pieces.ts";
 import { skipSchemaIds } from "../../backup/restore/corrections.ts";
 import type { BucketReader } from "../../backup/topic-restore/saved-point.ts";
-import { savedBatches } from "../../backup/topic-restore/saved-schemas.ts";
 import type { StoredRecord } from "../../coordinator/runtime/coordinator-machine.ts";
 import { DELETED_TOPIC_IDS, SCHEMAS_TOPIC } from "../../core/registered-schemas.ts";
-import type { Partition } from "../partition/partition.ts";
 import { TOPIC_EPOCH_GAP } from "../../core/restored-topic.ts";
+import type { Partition } from "../partition/partition.ts";
 
 /** Ids end at 2^31, so a refill must not use them up for all elections in the life of the topic. */
 const COUNTED_ELECTIONS_MAX = 100;
@@ -27,7 +27,7 @@ export async function skippedSchemaIds(
   const usedId = Math.max(0, earlierTopics - 1) * DELETED_TOPIC_IDS;
   // Twice as far, because a registry that has noticed the loss has skipped ids itself.
   const correction = skipSchemaIds(2 * earlierTopics, { usedId });
-  for await (const batch of savedBatches(reader, [saved])) correction.read(batch);
+  for await (const batch of batchesOfCopies(reader, saved.copies)) correction.read(batch);
   return correction.records();
 }
 
@@ -44,7 +44,7 @@ export async function skippedSchemaIdsOfRefill(
   const elections = leaderEpoch % COUNTED_ELECTIONS_MAX;
   const correction = skipSchemaIds(2 * Math.floor(leaderEpoch / TOPIC_EPOCH_GAP) + elections + 1);
   const read = async (copies: PartitionBackup["copies"]): Promise<void> => {
-    for await (const batch of savedBatches(reader, [{ ...saved, copies }])) correction.read(batch);
+    for await (const batch of batchesOfCopies(reader, copies)) correction.read(batch);
   };
   for (const copy of saved.copies) await unlessLost(read([copy]));
   return correction.records();

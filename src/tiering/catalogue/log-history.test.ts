@@ -1,7 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isFromLaterLeader, sharedEndOffset } from "./log-history.ts";
+import { findDivergence, isFromLaterLeader, sharedEndOffset } from "./log-history.ts";
 import { epochEntries, segmentOf } from "./segments.fixture.ts";
+
+test("two histories diverge at the first offset of a span whose epochs differ", () => {
+  const histories = ["0000", "0001", "0011", "0122", "0222", "1122"].map((text) =>
+    Array.from(text, Number),
+  );
+  for (const [a, b] of histories.flatMap((one) => histories.map((other) => [one, other] as const)))
+    for (let fromOffset = 0; fromOffset <= 4; fromOffset++)
+      for (let toOffset = 0; toOffset <= 4; toOffset++) {
+        const first = a.findIndex((epoch, offset) => offset >= fromOffset && epoch !== b[offset]);
+        assert.equal(
+          findDivergence(epochEntries(a, 0), epochEntries(b, 0), { fromOffset, toOffset }),
+          first < 0 ? toOffset : Math.min(first, toOffset),
+        );
+      }
+});
 
 test("a segment is shared up to the first offset whose leader epoch differs", () => {
   for (const [inSegment, inLog, logStart, expected] of [

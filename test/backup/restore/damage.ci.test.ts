@@ -113,13 +113,12 @@ async function endCopy(backup: Backup): Promise<void> {
   await backup.next();
 }
 
-for (const [title, isOpen, lastOffset, expected] of [
-  ["the records after a skipped pack return", false, 4, { offsets: [0, 1, 2, 5, 6], aborted: [] }],
+for (const [title, isOpen, expected] of [
+  ["the records after a skipped pack return", false, { offsets: [0, 1, 2, 3, 5, 6], aborted: [] }],
   [
-    "a skipped pack that may have an abort marker ends the partition",
+    "a transaction stays aborted if a skipped pack had its marker",
     true,
-    6,
-    { offsets: [0, 1, 2, 6, 7], aborted: ["7@0"] },
+    { offsets: [0, 1, 2, 3, 4, 5, 6], aborted: ["7@0"] },
   ],
 ] as const) {
   test(title, () =>
@@ -140,7 +139,9 @@ for (const [title, isOpen, lastOffset, expected] of [
           Buffer.alloc(0),
         );
         const { skipped } = await replace(tiered, { skipsDamaged: true });
-        assert.deepEqual(skipped, [{ topic: "orders", partition: 0, firstOffset: 3, lastOffset }]);
+        assert.deepEqual(skipped, [
+          { topic: "orders", partition: 0, firstOffset: 3, lastOffset: 4 },
+        ]);
         const fetched = await (
           await Reader.of(tiered)
         ).fetch(0, { isolationLevel: 1, partitionMaxBytes: 9_000_000 });

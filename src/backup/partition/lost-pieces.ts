@@ -1,32 +1,14 @@
-/** Divides saved partitions by the objects that have their records, and finds the pieces that the bucket has lost. */
+/** Finds the pieces of saved partitions that the bucket has lost. */
 import { listObjects } from "../../platform/object-store.ts";
-import type { RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
 import { OBJECT_KINDS, objectKey, parseObjectKey } from "../../tiering/objects/object-keys.ts";
-import type { OffsetRange } from "../copying/pinned-records.ts";
 import { DAMAGED_PREFIX, damageMarkKey, DATA_PREFIX } from "../format/keys.ts";
 import { readCopy } from "../format/points.ts";
-import type { RecordCopy } from "../format/schemas.ts";
 import { inSlices } from "../slices.ts";
-import { segmentsOf, validEnd, type NamedBackup } from "../timeline/saved-ranges.ts";
 import { checkObjects } from "../verification/checked-objects.ts";
 import { explainLoss, segmentItem, type BucketAccess } from "../verification/item.ts";
+import type { Piece } from "./pieces.ts";
 
 const LISTINGS_MAX = 16;
-
-type Source = { readonly segment: RemoteSegment } | { readonly copy: RecordCopy };
-export type Piece = OffsetRange & Source & { readonly owner: NamedBackup };
-
-/** The pieces ascend from the log start, and do not overlap. */
-export function piecesOf(owner: NamedBackup): Piece[] {
-  const pieces: Piece[] = [];
-  const add = (source: Source, nextOffset: number): void => {
-    const startOffset = pieces.at(-1)?.nextOffset ?? owner.logStartOffset;
-    if (startOffset < nextOffset) pieces.push({ ...source, owner, startOffset, nextOffset });
-  };
-  for (const segment of segmentsOf(owner)) add({ segment }, validEnd(owner, segment));
-  for (const copy of owner.copies) add({ copy }, copy.nextOffset);
-  return pieces;
-}
 
 /** Compares the pieces with a listing, and downloads only those whose objects have a damage mark. */
 export async function findLost(bucket: BucketAccess, pieces: readonly Piece[]): Promise<Piece[]> {

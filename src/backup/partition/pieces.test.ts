@@ -5,7 +5,7 @@ import { uploadSegment } from "../../tiering/objects/segment-objects.ts";
 import { PACK_BYTES } from "../copying/pack-writer.ts";
 import { emptyPartition } from "../topic-restore/saved-point.ts";
 import { flipBit, SmallBackup } from "../verification/small-backup.fixture.ts";
-import { copiesOfRange } from "./saved-ranges.ts";
+import { copiesOf, piecesOf } from "./pieces.ts";
 
 test("a damaged offset index does not hide the records of a large segment", () =>
   SmallBackup.run(async (_, backup) => {
@@ -23,11 +23,12 @@ test("a damaged offset index does not hide the records of a large segment", () =
       ...emptyPartition(ORDERS.topicId, ORDERS.partition),
       ...ORDERS,
       tiered: [segment],
+      leaderEpochs: segment.leaderEpochs,
       copyStartOffset: 1,
     };
     for (const at of entry.keys()) {
       await backup.change(".indexes", 0, () => flipBit(at)(entry));
-      const copies = await copiesOfRange(backup.store, saved, { startOffset: 0, nextOffset: 1 });
+      const copies = await copiesOf(backup.store, piecesOf(saved));
       assert.deepEqual(
         copies.map(({ sizeBytes }) => sizeBytes),
         [segment.sizeBytes],

@@ -1,8 +1,4 @@
-/** Reads and verifies the batches of one tiered segment, or of the copies in one recovery point. */
-import { epochAt } from "../../backup/copying/log-cut.ts";
-import { unlessLost } from "../../backup/format/framing.ts";
-import { readCopy } from "../../backup/format/points.ts";
-import type { PartitionBackup } from "../../backup/format/schemas.ts";
+/** Verifies saved batches one by one, so that a repair can use the intact part of a damaged segment. */
 import { UnsafeIntegerError } from "../../core/bytes.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
 import {
@@ -19,8 +15,12 @@ import {
 import { BATCH_BYTES_MAX } from "../../storage/cleaner/batch-cleaner.ts";
 import type { LeaderEpochEntry } from "../../storage/leader-epoch-cache.ts";
 import type { OffsetSpan } from "../../storage/mending/offset-span.ts";
+import { epochAt } from "../../tiering/catalogue/log-history.ts";
 import type { RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
 import { objectKey } from "../../tiering/objects/object-keys.ts";
+import { unlessLost } from "../format/framing.ts";
+import { readCopy } from "../format/points.ts";
+import { piecesOf, type NamedBackup } from "./pieces.ts";
 
 const DOWNLOAD_BYTES = 4 * 1024 * 1024;
 
@@ -30,34 +30,37 @@ export interface Download {
 }
 
 /** Offsets that the bucket accounts for: a batch with the compacted offsets before it, or only compacted offsets. */
-export interface Piece extends OffsetSpan {
+export interface IntactSpan extends OffsetSpan {
   readonly batch?: Buffer;
 }
 
-/** The pieces of the copies that overlap `span`. Lost and damaged copies are left out. */
-export async function* piecesOfCopies(
+/** Reads the copies that overlap `span`. Lost and damaged copies are left out. */
+export async function* spansOfCopies(
   { store, signal }: Download,
-  saved: PartitionBackup,
+  saved: NamedBackup,
   span: OffsetSpan,
-): AsyncGenerator<Piece> {
-  let fromOffset = saved.copyStartOffset;
-  for (const copy of saved.copies) {
+): AsyncGenerator<IntactSpan> {
+  const { copies, copyStartOffset, endOffset } = saved;
+  const startOffset = Math.max(span.fromOffset, copyStartOffset);
+  for (const piece of piecesOf(saved, { startOffset, nextOffset: span.toOffset })) {
+    if (!("copy" in piece)) continue;
+    const { copy, startOffset: fromOffset } = piece;
     // Segments that compaction has emptied have no copies.
     if (copy.startOffset > fromOffset) yield { fromOffset, toOffset: copy.startOffset };
-    if (copy.startOffset >= span.toOffset) return;
-    const isWanted = copy.nextOffset > span.fromOffset;
-    const bytes = isWanted ? await unlessLost(readCopy(store, copy, { signal })) : undefined;
-    fromOffset = copy.nextOffset;
+    const bytes = await unlessLost(readCopy(store, copy, { signal }));
     if (bytes === undefined) continue;
     // DeleteRecords may have put the start of a copy within its first batch.
     const start = Math.min(copy.startOffset, baseOffsetAt(bytes, 0));
     const offsets = { fromOffset: start, toOffset: copy.nextOffset };
     yield* verified(wholeBatches(bytes), offsets, bytes.length, saved);
   }
-  yield { fromOffset, toOffset: saved.endOffset };
+  yield { fromOffset: copies.at(-1)?.nextOffset ?? copyStartOffset, toOffset: endOffset };
 }
 
-export function piecesOfSegment(download: Download, segment: RemoteSegment): AsyncGenerator<Piece> {
+export function spansOfSegment(
+  download: Download,
+  segment: RemoteSegment,
+): AsyncGenerator<IntactSpan> {
   const offsets = { fromOffset: segment.startOffset, toOffset: segment.endOffset + 1 };
   return verified(downloadBatches(download, segment), offsets, segment.sizeBytes, segment);
 }
@@ -71,9 +74,9 @@ async function* verified(
   offsets: OffsetSpan,
   sizeBytes: number,
   { leaderEpochs }: { readonly leaderEpochs: readonly LeaderEpochEntry[] },
-): AsyncGenerator<Piece> {
+): AsyncGenerator<IntactSpan> {
   let next = offsets.fromOffset;
-  let unconfirmed: Piece | undefined;
+  let unconfirmed: IntactSpan | undefined;
   let followsDamage = false;
   let seenBytes = 0;
   for await (const batch of batches) {
@@ -86,13 +89,13 @@ async function* verified(
       continue;
     }
     if (unconfirmed !== undefined) yield unconfirmed;
-    const piece = {
+    const span = {
       fromOffset: followsDamage ? own.fromOffset : next,
       toOffset: own.toOffset,
       batch,
     };
-    unconfirmed = own.fromOffset > next || followsDamage ? piece : undefined;
-    if (unconfirmed === undefined) yield piece;
+    unconfirmed = own.fromOffset > next || followsDamage ? span : undefined;
+    if (unconfirmed === undefined) yield span;
     next = own.toOffset;
     followsDamage = false;
   }

@@ -4,10 +4,10 @@ import { batchOf, TOPIC_ID } from "../../storage/storage.fixture.ts";
 import { TieredScene } from "../../storage/tiered/tiered-scene.fixture.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { objectKey } from "../../tiering/objects/object-keys.ts";
-import { piecesOfSegment, type Piece } from "./saved-records.ts";
+import { spansOfSegment, type IntactSpan } from "./intact-spans.ts";
 
 /** Three batches of two records from offset 10 on. */
-function piecesOf(valueBytes: number): Required<Piece>[] {
+function spansOf(valueBytes: number): Required<IntactSpan>[] {
   return [10, 12, 14].map((baseOffset) => ({
     fromOffset: baseOffset,
     toOffset: baseOffset + 2,
@@ -15,7 +15,7 @@ function piecesOf(valueBytes: number): Required<Piece>[] {
   }));
 }
 
-function download(bytes: Buffer, sizeBytes = bytes.length): Promise<Piece[]> {
+function download(bytes: Buffer, sizeBytes = bytes.length): Promise<IntactSpan[]> {
   const scene = new TieredScene({}, 1);
   const store = scene.openBucket();
   const segment = {
@@ -30,35 +30,35 @@ function download(bytes: Buffer, sizeBytes = bytes.length): Promise<Piece[]> {
     brokerId: 1,
     eventTimestampMs: 0,
   };
-  const read = async (): Promise<Piece[]> => {
-    const found: Piece[] = [];
+  const read = async (): Promise<IntactSpan[]> => {
+    const found: IntactSpan[] = [];
     await store.put(objectKey(segment, "log"), bytes);
-    for await (const piece of piecesOfSegment(
+    for await (const intact of spansOfSegment(
       { store, signal: new AbortController().signal },
       segment,
     ))
-      if (piece.fromOffset < piece.toOffset) found.push(piece);
+      if (intact.fromOffset < intact.toOffset) found.push(intact);
     return found;
   };
   return scene.clock.wait(read());
 }
 
 test("a damaged header in a tiered segment gives neither a wrong batch nor offsets that look compacted", async () => {
-  const pieces = piecesOf(1);
-  const batches = pieces.map(({ batch }) => batch);
+  const spans = spansOf(1);
+  const batches = spans.map(({ batch }) => batch);
   for (const index of batches.keys()) {
     for (let bit = 0; bit < 18 * 8; bit++) {
       const bytes = Buffer.concat(batches);
       bytes[index * batches[0]!.length + (bit >> 3)]! ^= 1 << (bit & 7);
       const found = await download(bytes);
       assert.ok(found.length >= index && found.length < 3);
-      for (const piece of found) assert.deepEqual(piece, pieces[(piece.fromOffset - 10) / 2]);
+      for (const intact of found) assert.deepEqual(intact, spans[(intact.fromOffset - 10) / 2]);
     }
   }
 });
 
 test("batches that are larger than a download arrive whole, up to the end of a short object", async () => {
-  const pieces = piecesOf(2_200_000);
-  const bytes = Buffer.concat(pieces.map(({ batch }) => batch));
-  assert.deepEqual(await download(bytes.subarray(0, -1), bytes.length), pieces.slice(0, 2));
+  const spans = spansOf(2_200_000);
+  const bytes = Buffer.concat(spans.map(({ batch }) => batch));
+  assert.deepEqual(await download(bytes.subarray(0, -1), bytes.length), spans.slice(0, 2));
 });
