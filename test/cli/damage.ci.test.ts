@@ -24,7 +24,11 @@ test("a single node names the command that accepts the loss, and is healthy afte
   using machines = new Machines();
   await damagedNode(machines);
   assert.match(await health(machines), new RegExp(`^failed: .*${SEGMENT}.*moldau ${ACCEPT}`));
-  assert.match((await machines.run(ACCEPT)).stderr, /confirmation needed: Give up 1 offset of/);
+  await machines.ok("group seek billing orders:0=1 -y");
+  assert.match(
+    (await machines.run(ACCEPT)).stderr,
+    /loses up to 1 record\. The group billing has not processed up to 1 .*confirmation needed: Give up 1 offset of/s,
+  );
   const plans = jsonLines(await follow(machines, "accept-loss")).slice(0, 2);
   const differences = [{ field: "lost offsets", before: "1" }];
   assert.partialDeepStrictEqual(plans, [
@@ -94,6 +98,8 @@ test("a broker that ignores the tagged fields is unknown, and never sound", asyn
   await machines.start(1, ...ALONE);
   await fill(machines);
   assert.equal(await health(machines), "unknown: not reported by node 1");
+  assert.match(await machines.ok("topic list -o table"), /damage unknown/);
+  assert.match(await machines.ok("cluster health -o table"), /\? strays +not reported by broker 1/);
   const { code, stdout } = await machines.run("cluster scrub");
   assert.equal(code, 1);
   assert.partialDeepStrictEqual(jsonLines(stdout), [
@@ -176,6 +182,8 @@ test("accepting a loss warns that groups may skip records, but only in their top
     await log.flush();
     machines.diskOf(1).flipBits(SEGMENT.replace("orders", topic), 30, 1);
     await machines.run("cluster scrub");
+    const described = await machines.run(`topic describe ${topic}`);
+    assert.equal(described.stderr.includes("topic delete"), topic === "orders");
     for (const flag of ["", " --dry-run", " --yes"]) {
       const { stdout, stderr } = await machines.run(ACCEPT.replace("orders", topic) + flag);
       assert.match(stdout + stderr, warning);
@@ -209,6 +217,12 @@ test("one command accepts the losses of a topic or of the node, and produce and 
   for (const name of disk.list("/data"))
     if (/^(many-|orders-[02])/.test(name)) disk.removeTree(`/data/${name}`);
   await machines.start(1, ...ALONE);
+  assert.partialDeepStrictEqual(await machines.lines("topic list"), [
+    { damaged: 101 },
+    { damaged: 2 },
+  ]);
+  for (const topic of ["many", "orders"])
+    assert.match((await machines.run(`topic describe ${topic}`)).stderr, /is damaged/);
   const produced = await machines.run("produce orders new --partition 0 --timeout 2s");
   assert.match(produced.stderr, /topic accept-loss/);
   assert.match(

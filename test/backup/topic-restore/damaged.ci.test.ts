@@ -14,7 +14,7 @@ test("a lost segment is announced before a deletion, and costs neither other rec
     await tiered.offloaded();
     const intact = (await operator.records()).toSpliced(10, 10);
     const { stdout, stderr } = await operator.run("topic delete other -y -o json");
-    assert.equal(stderr, "");
+    assert.equal(stderr, "warning: The topic other loses up to 1 record.\n");
     const [, undoOther] = /"undoCommands":\s*\[\s*"moldau (.*?)"/.exec(stdout)!;
     operator.damage(segmentKey(tiered, 10), () => undefined);
     for (const line of [

@@ -149,10 +149,15 @@ const KINDS: readonly Kind[] = [
     /older values of each key among up to 10 records\. The group billing has not processed 6/,
     { "remote.storage.enable": "false" },
   ),
-  setting("cleanup.policy", "delete", loses(6), {
-    "cleanup.policy": "compact",
-    "retention.ms": String(HOUR_MS),
-  }),
+  setting(
+    "cleanup.policy",
+    "delete",
+    /loses up to 6 records\. The group billing has not processed up to 2 /,
+    {
+      "cleanup.policy": "compact",
+      "retention.ms": String(HOUR_MS),
+    },
+  ),
   {
     name: "resume the cleanup of a topic that was restored with a mistyped retention",
     async prepare(project) {

@@ -135,6 +135,11 @@ test("several topics are emptied and deleted after a preview", async () => {
   const confirm = page.getByLabel(/^Type the number of topics/);
   assert.equal(await button("Delete the records of 2 topics").isDisabled(), true);
   assert.deepEqual(await violationsIn(page), []);
+  await page
+    .getByRole("dialog")
+    .getByText(/^The topic \S+ loses up to \d+ record/)
+    .first()
+    .waitFor();
   await confirm.fill("2");
   await button("Delete the records of 2 topics").click();
   await page.getByText("2 of 2 topics done").waitFor();
@@ -145,6 +150,7 @@ test("several topics are emptied and deleted after a preview", async () => {
   // Another client deletes one of them first.
   await cluster.kafka.admin.deleteTopic("tmp-2");
   await confirm.fill("3");
+  await page.getByText("Checking what this changes").waitFor({ state: "detached" });
   await page.keyboard.press("Enter");
   await page.getByText("2 of 3 topics done, 1 refused").waitFor();
   await cell(/^refused/).waitFor();
