@@ -15,12 +15,13 @@ export async function followRecipe(
   name: string,
   here: number,
   run: (command: string, machine: number) => Promise<string>,
+  allHosts: readonly string[] = HOSTS,
 ): Promise<string> {
   let output = "";
   for (const line of markedBlock(name).split("\n")) {
     const [command = "", comment = ""] = line.split(/ +# /);
     const hosts = /^on (.*)/.exec(comment)?.[1]?.split(/, | and /);
-    const machines = hosts?.map((host) => HOSTS.indexOf(host)) ?? [here];
+    const machines = hosts?.map((host) => allHosts.indexOf(host)) ?? [here];
     output += (await Promise.all(machines.map((machine) => run(command, machine)))).join("");
   }
   return output;
