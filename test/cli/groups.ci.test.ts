@@ -376,7 +376,7 @@ test("moldau streams resets and deletes a program with its internal topics", asy
 
     await run();
     const tool = ["kafka-streams-groups", "--bootstrap-server", moldau.target.bootstrap];
-    const chosen = ["--group", group, "--all-input-topics"];
+    const chosen = ["--group", group, "--all-input-topics", "--delete-all-internal-topics"];
     const earliest = [...tool, "--reset-offsets", ...chosen, "--to-earliest", "--execute"];
     assert.match(await moldau.ok(earliest), new RegExp(`${group} +${topic} +0 +0\\n$`));
     assert.deepEqual(await topics(), []);

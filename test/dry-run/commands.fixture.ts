@@ -11,6 +11,7 @@ import type { Machines } from "../cli/machines.fixture.ts";
 import { letter, markTopic } from "../client/dead-letters.fixture.ts";
 import type { Features } from "../console/pairs/features.fixture.ts";
 import { Shop } from "../streams/programs/shop.fixture.ts";
+import { StreamsMember } from "../client/streams-member.fixture.ts";
 
 /** The servers, and the commands that only read and print no JSON. */
 export const WITHOUT_A_LINE: readonly string[] = `
@@ -128,7 +129,9 @@ export const ON_ONE_BROKER: readonly Step<Features>[] = [
   "kafka-consumer-groups --group b --delete",
   "kafka-streams-groups --group c --reset-offsets --input-topic copy --to-latest",
   "kafka-streams-groups --group c --delete-offsets --input-topic copy",
-  "kafka-streams-groups --group c --delete",
+  async ({ kafka }) =>
+    (await StreamsMember.join(kafka, "d", "copy", 1000, ["d-a-changelog"])).leave(),
+  "kafka-streams-groups --group d --delete --delete-all-internal-topics",
   startStreamProgram,
   "streams list",
   "streams describe shop",
@@ -232,6 +235,8 @@ export const ON_THREE_NODES: readonly Step<Machines>[] = [
   "kafka-reassign-partitions --execute --reassignment-json-file @/stuck.json",
   "cluster cancel -y",
   "kafka-cluster unregister --id 3",
+  (machines) => machines.ok("quorum remove 3 -y"),
+  "kafka-cluster unregister-controller --id 3",
   (machines) => machines.kill(1, 2),
   "quorum recover SETTINGS -y",
 ];

@@ -334,8 +334,9 @@ class Reading {
       return;
     }
     const name = means ?? spec?.sameAs ?? option.flags.name;
-    const value = option.value ?? given;
-    if (!option.repeatable || value === true) {
+    const value = option.value ?? spec?.implies ?? given;
+    const { repeatable } = this.#byFlag.get(`--${name}`) ?? option;
+    if (!repeatable || value === true) {
       this.values.set(name, value);
       return;
     }

@@ -14,7 +14,7 @@ import type { ExitCode } from "../terminal/exit-code.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 import { carryOut, type CommandPlan } from "./change-plan.ts";
-import { applyPlan, type Result, openChanges, type Change } from "../../changes/plan.ts";
+import { type Plan, applyPlan, type Result, openChanges, type Change } from "../../changes/plan.ts";
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
 

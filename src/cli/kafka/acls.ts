@@ -1,5 +1,4 @@
 import {
-  createAcls,
   deleteAcls,
   describeAcls,
   type AclBinding,
@@ -19,11 +18,12 @@ import type { kafkaAcls } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { oneAction, withKafkaCluster } from "./options.ts";
+import { refuseFlags, oneAction, withKafkaCluster } from "./options.ts";
 import { noteDryRun } from "../terminal/dry-run.ts";
-import { assessAcls } from "../../changes/risks/acl-risks.ts";
 import { orUnknown } from "../../changes/risks/optional-reads.ts";
 import { printWarnings } from "../terminal/warnings.ts";
+import { planAclChange } from "../../changes/security/acl-change.ts";
+import { runPlan, showPlan, throwFirstError } from "./plans.ts";
 
 type Pattern = "literal" | "prefixed" | "any" | "match";
 
@@ -32,6 +32,9 @@ interface Resource {
   readonly resourceName: string;
 }
 
+const UNKNOWN_REMOVAL =
+  "The ACLs cannot be listed, so it is unknown which clients lose permissions.";
+
 /** `moldau kafka-acls`: prints the same text as Kafka's tool. */
 export function run(
   terminal: Terminal,
@@ -39,24 +42,28 @@ export function run(
   options: Options<typeof kafkaAcls>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ["add", "remove", "list"]);
+  refuseFlags(options, "remove", ["principal"]);
+  refuseFlags(options, "operation", ["producer", "consumer"]);
   return withKafkaCluster(terminal, options, async (cluster) => {
     const resources = resourcesOf(options);
     if (action === "add") {
-      const acls = newAcls(options, resources);
-      await printWarnings(terminal, await assessAcls(cluster, { created: acls.map(bindingOf) }));
-      if (options["dry-run"]) return showPlanned(terminal, "Would add ACLs", acls.map(bindingOf));
-      for (const outcome of await createAcls(cluster, acls)) valueOf(outcome);
-      await write(terminal.stdout, aclsText("Adding ACLs", acls.map(bindingOf)));
+      const created = newAcls(options);
+      const plan = await planAclChange(cluster, { created });
+      throwFirstError(await runPlan(terminal, cluster, plan, options));
+      if (options["dry-run"]) return showPlanned(terminal, "Would add ACLs", created);
+      await write(terminal.stdout, aclsText("Adding ACLs", created));
     } else if (action === "remove") {
-      const filters = removalFilters(options, resources);
+      const filters = removalFilters(options);
       const finding = Promise.all(filters.map((filter) => describeAcls(cluster, filter)));
-      const deleted = (await orUnknown(finding))?.flat() ?? [];
-      await printWarnings(terminal, await assessAcls(cluster, { deleted }));
+      const deleted = (await orUnknown(finding))?.flat();
+      if (deleted === undefined) await printWarnings(terminal, [UNKNOWN_REMOVAL]);
+      else await showPlan(terminal, await planAclChange(cluster, { deleted }));
       if (options["dry-run"])
         return showPlanned(terminal, "Would remove ACLs", (await finding).flat());
       const question = "Are you sure you want to delete these ACLs?";
       if (!options.force && !(await confirm(terminal, question))) return ExitCode.failed;
-      for (const outcome of await deleteAcls(cluster, filters)) valueOf(outcome);
+      // As with Kafka's tool, the controller matches the filters, so they also remove ACLs that the broker has not listed.
+      for (const outcome of await deleteAcls(cluster, filters)) throwFirstError(valueOf(outcome));
     }
     const shown = await listed(cluster, options, resources);
     await write(terminal.stdout, aclsText("Current ACLs", shown));
@@ -116,7 +123,10 @@ const CLUSTER: Resource = { resourceType: "cluster", resourceName: "kafka-cluste
 
 function resourcesOf(options: Options<typeof kafkaAcls>): Resource[] {
   const found = RESOURCE_FLAGS.flatMap(([flag, resourceType]) =>
-    options[flag].map((name) => ({ resourceType, resourceName: name.trim() })),
+    options[flag].map((name) => ({
+      resourceType,
+      resourceName: resourceType === "transactionalId" ? name : name.trim(),
+    })),
   );
   return options.cluster ? [...found, CLUSTER] : found;
 }
@@ -133,73 +143,73 @@ function operationsOf(
   if (options.producer) {
     if (resourceType === "topic") add("write", "describe", "create");
     if (resourceType === "transactionalId") add("write", "describe");
-    if (resourceType === "cluster") add("idempotentWrite");
+    if (resourceType === "cluster" && options.idempotent) add("idempotentWrite");
   }
   if (options.consumer) {
     if (resourceType === "topic") add("read", "describe");
     if (resourceType === "group") add("read");
   }
   if (options.producer || options.consumer) return [...operations];
-  const given = options.operation.map((text) => aclOperation(text));
+  const given = options.operation.map((text) => aclOperation(text.trim()));
   return given.length === 0 ? ["all"] : given;
 }
 
-function withCluster(
-  options: Options<typeof kafkaAcls>,
-  resources: readonly Resource[],
-): readonly Resource[] {
-  return options.producer && options.idempotent ? [...resources, CLUSTER] : resources;
+/** The resources of `--add` and `--remove`. Like Kafka's tool, it leaves out those that do not fit the pattern type or the role. */
+function changedResources(options: Options<typeof kafkaAcls>): Resource[] {
+  const named = resourcesOf(options);
+  const keepsCluster = patternOf(options) === "literal" || named.length === 1;
+  const resources = new Set(named.filter((resource) => resource !== CLUSTER || keepsCluster));
+  if (options.producer && options.idempotent) resources.add(CLUSTER);
+  const fitting = [...resources].filter((resource) => operationsOf(options, resource).length > 0);
+  if (named.length > 0 && fitting.length > 0) return fitting;
+  throw usageProblem("name a resource: --topic, --cluster, --group, --transactional-id, …");
 }
 
-function newAcls(options: Options<typeof kafkaAcls>, resources: readonly Resource[]): NewAcl[] {
+type Rule = Required<Pick<AclBinding & NewAcl, "principal" | "host" | "operation" | "permission">>;
+
+function rulesOf(options: Options<typeof kafkaAcls>, resource: Resource): Rule[] {
+  const clients = (["allow", "deny"] as const).flatMap((permission) =>
+    options[`${permission}-principal`].flatMap((principal) => {
+      if (options.add && !principal.includes(":"))
+        throw usageProblem(`the principal "${principal}" has no type`, "write User:name");
+      const hosts = options[`${permission}-host`];
+      return (hosts.length === 0 ? ["*"] : hosts).map((host) => ({
+        principal: principal.trim(),
+        host: host.trim(),
+        permission,
+      }));
+    }),
+  );
+  return operationsOf(options, resource).flatMap((operation) =>
+    clients.map((client) => ({ ...client, operation })),
+  );
+}
+
+function newAcls(options: Options<typeof kafkaAcls>): (AclBinding & NewAcl)[] {
   const pattern = patternOf(options);
   if (pattern !== "literal" && pattern !== "prefixed") {
     throw usageProblem("--add needs a --resource-pattern-type of LITERAL or PREFIXED");
   }
-  if (resources.length === 0)
-    throw usageProblem("name a resource: --topic, --cluster, --group, --transactional-id, …");
-  const rules = (["allow", "deny"] as const).flatMap((permission) =>
-    options[`${permission}-principal`].flatMap((principal) => {
-      const hosts = options[`${permission}-host`];
-      return (hosts.length === 0 ? ["*"] : hosts).map((host) => ({ principal, host, permission }));
-    }),
-  );
-  if (rules.length === 0)
-    throw usageProblem("name a principal: --allow-principal or --deny-principal");
-  return withCluster(options, resources).flatMap((resource) =>
-    operationsOf(options, resource).flatMap((operation) =>
-      rules.map((rule) => {
-        const patternType = resource.resourceType === "cluster" ? ("literal" as const) : pattern;
-        return { ...resource, ...rule, operation, patternType };
-      }),
-    ),
-  );
+  return changedResources(options).flatMap((resource) => {
+    const patternType = resource === CLUSTER ? "literal" : pattern;
+    const rules = rulesOf(options, resource);
+    if (rules.length === 0)
+      throw usageProblem("name a principal: --allow-principal or --deny-principal");
+    return rules.map((rule) => ({ ...resource, ...rule, patternType }));
+  });
 }
 
-function removalFilters(
-  options: Options<typeof kafkaAcls>,
-  resources: readonly Resource[],
-): AclFilter[] {
-  if (resources.length === 0)
-    throw usageProblem("name a resource: --topic, --cluster, --group, --transactional-id, …");
-  const patternType = patternOf(options);
-  const hasRules = options["allow-principal"].length + options["deny-principal"].length > 0;
-  if (!hasRules) return resources.map((resource) => ({ ...resource, patternType }));
-  const literal = patternType === "prefixed" ? "prefixed" : "literal";
-  const asked = { ...options, "resource-pattern-type": literal };
-  return newAcls(asked, resources).map((acl) => ({ ...acl, patternType }));
-}
-
-function bindingOf(acl: NewAcl): AclBinding {
-  return {
-    resourceType: acl.resourceType,
-    resourceName: acl.resourceName ?? CLUSTER.resourceName,
-    patternType: acl.patternType ?? "literal",
-    principal: acl.principal,
-    host: acl.host ?? "*",
-    operation: acl.operation,
-    permission: acl.permission ?? "allow",
-  };
+/** Without a principal, a filter matches all ACLs of its resource. */
+function removalFilters(options: Options<typeof kafkaAcls>): AclFilter[] {
+  return changedResources(options).flatMap((resource) => {
+    const patternType = resource === CLUSTER && options.idempotent ? "literal" : patternOf(options);
+    const rules = rulesOf(options, resource);
+    return (rules.length === 0 ? [{}] : rules).map((rule) => ({
+      ...resource,
+      ...rule,
+      patternType,
+    }));
+  });
 }
 
 /** Formats `transactionalId` as `TRANSACTIONAL_ID`. */

@@ -4,7 +4,7 @@ import { nodeListeners } from "../../config/listeners.ts";
 import { readEnvironment } from "../../config/environment.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { readMetaProperties } from "../../storage/directories/meta-properties.ts";
-import { readPropertiesText } from "../files/read-file.ts";
+import { readProperties, readPropertiesText } from "../files/read-file.ts";
 import { valueSourcesOf } from "../files/value-sources.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import type { Options } from "../specs/command-spec.ts";
@@ -46,8 +46,7 @@ export function runAddController(
   const what =
     `controller ${config.nodeId} with directory id ${directoryId} ` +
     `and endpoints: ${addresses.join(", ")}`;
-  // The file is not one of a client.
-  const connection = connectionOptions({ ...options, "command-config": undefined });
+  const connection = connectionOptions({ ...options, "command-config": undefined }, loginIn(file));
   return withCluster(terminal, connection, async (cluster) => {
     if (options["dry-run"]) {
       await write(terminal.stdout, `DRY RUN of adding ${what}\n`);
@@ -57,4 +56,11 @@ export function runAddController(
     await write(terminal.stdout, `Added ${what}\n`);
     return ExitCode.ok;
   });
+}
+
+/** Kafka's tool also connects with the node's file. Without `security.protocol`, its TLS and SASL settings are only the node's. */
+function loginIn(file: string): ReadonlyMap<string, string> {
+  const properties = readProperties(file);
+  if (!properties.has("security.protocol")) return new Map();
+  return new Map([...properties].filter(([name]) => /^(?:security|sasl|ssl|config)\./.test(name)));
 }

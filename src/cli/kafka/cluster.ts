@@ -1,8 +1,4 @@
-import {
-  describeCluster,
-  unregisterBroker,
-  unregisterController,
-} from "../../client/admin/brokers.ts";
+import { describeCluster } from "../../client/admin/brokers.ts";
 import { largest } from "../../core/lists.ts";
 import { apiOf } from "../../protocol/apis.ts";
 import type { Options } from "../specs/command-spec.ts";
@@ -12,12 +8,15 @@ import type {
   kafkaClusterClusterId,
   kafkaClusterListEndpoints,
   kafkaClusterUnregister,
+  kafkaClusterUnregisterController,
 } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { kafkaTable, withKafkaCluster } from "./options.ts";
+import { needed, kafkaTable, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
+import { planUnregistration } from "../../changes/cluster/unregistration.ts";
+import { runPlan, throwFirstError } from "./plans.ts";
 
 /** `moldau kafka-cluster cluster-id`. */
 export function runClusterId(
@@ -71,27 +70,31 @@ export function runListEndpoints(
   });
 }
 
-/** `moldau kafka-cluster unregister` and `unregister-controller`. */
+/** `moldau kafka-cluster unregister`. */
 export function runUnregister(
   terminal: Terminal,
   _args: readonly string[],
   options: Options<typeof kafkaClusterUnregister>,
 ): Promise<ExitCode> {
-  const id = options.id ?? 0;
+  const id = needed(options, "id");
+  const kind = options.controller ? "controller" : "broker";
   return withKafkaCluster(terminal, options, async (cluster) => {
-    if (options["dry-run"])
-      return reportDryRun(terminal, [
-        `unregister ${options.controller ? "controller" : "broker"} ${id}`,
-      ]);
-    if (options.controller) {
-      await unregisterController(cluster, id);
-      await write(terminal.stdout, `Controller ${id} is no longer registered.\n`);
-    } else {
-      await unregisterBroker(cluster, id);
-      await write(terminal.stdout, `Broker ${id} is no longer registered.\n`);
-    }
+    const plan = await planUnregistration(cluster, kind, id);
+    throwFirstError(await runPlan(terminal, cluster, plan, options));
+    if (options["dry-run"]) return reportDryRun(terminal, [`unregister ${kind} ${id}`]);
+    const noun = options.controller ? "Controller" : "Broker";
+    await write(terminal.stdout, `${noun} ${id} is no longer registered.\n`);
     return ExitCode.ok;
   });
+}
+
+/** `moldau kafka-cluster unregister-controller`. */
+export function runUnregisterController(
+  terminal: Terminal,
+  args: readonly string[],
+  options: Options<typeof kafkaClusterUnregisterController>,
+): Promise<ExitCode> {
+  return runUnregister(terminal, args, { ...options, controller: true });
 }
 
 /** `moldau kafka-broker-api-versions`: prints the APIs of each broker; many health checks run it. */

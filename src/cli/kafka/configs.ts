@@ -1,5 +1,4 @@
 import {
-  alterConfigs,
   describeConfigs,
   listConfigResources,
   type ConfigChange,
@@ -12,7 +11,6 @@ import {
 } from "../../client/admin/config-values.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import {
-  alterClientQuotas,
   describeClientQuotas,
   type ClientQuotas,
   type QuotaEntity,
@@ -23,7 +21,6 @@ import {
   type ScramMechanism,
 } from "../../client/admin/scram-users.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { alterCredentials } from "../../changes/security/scram-credentials.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaConfigs } from "../specs/kafka.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -32,12 +29,11 @@ import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { oneAction, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { withUndo } from "../commands/undo.ts";
-import { assessSettings } from "../../changes/risks/assess-settings.ts";
-import { printWarnings } from "../terminal/warnings.ts";
-import { assessLogins } from "../../changes/risks/login-risks.ts";
-import { quotaRisks } from "../../changes/risks/client-limits.ts";
 import { ownSource } from "../../changes/settings/present-settings.ts";
+import { planSettings } from "../../changes/settings/setting-change.ts";
+import { planQuotaChange } from "../../changes/security/quota-change.ts";
+import { planUserChange } from "../../changes/security/user-change.ts";
+import { runPlan, throwFirstError } from "./plans.ts";
 
 /** Types of entities with settings, by their names in this tool. */
 const RESOURCE_TYPES: Readonly<Record<string, ConfigResourceType>> = {
@@ -125,18 +121,15 @@ const DEFAULT_SHORTHANDS = [
 
 function entitiesOf(options: Options<typeof kafkaConfigs>): Entity[] {
   const names = [...options["entity-name"]];
-  let defaults = options["entity-default"] ? 1 : 0;
   const entities = options["entity-type"].map((type): Entity => {
     if (RESOURCE_TYPES[type] === undefined && QUOTA_TYPES[type] === undefined) {
       const all = [...Object.keys(RESOURCE_TYPES), ...Object.keys(QUOTA_TYPES)].join(", ");
       throw usageProblem(`there is no --entity-type "${type}"`, `use one of ${all}`);
     }
-    const name = names.shift();
-    if (name !== undefined) return { type, name };
-    return { type, name: defaults-- > 0 ? null : undefined };
+    return entityOf(type, names.shift());
   });
   for (const [flag, type] of SHORTHANDS) {
-    if (options[flag] !== undefined) entities.push({ type, name: options[flag] });
+    if (options[flag] !== undefined) entities.push(entityOf(type, options[flag]));
   }
   for (const [flag, type] of DEFAULT_SHORTHANDS) {
     if (options[flag]) entities.push({ type, name: null });
@@ -145,7 +138,20 @@ function entitiesOf(options: Options<typeof kafkaConfigs>): Entity[] {
   if (entities.length > 1 && !isUserAndClient) {
     throw usageProblem("only a user and a client can be combined");
   }
+  const isAmbiguous =
+    names.length > 0 || new Set(entities.map(({ type }) => type)).size < entities.length;
+  if (options.alter && entities.length > 0 && isAmbiguous) {
+    throw usageProblem(
+      "--alter takes one name or default for each type of entity",
+      "run the command once for each entity",
+    );
+  }
   return entities;
+}
+
+/** `--entity-default` is an empty name, as in Kafka's tool. */
+function entityOf(type: string, name: string | undefined): Entity {
+  return { type, name: name === "" ? null : name };
 }
 
 async function describeResources(
@@ -224,13 +230,9 @@ async function alterResource(
 ): Promise<void> {
   if (name === undefined) throw usageProblem("--alter needs --entity-name or --entity-default");
   const resource = { type, name: name ?? "" };
-  const [changes, validateOnly] = [changesOf(options), options["dry-run"]];
-  const { warnings, subjects } = await assessSettings(cluster, resource, changes);
-  await printWarnings(terminal, warnings);
-  const [outcome] = await withUndo(terminal, cluster, validateOnly ? [] : subjects, () =>
-    alterConfigs(cluster, [{ resource, changes }], { validateOnly }),
-  );
-  if (outcome !== undefined) valueOf(outcome);
+  const alteration = { resource, changes: changesOf(options) };
+  const plan = await planSettings(cluster, [alteration], { validates: options["dry-run"] });
+  throwFirstError(await runPlan(terminal, cluster, plan, options));
   if (options["dry-run"]) await reportDryRun(terminal, [`update config for ${inWords(resource)}`]);
   else await write(terminal.stdout, `Completed updating config for ${inWords(resource)}.\n`);
 }
@@ -246,14 +248,15 @@ function additionsOf(
   options: Options<typeof kafkaConfigs>,
 ): (readonly [name: string, value: string])[] {
   const file = options["add-config-file"];
-  return [
-    ...(file === undefined ? [] : readProperties(file)),
-    ...parseAdditions(options["add-config"] ?? ""),
-  ];
+  const inFile = file === undefined ? [] : readProperties(file);
+  // The last value of a name counts.
+  return [...new Map([...inFile, ...options["add-config"].flatMap(parseAdditions)])];
 }
 
 function deletionsOf(options: Options<typeof kafkaConfigs>): string[] {
-  const names = (options["delete-config"] ?? "").split(",").map((name) => name.trim());
+  const names = options["delete-config"]
+    .flatMap((list) => list.split(","))
+    .map((name) => name.trim());
   return names.filter((name) => name !== "");
 }
 
@@ -352,22 +355,20 @@ async function alterQuotas(
   if (credentials.length + Object.keys(quotas).length === 0) {
     throw usageProblem("--alter needs --add-config or --delete-config");
   }
+  const isOneUser = entities.length === 1 && first?.type === "users" && first.name !== null;
+  if (credentials.length > 0 && !isOneUser)
+    throw usageProblem("SCRAM credentials need a user name, and no client");
   if (Object.keys(quotas).length > 0) {
     const entity = Object.fromEntries(
       entities.map(({ type, name }) => [QUOTA_TYPES[type] ?? type, name]),
     );
-    await printWarnings(terminal, quotaRisks({ entity, quotas }));
-    const outcomes = await alterClientQuotas(cluster, [{ entity, quotas }], {
-      validateOnly: options["dry-run"],
-    });
-    for (const outcome of outcomes) valueOf(outcome);
+    const validates = options["dry-run"];
+    const plan = await planQuotaChange(cluster, { entity, quotas }, { validates });
+    throwFirstError(await runPlan(terminal, cluster, plan, options));
   }
   if (credentials.length > 0) {
-    if (first?.type !== "users" || first.name === null)
-      throw usageProblem("SCRAM credentials need a user name");
-    await printWarnings(terminal, await assessLogins(cluster, credentials));
-    const outcomes = options["dry-run"] ? [] : await alterCredentials(cluster, credentials);
-    for (const outcome of outcomes) valueOf(outcome);
+    const plan = await planUserChange(cluster, credentials);
+    throwFirstError(await runPlan(terminal, cluster, plan, options));
   }
   const last = entities.at(-1);
   const word = (last?.type ?? "").replace(/s$/, "");
@@ -382,10 +383,10 @@ function numberOf(name: string, value: string): number {
   throw usageProblem(`${name} must be a number, not "${value}"`);
 }
 
-/** Parses `iterations=8192,password=secret`. */
+/** Parses `iterations=8192,password=secret`. As in Kafka, everything after `password=` is the password. */
 function scramOf(user: string, mechanism: string, text: string): ScramAlteration {
   const password = /(?:^|,)password=(.*)$/s.exec(text)?.[1];
-  const iterations = /(?:^|,)iterations=(\d+)/.exec(text)?.[1];
+  const iterations = /^iterations=(\d+)/.exec(text)?.[1];
   if (password === undefined) {
     throw usageProblem(`${mechanism} needs a password`, `write ${mechanism}=[password=…]`);
   }

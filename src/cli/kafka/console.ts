@@ -14,7 +14,7 @@ import { PLAIN_INPUT, type InputOptions } from "../records/record-maker.ts";
 import type { RecordPrinter } from "../records/record-printer.ts";
 import { decoderOf, type Decoder } from "../records/types.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { clientProperties, connectionOptions, needed } from "./options.ts";
+import { commitsOffsets, clientProperties, connectionOptions, needed } from "./options.ts";
 
 /** Properties from a file, overridden by those of the command line. */
 function propertiesOf(path: string | undefined, entries: readonly string[]): Map<string, string> {
@@ -59,6 +59,7 @@ export async function runProducer(
     throw usageProblem(`--line-reader ${lineReader} needs Java`, "use: moldau produce -f ndjson");
   }
   const reader = propertiesOf(options["reader-config"], [
+    `topic=${topic}`,
     ...options.property,
     ...options["reader-property"],
   ]);
@@ -78,7 +79,7 @@ export async function runProducer(
   const position = new InputPosition();
   const runs = recordRunsIn(terminal, [], readerOptions(reader), position);
   const howToContinue = (line: number): string => `continue with line ${line}: tail -n +${line}`;
-  return produce(terminal, topic, sending, {
+  return produce(terminal, reader.get("topic") ?? topic, sending, {
     runs,
     position,
     count: Infinity,
@@ -87,7 +88,7 @@ export async function runProducer(
 }
 
 function readerOptions(properties: ReadonlyMap<string, string>): InputOptions {
-  const isOn = (name: string): boolean => properties.get(name)?.toLowerCase() === "true";
+  const isOn = (name: string): boolean => properties.get(name)?.trim().toLowerCase() === "true";
   const headers = isOn("parse.headers")
     ? {
         delimiter: properties.get("headers.delimiter") ?? "\\t",
@@ -131,13 +132,14 @@ export async function runConsumer(
       "dry-run": options["dry-run"],
       partition,
       regex: include !== undefined,
-      count: options["max-messages"],
+      count: options["max-messages"] === -1 ? undefined : options["max-messages"],
       idle: options["timeout-ms"],
       uncommitted: isolation !== "read_committed",
     },
     startOf(options, client),
   );
-  const printed = await consume(terminal, connection, reading, printerOf(options));
+  const commits = commitsOffsets(client) ? "all" : "none";
+  const printed = await consume(terminal, connection, { ...reading, commits }, printerOf(options));
   await write(terminal.stderr, `Processed a total of ${printed} messages\n`);
   return ExitCode.ok;
 }

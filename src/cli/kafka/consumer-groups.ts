@@ -12,9 +12,10 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { deleteAll, planDeletion } from "./group-deletion.ts";
+import { deleteAll } from "./group-deletion.ts";
 import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import {
+  refuseFlags,
   column,
   kafkaTable,
   oneAction,
@@ -23,8 +24,6 @@ import {
   withKafkaCluster,
   type KafkaColumn,
 } from "./options.ts";
-import { subjectsOf } from "../../changes/undo.ts";
-import { withUndo } from "../commands/undo.ts";
 import { assignmentText } from "../../client/admin/names/assignment-text.ts";
 
 const ACTIONS = [
@@ -36,6 +35,9 @@ const ACTIONS = [
   "validate-regex",
 ] as const;
 
+/** Leaves out share groups, streams groups and the workers of Kafka Connect. */
+const CONSUMER_GROUPS = { protocolTypes: ["consumer", ""] };
+
 /** `moldau kafka-consumer-groups`: prints the same text as Kafka's tool, because scripts parse it. */
 export async function run(
   terminal: Terminal,
@@ -44,13 +46,17 @@ export async function run(
 ): Promise<ExitCode> {
   const action = oneAction(options, ACTIONS);
   if (action === "validate-regex") return validateRegex(terminal, options["validate-regex"] ?? "");
+  refuseFlags(options, "delete", ["topic"]);
+  if (action !== "list" && action !== "describe")
+    refuseFlags(options, "all-groups", ["group", "state", "type"]);
   return withKafkaCluster(terminal, options, async (cluster) => {
     if (action === "list") {
       await list(terminal, cluster, options);
       return ExitCode.ok;
     }
+    const filter = action === "describe" ? {} : CONSUMER_GROUPS;
     const groups = options["all-groups"]
-      ? (await listGroups(cluster)).map(({ group }) => group)
+      ? (await listGroups(cluster, filter)).map(({ group }) => group)
       : options.group;
     if (groups.length === 0 && !options["all-groups"]) throw usageProblem("--group is missing");
     switch (action) {
@@ -58,13 +64,7 @@ export async function run(
         await describe(terminal, cluster, groups, options);
         return ExitCode.ok;
       case "delete":
-        if (options["dry-run"]) return planDeletion(terminal, cluster, groups);
-        return withUndo(
-          terminal,
-          cluster,
-          subjectsOf("group", groups),
-          async () => (await deleteAll(terminal, cluster, groups, "consumer")).exitCode,
-        );
+        return deleteAll(terminal, cluster, { type: "consumer", groups }, options);
       case "delete-offsets":
         return deleteOffsets(terminal, cluster, onlyOne(groups), options, topicsOf(options));
       case "reset-offsets":
@@ -88,7 +88,13 @@ async function validateRegex(terminal: Terminal, regex: string): Promise<ExitCod
 }
 
 function topicsOf(options: Options<typeof kafkaConsumerGroups>): NamedTopics {
-  return { topics: options.topic, all: options["all-topics"], flags: "--topic or --all-topics" };
+  // Kafka's tool deletes only the offsets of --topic, even beside --all-topics.
+  const isAll = options["all-topics"] && !(options["delete-offsets"] && options.topic.length > 0);
+  return {
+    topics: options.topic,
+    all: isAll ? ({ positions }) => positions : undefined,
+    flags: "--topic or --all-topics",
+  };
 }
 
 async function list(
@@ -98,7 +104,7 @@ async function list(
 ): Promise<void> {
   const found = await listGroups(cluster, {
     ...groupFilter(options),
-    protocolTypes: ["consumer", ""],
+    ...CONSUMER_GROUPS,
   });
   const withType = options.type !== undefined;
   const withState = options.state !== undefined;

@@ -1,10 +1,6 @@
-import {
-  describeFeatures,
-  updateFeatures,
-  type FeatureUpdate,
-} from "../../client/admin/features.ts";
+import { describeFeatures, type FeatureUpdate } from "../../client/admin/features.ts";
 import { describeLogDirs } from "../../client/admin/log-dirs.ts";
-import { describeMetadataQuorum, removeRaftVoter } from "../../client/admin/quorum.ts";
+import { describeMetadataQuorum } from "../../client/admin/quorum.ts";
 import {
   defaultFeatureLevel,
   features,
@@ -32,6 +28,11 @@ import { usageProblem } from "../terminal/problem.ts";
 import type { QuorumReplicaRow } from "../shapes/cluster.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, tabTable, withKafkaCluster } from "./options.ts";
+import { planUnregistration } from "../../changes/cluster/unregistration.ts";
+import { planUncheckedVoterRemoval } from "../../changes/cluster/voter-change.ts";
+import { runPlan, throwFirstError } from "./plans.ts";
+import { planFeatureUpdate } from "../../changes/cluster/feature-update.ts";
+import { messageOf } from "../../core/errors.ts";
 
 /** `moldau kafka-log-dirs --describe`. */
 export function runLogDirs(
@@ -154,16 +155,21 @@ function update(
     throw usageProblem("name the features: --feature name=level, or --release-version");
   return withKafkaCluster(terminal, options, async (cluster) => {
     const validateOnly = options["dry-run"];
-    const outcomes = await updateFeatures(cluster, updates, { validateOnly });
+    const plan = await planFeatureUpdate(cluster, updates, { validates: validateOnly });
+    const outcomes = await runPlan(terminal, cluster, plan, options);
     let failed = 0;
-    for (const [index, { name, error }] of outcomes.entries()) {
+    for (const [index, { change: feature, error }] of outcomes.entries()) {
+      const { name } = feature;
       const level = levelText(name, updates[index]?.level ?? 0);
       const could = validateOnly ? "can be" : "was";
       if (error === undefined) {
         await write(terminal.stdout, `${name} ${could} ${change}d to ${level}.\n`);
       } else {
         failed++;
-        await write(terminal.stdout, `Could not ${change} ${name} to ${level}. ${error.message}\n`);
+        await write(
+          terminal.stdout,
+          `Could not ${change} ${name} to ${level}. ${messageOf(error)}\n`,
+        );
       }
     }
     if (failed === 0) return ExitCode.ok;
@@ -178,9 +184,12 @@ function updatesOf(
   const release = options["release-version"];
   const metadata = options.metadata;
   const levels = new Map<string, number>();
-  if (release !== undefined) for (const [name, level] of levelsOf(release)) levels.set(name, level);
+  // An upgrade keeps the features that are off by default in its release.
+  for (const [name, level] of release === undefined ? [] : levelsOf(release))
+    if (kind !== "upgrade" || level > 0) levels.set(name, level);
   if (metadata !== undefined) levels.set(METADATA_VERSION, metadataLevel(metadata));
-  for (const [name, level] of options.feature) levels.set(name, featureLevel(name, level));
+  for (const [name, level] of options.feature)
+    levels.set(name.trim(), featureLevel(name.trim(), level.trim()));
   return [...levels].map(([feature, level]) => ({ feature, level, change: kind }));
 }
 
@@ -305,12 +314,17 @@ export function runRemoveController(
   const directoryId = needed(options, "controller-directory-id");
   return withKafkaCluster(terminal, options, async (cluster) => {
     const what = `controller ${voterId} with directory id ${directoryId}`;
-    if (options["dry-run"]) {
-      await write(terminal.stdout, `DRY RUN of removing KRaft ${what}\n`);
-      return ExitCode.ok;
-    }
-    await removeRaftVoter(cluster, { voterId, directoryId });
-    await write(terminal.stdout, `Removed KRaft ${what}\n`);
+    const isDryRun = options["dry-run"];
+    const removal = await planUncheckedVoterRemoval(cluster, { voterId, directoryId });
+    const unregistration = options.unregister
+      ? await planUnregistration(cluster, "controller", voterId)
+      : undefined;
+    throwFirstError(await runPlan(terminal, cluster, removal, options));
+    await write(terminal.stdout, `${isDryRun ? "DRY RUN of removing" : "Removed"} KRaft ${what}\n`);
+    if (unregistration === undefined) return ExitCode.ok;
+    throwFirstError(await runPlan(terminal, cluster, unregistration, options));
+    const verb = isDryRun ? "DRY RUN of unregistering" : "Unregistered";
+    await write(terminal.stdout, `${verb} KRaft controller ${voterId}\n`);
     return ExitCode.ok;
   });
 }

@@ -1,15 +1,9 @@
 /** What `kafka-consumer-groups` and `kafka-streams-groups` do with committed offsets. */
 
-import { describeGroups } from "../../client/admin/describe-groups.ts";
-import { alterGroupOffsets, deleteGroupOffsets } from "../../client/admin/group-offsets.ts";
-import {
-  planOffsetMoves,
-  type OffsetMove,
-  type OffsetTarget,
-} from "../../changes/groups/offset-moves.ts";
+import type { WantedOffset, OffsetTarget } from "../../changes/groups/offset-moves.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import { committedOf, wantedIn } from "../commands/groups/group-reset.ts";
+import { wantedIn } from "../commands/groups/group-reset.ts";
 import { noOffsets } from "../files/offsets-csv.ts";
 import { readText } from "../files/read-file.ts";
 import { parseIsoDuration } from "../parsing/duration.ts";
@@ -20,21 +14,36 @@ import { partitionsOf } from "../resources/topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { column, kafkaTable, oneAction, warn } from "./options.ts";
+import { needed, column, kafkaTable, oneAction, warn } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { offsetsSubject, subjectsOf } from "../../changes/undo.ts";
-import { withUndo } from "../commands/undo.ts";
-import { offsetRisks } from "../../changes/risks/copy-risks.ts";
-import { printWarnings } from "../terminal/warnings.ts";
+import { PartitionIndex } from "../../client/admin/requests/partition-index.ts";
+import {
+  isShareGroup,
+  readGroup,
+  readGroups,
+  type FoundGroup,
+} from "../../changes/groups/read-groups.ts";
+import { planOffsetDeletion } from "../../changes/groups/offset-deletion.ts";
+import {
+  planOffsetReset,
+  type OffsetChange,
+  type OffsetReset,
+} from "../../changes/groups/offset-reset.ts";
+import { internalTopicsOfGroup } from "../../changes/groups/internal-topics.ts";
+import { kafkaError } from "../../client/errors.ts";
+import { pushAll } from "../../core/lists.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaStreamsGroups } from "../specs/kafka-tools.ts";
+import { reportKeptTopics } from "./group-deletion.ts";
+import { runPlan, throwFirstError } from "./plans.ts";
+import { messageOf } from "../../core/errors.ts";
 
 /** The topics that the flags of a tool name. */
 export interface NamedTopics {
   /** Each is `orders` or `orders:0,1`. */
   readonly topics: readonly string[];
-  /** All topics for which the group has offsets. */
-  readonly all: boolean;
-  /** Topics of a group that `all` leaves out. */
-  readonly except?: ReadonlyMap<string, readonly string[]>;
+  /** The partitions of a group, if the flag for all topics is given. */
+  readonly all: ((group: FoundGroup) => readonly TopicPartition[]) | undefined;
   /** The flags, for a command line that has none of them. */
   readonly flags: string;
 }
@@ -47,8 +56,12 @@ export async function deleteOffsets(
   options: Pick<Values<typeof offsetResets>, "dry-run">,
   named: NamedTopics,
 ): Promise<ExitCode> {
-  const committed = await committedOf(cluster, group);
-  const partitions = await chosenPartitions(cluster, named, group, committed);
+  const found = await readGroup(cluster, group);
+  const { partitions, errors } = await existingPartitions(cluster, named, found);
+  if (errors.length > 0 && (partitions.length === 0 || options["dry-run"])) throw errors[0];
+  for (const error of errors) await warn(terminal, `Error: ${error.message}`);
+  const plan = await planOffsetDeletion(cluster, found, partitions);
+  const outcomes = await runPlan(terminal, cluster, plan, options);
   if (options["dry-run"])
     return reportDryRun(
       terminal,
@@ -56,102 +69,186 @@ export async function deleteOffsets(
         ({ topic, partition }) => `delete the offset of group ${group} for ${topic}-${partition}`,
       ),
     );
-  const outcomes = await withUndo(terminal, cluster, [offsetsSubject(group, partitions)], () =>
-    deleteGroupOffsets(cluster, group, partitions),
-  );
-  const isAllDone = outcomes.every(({ error }) => error === undefined);
+  const isAllDone = errors.length === 0 && outcomes.every(({ error }) => error === undefined);
   const said = isAllDone
     ? `Request succeeded for deleting offsets from group ${group}.`
     : `Error: Encountered some partition-level error, see the follow-up details.`;
   const columns = [column("TOPIC"), column("PARTITION", 10), column("STATUS")];
-  const rows = outcomes.map(({ topic, partition, error }) => [
+  const rows = outcomes.map(({ change: { topic, partition }, error }) => [
     topic,
     String(partition),
-    error === undefined ? "Successful" : `Error: ${error.message}`,
+    error === undefined ? "Successful" : `Error: ${messageOf(error)}`,
   ]);
   await write(terminal.stdout, `${said}\n\n${kafkaTable(columns, rows)}`);
   return isAllDone ? ExitCode.ok : ExitCode.partial;
+}
+
+/** As in Kafka's tools, a missing topic does not prevent the deletion of the other offsets. */
+async function existingPartitions(
+  cluster: Cluster,
+  named: NamedTopics,
+  group: FoundGroup,
+): Promise<{
+  readonly partitions: readonly TopicPartition[];
+  readonly errors: readonly Problem[];
+}> {
+  if (named.all !== undefined || named.topics.length === 0)
+    return { partitions: await chosenPartitions(cluster, named, group), errors: [] };
+  const partitions: TopicPartition[] = [];
+  const errors: Problem[] = [];
+  for (const topic of named.topics) {
+    try {
+      pushAll(partitions, await partitionsOf(cluster, [topic]));
+    } catch (thrown) {
+      if (!(thrown instanceof Problem) || thrown.exitCode !== ExitCode.notFound) throw thrown;
+      errors.push(thrown);
+    }
+  }
+  return { partitions, errors };
 }
 
 const DRY_RUN_WARNING =
   "WARN: No action will be performed as the --execute option is missing. You should add the --dry-run option " +
   "explicitly if you are scripting this command.";
 
-/** Plans new offsets of groups, and sets them with `--execute`. The caller deletes `deletedTopics` afterwards. */
+type ResetOptions = Values<typeof offsetResets> &
+  Partial<
+    Pick<
+      Options<typeof kafkaStreamsGroups>,
+      "all-groups" | "delete-all-internal-topics" | "delete-internal-topic"
+    >
+  >;
+
+/** Plans new offsets of groups, and sets them with `--execute`. A group with members does not prevent the reset of the others. */
 export async function resetOffsets(
   terminal: Terminal,
   cluster: Cluster,
-  groups: readonly string[],
-  options: Values<typeof offsetResets>,
+  names: readonly string[],
+  options: ResetOptions,
   named: NamedTopics,
-  deletedTopics: readonly string[] = [],
 ): Promise<ExitCode> {
   if (options.execute && options["dry-run"])
     throw usageProblem("only one of --execute and --dry-run");
   if (!options.execute && !options["dry-run"]) await warn(terminal, DRY_RUN_WARNING);
   const target = targetOf(options, terminal.platform.clock.nowMs());
-  const file = options["from-file"];
-  const text = file === undefined ? "" : readText(file);
-  const moves = new Map<string, readonly OffsetMove[]>();
-  for (const group of groups) {
-    const committed = await committedOf(cluster, group);
+  const groups = await readGroups(cluster, [...new Set(names)]);
+  const { idle = [], active = [] } = Object.groupBy(groups, ({ description }) =>
+    options.execute && (description?.members.length ?? 0) > 0 ? "active" : "idle",
+  );
+  const inFile = target === undefined ? offsetsInFile(options, names) : undefined;
+  const namedTopics = [...new Set(options["delete-internal-topic"])];
+  const resets: OffsetReset[] = [];
+  for (const group of idle) {
+    if (group.offsetsError !== undefined) throw group.offsetsError;
+    if (isShareGroup(group)) throw wrongType(group.name, "consumer");
     const wanted =
       target === undefined
-        ? wantedIn(text, file ?? "", group)
-        : (await chosenPartitions(cluster, named, group, committed)).map((partition) => ({
-            ...partition,
-            target,
-          }));
-    moves.set(group, await planOffsetMoves(cluster, committed, wanted));
+        ? (inFile?.get(group.name) ?? [])
+        : await offsetsAt(cluster, named, group, target);
+    const once = resets.length === 0 ? namedTopics : [];
+    const deletedTopics = options["delete-all-internal-topics"]
+      ? internalTopicsOfGroup(group)
+      : once;
+    resets.push({ group, wanted, deletedTopics });
   }
-  if (file !== undefined && [...moves.values()].every((of) => of.length === 0)) {
-    throw noOffsets(file, groups.join(", "));
-  }
-  await printWarnings(terminal, [...moves.values()].flatMap(offsetRisks));
-  if (options.execute) {
-    const subjects = [
-      ...subjectsOf("topic", deletedTopics),
-      ...Array.from(moves, ([group, of]) => offsetsSubject(group, of)),
-    ];
-    await withUndo(terminal, cluster, subjects, async () => {
-      for (const [group, of] of moves) await execute(cluster, group, of);
-    });
-  }
-  const rows = [...moves].flatMap(([group, of]) =>
-    of.map(({ topic, partition, offset }) => [group, topic, String(partition), String(offset)]),
+  const plan = await planOffsetReset(cluster, resets, { commitsUnchanged: true });
+  const results = await runPlan(terminal, cluster, plan, { "dry-run": !options.execute });
+  throwFirstError(results.slice(0, plan.moves.length));
+  if (idle.length > 0 || active.length === 0)
+    await write(
+      terminal.stdout,
+      options.export ? movesCsv(plan.moves, groups.length > 1) : movesTable(plan.moves),
+    );
+  // A misspelt name must not look like a deleted state.
+  const deletions = results
+    .slice(plan.moves.length)
+    .map((result) =>
+      result.unchanged && namedTopics.includes(result.change.name)
+        ? { ...result, error: new Error("the topic does not exist") }
+        : result,
+    );
+  const keepsTopics = await reportKeptTopics(terminal, deletions);
+  if (active.length > 0) throw activeGroups(active);
+  return keepsTopics ? ExitCode.partial : ExitCode.ok;
+}
+
+/** The error of a group that does not exist for this tool. */
+export function wrongType(group: string, type: "consumer" | "streams"): Error {
+  return kafkaError(`Group '${group}' does not exist or is not a ${type} group.`, {
+    code: "GROUP_ID_NOT_FOUND",
+    remedy: "List the groups with their types: moldau kafka-groups --list",
+  });
+}
+
+function activeGroups(groups: readonly FoundGroup[]): Problem {
+  const sentences = groups.map(
+    ({ name, description }) =>
+      `Assignments can only be reset if the group '${name}' is inactive, but the current state is ${description?.state}.`,
   );
-  if (options.export) {
-    const lines = rows.map((row) => `${(moves.size > 1 ? row : row.slice(1)).join(",")}\n`);
-    await write(terminal.stdout, `${lines.join("")}\n`);
-    return ExitCode.ok;
+  return new Problem("MLD3013", sentences.join(" "), {
+    remedy: "stop all members of the group first",
+  });
+}
+
+function offsetsInFile(
+  options: ResetOptions,
+  groups: readonly string[],
+): ReadonlyMap<string, readonly WantedOffset[]> {
+  const file = needed(options, "from-file");
+  const text = readText(file);
+  // Lines without a group apply to any name, also to the empty one.
+  if (options["all-groups"] && groups.length > 1 && wantedIn(text, file, "").length > 0) {
+    throw usageProblem(
+      `${file} has lines without a group, which --all-groups cannot use`,
+      "name a --group, or write lines such as billing,orders,0,120",
+    );
   }
+  const offsets = new Map(groups.map((group) => [group, wantedIn(text, file, group)]));
+  if ([...offsets.values()].every(({ length }) => length === 0))
+    throw noOffsets(file, groups.join(", "));
+  return offsets;
+}
+
+async function offsetsAt(
+  cluster: Cluster,
+  named: NamedTopics,
+  group: FoundGroup,
+  target: OffsetTarget,
+): Promise<WantedOffset[]> {
+  const committed = new PartitionIndex(group.positions);
+  return (await chosenPartitions(cluster, named, group)).map(({ topic, partition }) => {
+    if (target.kind === "shift" && committed.get(topic, partition) === undefined) {
+      throw usageProblem(
+        `Cannot shift offset for partition ${topic}-${partition} since there is no current committed offset`,
+        `name only partitions in which ${group.name} has an offset, or use --to-offset`,
+      );
+    }
+    return { topic, partition, target };
+  });
+}
+
+function movesCsv(moves: readonly OffsetChange[], withGroups: boolean): string {
+  const lines = moves.map(
+    ({ group, topic, partition, offset }) =>
+      `${withGroups ? `${group},` : ""}${topic},${partition},${offset}\n`,
+  );
+  return `${lines.join("")}\n`;
+}
+
+function movesTable(moves: readonly OffsetChange[]): string {
   const columns = [
     column("GROUP"),
     column("TOPIC"),
     column("PARTITION", 10),
     column("NEW-OFFSET", 0),
   ];
-  await write(terminal.stdout, `\n${kafkaTable(columns, rows)}`);
-  return ExitCode.ok;
-}
-
-async function execute(
-  cluster: Cluster,
-  group: string,
-  moves: readonly OffsetMove[],
-): Promise<void> {
-  const [described] = await describeGroups(cluster, [group]);
-  const { value } = described ?? {};
-  if (value !== undefined && value.members.length > 0) {
-    throw new Problem(
-      "MLD3013",
-      `Assignments can only be reset if the group '${group}' is inactive, but the current state is ${value.state}.`,
-      { remedy: "stop all members of the group first" },
-    );
-  }
-  for (const { error } of await alterGroupOffsets(cluster, group, moves)) {
-    if (error !== undefined) throw error;
-  }
+  const rows = moves.map(({ group, topic, partition, offset }) => [
+    group,
+    topic,
+    `${partition}`,
+    `${offset}`,
+  ]);
+  return `\n${kafkaTable(columns, rows)}`;
 }
 
 const SPECIFICATIONS = [
@@ -177,7 +274,7 @@ function targetOf(options: Values<typeof offsetResets>, nowMs: number): OffsetTa
     case "to-current":
       return { kind: "current" };
     case "to-offset":
-      return { kind: "offset", offset: options["to-offset"] ?? 0 };
+      return { kind: "offset", offset: Math.max(0, options["to-offset"] ?? 0) };
     case "shift-by":
       return {
         kind: "shift",
@@ -194,7 +291,7 @@ function targetOf(options: Values<typeof offsetResets>, nowMs: number): OffsetTa
       );
     }
     case "to-datetime": {
-      const given = options["to-datetime"] ?? "";
+      const given = (options["to-datetime"] ?? "").replace(/T.*[+-]\d\d$/, "$&:00");
       // In Kafka's tool, times without a zone are UTC.
       const hasZone = /(?:Z|[+-]\d\d:?\d\d)$/.test(given);
       const timestampMs = parseTime(hasZone ? given : `${given}Z`);
@@ -210,16 +307,10 @@ function targetOf(options: Values<typeof offsetResets>, nowMs: number): OffsetTa
 /** The partitions that the flags name. */
 async function chosenPartitions(
   cluster: Cluster,
-  { topics, all, except, flags }: NamedTopics,
-  group: string,
-  committed: readonly TopicPartition[],
+  { topics, all, flags }: NamedTopics,
+  group: FoundGroup,
 ): Promise<readonly TopicPartition[]> {
-  if (all) {
-    const leftOut = except?.get(group) ?? [];
-    return committed
-      .filter(({ topic }) => !leftOut.includes(topic))
-      .map(({ topic, partition }) => ({ topic, partition }));
-  }
+  if (all !== undefined) return all(group);
   if (topics.length === 0) {
     throw usageProblem(`name the topics: ${flags}`);
   }

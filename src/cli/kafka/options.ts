@@ -30,6 +30,11 @@ export function clientProperties(
   return withReferredValues(terminal, merged([...files, ...single]));
 }
 
+/** Whether a consumer with these properties commits offsets. */
+export function commitsOffsets(properties: Properties): boolean {
+  return properties.get("enable.auto.commit")?.trim().toLowerCase() !== "false";
+}
+
 function merged(all: readonly Properties[]): Properties {
   return new Map(all.flatMap((properties) => [...properties]));
 }
@@ -55,6 +60,17 @@ export function oneAction<O, const T extends keyof O & string>(
   if (first === undefined) throw usageProblem(`the action is missing: one of ${all}`);
   if (second !== undefined) throw usageProblem(`use only one of ${all}`);
   return first;
+}
+
+/** Refuses flags that would be ignored. Otherwise `--delete --group a --topic b` would delete more than it says. */
+export function refuseFlags<O, const T extends keyof O & string>(
+  options: O,
+  beside: T,
+  ignored: readonly T[],
+): void {
+  const [flag] = givenOf(options, ignored);
+  if (flag === undefined || givenOf(options, [beside]).length === 0) return;
+  throw usageProblem(`--${flag} cannot be used with --${beside}`, "remove one of them");
 }
 
 /** The group of an action that takes one. */

@@ -1,16 +1,10 @@
-import {
-  describeTopics,
-  listTopics,
-  type TopicDescription,
-} from "../../client/admin/describe-topics.ts";
+import { describeTopics, type TopicDescription } from "../../client/admin/describe-topics.ts";
 import { describeLogDirs, type ReplicaMove } from "../../client/admin/log-dirs.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import { throttleLogDirs, throttleMoves } from "../../changes/placement/replication-throttle.ts";
 import {
   alterPartitionReassignments,
-  electLeaders,
   listPartitionReassignments,
-  type ElectionType,
   type Reassignment,
 } from "../../client/admin/reassignments.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
@@ -24,10 +18,19 @@ import { parseNumbers } from "../parsing/name-patterns.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { findLogDirReversals, logDirMoveLines, moveLogDirs } from "./log-dir-moves.ts";
-import { needed, oneAction, withKafkaCluster } from "./options.ts";
+import { refuseFlags, warn, needed, oneAction, withKafkaCluster } from "./options.ts";
 import { clearThrottles } from "./reassignment-throttles.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
 import { withTargets } from "../../client/admin/placement/target-replicas.ts";
+import { planElection } from "../../changes/cluster/election.ts";
+import { planReassignment, type ReplicaChange } from "../../changes/placement/reassignment.ts";
+import { applyPlan, type Result } from "../../changes/plan.ts";
+import { orUnknown } from "../../changes/risks/optional-reads.ts";
+import { describeCluster } from "../../client/admin/brokers.ts";
+import { placeReplicas } from "../../controller/rules/replica-placer.ts";
+import { printWarnings } from "../terminal/warnings.ts";
+import { runPlan, showPlan, throwFirstError } from "./plans.ts";
+import { messageOf } from "../../core/errors.ts";
 
 /** How long moves between directories may wait for their replicas, as in Kafka's tool. */
 const MOVE_TIMEOUT_MS = 10_000;
@@ -44,9 +47,13 @@ export function runElection(
   }
   const partitions = electionPartitions(options);
   return withKafkaCluster(terminal, options, async (cluster) => {
-    if (options["dry-run"])
-      return reportDryRun(terminal, await plannedElections(cluster, asked, partitions));
-    const outcomes = await electLeaders(cluster, asked as ElectionType, partitions);
+    const plan = await planElection(cluster, asked, partitions, { validates: options["dry-run"] });
+    throwFirstError(await runPlan(terminal, cluster, plan, options));
+    if (options["dry-run"]) {
+      const request = `request a leader election (${asked.toUpperCase()}) for partition`;
+      return reportDryRun(terminal, plan.partitions?.map((name) => `${request} ${name}`) ?? []);
+    }
+    const outcomes = plan.result() ?? [];
     const names = (wanted: (outcome: (typeof outcomes)[number]) => boolean): string[] =>
       outcomes.filter(wanted).map(({ topic, partition }) => topicPartitionName(topic, partition));
     const elected = names(({ value }) => value?.elected === true);
@@ -73,36 +80,11 @@ export function runElection(
   });
 }
 
-/** Describes an election for each of the partitions that needs one; `null` stands for all. */
-async function plannedElections(
-  cluster: Cluster,
-  type: ElectionType,
-  wanted: readonly TopicPartition[] | null,
-): Promise<string[]> {
-  const topics =
-    wanted === null
-      ? await listTopics(cluster, { includeInternal: true })
-      : (await describeTopics(cluster, [...new Set(wanted.map(({ topic }) => topic))])).map(
-          valueOf,
-        );
-  const chosen = new Set(
-    wanted?.map(({ topic, partition }) => topicPartitionName(topic, partition)),
-  );
-  return topics
-    .flatMap(({ name, partitions }) =>
-      partitions
-        .filter(({ leader, replicas }) =>
-          type === "unclean" ? leader === null : leader !== replicas[0],
-        )
-        .map(({ partition }) => topicPartitionName(name, partition)),
-    )
-    .filter((name) => wanted === null || chosen.has(name))
-    .map((name) => `request a leader election (${type.toUpperCase()}) for partition ${name}`);
-}
-
 function electionPartitions(options: Options<typeof kafkaLeaderElection>): TopicPartition[] | null {
   const file = options["path-to-json-file"];
   const topic = options.topic;
+  refuseFlags(options, "all-topic-partitions", ["topic", "partition", "path-to-json-file"]);
+  refuseFlags(options, "path-to-json-file", ["topic", "partition"]);
   if (options["all-topic-partitions"]) return null;
   if (file !== undefined) {
     const example = '{"partitions":[{"topic":"orders","partition":0}]}';
@@ -246,23 +228,54 @@ async function generate({ terminal, cluster, options }: Call): Promise<void> {
       replicas: target ?? replicas,
     })),
   );
-  const proposed = current.map(({ topic, partition, replicas }, index) => {
-    const count = Math.min(replicas.length, brokers.length);
-    const spread = Array.from(
-      { length: count },
-      (_, at) => brokers[(index + at) % brokers.length] ?? 0,
-    );
-    return { topic, partition, replicas: spread };
-  });
   const short = current.find(({ replicas }) => replicas.length > brokers.length);
   if (short !== undefined) {
     throw usageProblem(
       `${short.topic} has ${short.replicas.length} replicas, but --broker-list only ${brokers.length} brokers`,
     );
   }
+  const placed = options["disable-rack-aware"]
+    ? undefined
+    : await overRacks(terminal, cluster, current, brokers);
+  const proposed =
+    placed ??
+    current.map((partition, index) => ({
+      ...partition,
+      replicas: partition.replicas.map((_, at) => brokers[(index + at) % brokers.length] ?? 0),
+    }));
   const before = `Current partition replica assignment\n${await currentJson(cluster, current)}\n`;
   const after = `Proposed partition reassignment configuration\n${assignmentJson(proposed, () => "any")}\n`;
   await write(terminal.stdout, `${before}\n${after}`);
+}
+
+/** Spreads each partition over the racks as the controller does; `undefined` unless all of the brokers have a rack. */
+async function overRacks(
+  terminal: Terminal,
+  cluster: Cluster,
+  partitions: readonly Wanted[],
+  ids: readonly number[],
+): Promise<Wanted[] | undefined> {
+  const brokers = [...new Set(ids)].map((id) => ({
+    id,
+    rack: cluster.brokers.get(id)?.rack ?? null,
+    fenced: false,
+  }));
+  const without = brokers.filter(({ rack }) => rack === null).map(({ id }) => id);
+  if (without.length > 0) {
+    const warning = `The proposal ignores racks, because these brokers have no known rack: ${without.join(", ")}.`;
+    if (without.length < brokers.length) await printWarnings(terminal, [warning]);
+    return undefined;
+  }
+  const alike = Map.groupBy(partitions, ({ topic, replicas }) => `${topic} ${replicas.length}`);
+  return [...alike.values()].flatMap((some) => {
+    const factor = some[0]?.replicas.length ?? 0;
+    const placement = placeReplicas(brokers, some.length, factor, terminal.platform.random);
+    if (!placement.ok) throw usageProblem(placement.reason);
+    return some.map((partition, index) => ({
+      ...partition,
+      replicas: placement.assignments[index]!,
+    }));
+  });
 }
 
 async function listOngoing({ terminal, cluster }: Call): Promise<void> {
@@ -301,6 +314,13 @@ async function execute(
     terminal.stdout,
     `Current partition replica assignment\n\n${before}\n\nSave this to use as the --reassignment-json-file option during rollback\n`,
   );
+  const mistakes = await mistakesIn(cluster, wanted, there);
+  for (const mistake of mistakes) await warn(terminal, `Error reassigning partition ${mistake}`);
+  if (mistakes.length > 0) return ExitCode.failed;
+  const plan = await planReassignment(cluster, wanted, {
+    allowReplicationFactorChange: !options["disallow-replication-factor-change"],
+  });
+  await showPlan(terminal, plan);
   const moves = logDirMovesOf(wanted);
   if (options["dry-run"])
     return reportDryRun(
@@ -325,21 +345,48 @@ async function execute(
     const limit = `${logDirsRate} B/s`;
     await write(terminal.stdout, `The replica-alter-dir throttle limit was set to ${limit}\n`);
   }
-  const outcomes = await alterPartitionReassignments(cluster, wanted, {
-    allowReplicationFactorChange: !options["disallow-replication-factor-change"],
+  const exitCode = await reportStarted(terminal, await applyPlan(plan));
+  if (exitCode !== ExitCode.ok) return exitCode;
+  const isMoving = await moveLogDirs(terminal, cluster, moves, options.timeout ?? MOVE_TIMEOUT_MS);
+  return isMoving ? ExitCode.ok : ExitCode.partial;
+}
+
+/** As in Kafka's tool, one of these mistakes prevents all moves and throttles of the file. */
+async function mistakesIn(
+  cluster: Cluster,
+  wanted: readonly Wanted[],
+  current: readonly Wanted[],
+): Promise<string[]> {
+  const existing = new Set(current.map((partition) => names([partition])));
+  // Controllers do not list the brokers.
+  const described = cluster.isOfControllers
+    ? undefined
+    : await orUnknown(describeCluster(cluster, { includeFencedBrokers: true }));
+  const registered = described?.brokers.map(({ id }) => id);
+  return wanted.flatMap(({ topic, partition, replicas }) => {
+    const name = topicPartitionName(topic, partition);
+    if (!existing.has(name)) return `${name}: the partition does not exist`;
+    if (replicas.length === 0) return `${name}: the list of replicas is empty`;
+    if (new Set(replicas).size < replicas.length) return `${name}: a broker is listed twice`;
+    const unknown = replicas.find((id) => registered?.includes(id) === false);
+    return unknown === undefined ? [] : `${name}: broker ${unknown} is not registered`;
   });
-  const failed = outcomes.filter(({ error }) => error !== undefined);
-  const done = outcomes.filter(({ error }) => error === undefined);
+}
+
+async function reportStarted(
+  terminal: Terminal,
+  results: readonly Result<ReplicaChange>[],
+): Promise<ExitCode> {
+  const done = results.flatMap(({ change, error }) => (error === undefined ? change : []));
   if (done.length > 0) {
     const noun = done.length === 1 ? "reassignment" : "reassignments";
     await write(terminal.stdout, `Successfully started partition ${noun} for ${names(done)}\n`);
   }
-  for (const { name, error } of failed) {
-    await write(terminal.stderr, `Error reassigning partition ${name}: ${error?.message}\n`);
+  for (const { change, error } of results) {
+    if (error !== undefined)
+      await warn(terminal, `Error reassigning partition ${change.name}: ${messageOf(error)}`);
   }
-  const timeoutMs = options.timeout ?? MOVE_TIMEOUT_MS;
-  const isMoving = await moveLogDirs(terminal, cluster, moves, timeoutMs);
-  if (failed.length === 0 && isMoving) return ExitCode.ok;
+  if (done.length === results.length) return ExitCode.ok;
   return done.length > 0 ? ExitCode.partial : ExitCode.failed;
 }
 

@@ -12,9 +12,11 @@ import { usageProblem } from "../terminal/problem.ts";
 import { fetchingOf, sendingOf } from "../records/client-properties.ts";
 import { withStop } from "../terminal/stop-signal.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { connectionOptions, needed, warn } from "./options.ts";
+import { commitsOffsets, refuseFlags, connectionOptions, needed, warn } from "./options.ts";
 import type { Random } from "../../platform/random.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
+import { wholeName } from "../parsing/name-patterns.ts";
+import { commitPositions } from "../commands/records/consume.ts";
 
 const MB = 1024 * 1024;
 const REPORT_EVERY_MS = 5000;
@@ -78,6 +80,11 @@ export async function runProducerTest(
   return withStop((stop) =>
     withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
       const { transactionTimeoutMs: _timeout, ...sending } = sendingOf(properties);
+      if (properties.has("transactional.id"))
+        await warn(
+          terminal,
+          "WARNING: transactional.id is ignored. This test uses no transactions.",
+        );
       const producer = new Producer(cluster, sending);
       const rate = new RateLimit(clock, throughput > 0 ? throughput : Infinity);
       const total = new Latencies();
@@ -150,7 +157,8 @@ export async function runConsumerTest(
   options: Options<typeof kafkaConsumerPerfTest>,
 ): Promise<ExitCode> {
   const { clock, random } = terminal.platform;
-  const topic = needed(options, "topic");
+  refuseFlags(options, "include", ["topic"]);
+  const topic = options.include ?? needed(options, "topic");
   const count = options["num-records"] ?? needed(options, "messages");
   if (options["dry-run"])
     return reportDryRun(terminal, [`read ${count} records of ${topic} and commit their offsets`]);
@@ -163,10 +171,11 @@ export async function runConsumerTest(
   }
   return withStop((stop) =>
     withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
-      const consumer = new Consumer(cluster, topic, {
+      const consumer = new Consumer(cluster, topic === options.topic ? topic : wholeName(topic), {
         ...fetchingOf(properties, true),
         group: options.group ?? `perf-consumer-${random.bytes(4).readUInt32BE()}`,
         from: options["from-latest"] ? "latest" : "earliest",
+        commit: commitsOffsets(properties) ? "processed" : "manual",
         signal: stop,
       });
       const startedMs = clock.monotonicMs();
@@ -200,6 +209,7 @@ export async function runConsumerTest(
         const times = `${timeText(startedAt)}, ${timeText(clock.nowMs())}`;
         await write(terminal.stdout, `${times}, ${whole}\n`);
       }
+      if (commitsOffsets(properties) && !stop.aborted) await commitPositions(consumer);
       await consumer.close();
       return ExitCode.ok;
     }),

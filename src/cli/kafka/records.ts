@@ -1,10 +1,5 @@
 import { listTopics, type TopicDescription } from "../../client/admin/describe-topics.ts";
-import {
-  deleteRecords,
-  listOffsets,
-  type OffsetPlace,
-  type OffsetQuery,
-} from "../../client/admin/offsets.ts";
+import { listOffsets, type OffsetPlace, type OffsetQuery } from "../../client/admin/offsets.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { parseOffsetsJson } from "../commands/records/record-delete.ts";
 import type { Options } from "../specs/command-spec.ts";
@@ -16,8 +11,9 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { subjectsOf } from "../../changes/undo.ts";
-import { withUndo } from "../commands/undo.ts";
+import { planRecordDeletion } from "../../changes/topics/record-deletion.ts";
+import { runPlan, showPlan } from "./plans.ts";
+import { messageOf } from "../../core/errors.ts";
 
 const TIMES: Readonly<Record<string, OffsetPlace>> = {
   latest: "latest",
@@ -130,8 +126,14 @@ export function runDeleteRecords(
   const file = needed(options, "offset-json-file");
   const wanted = parseOffsetsJson(readText(file), file);
   return withKafkaCluster(terminal, options, async (cluster) => {
+    const deletions = wanted.map(({ topic, partition, at }) => {
+      const before = at.kind === "offset" ? at.offset : ("end" as const);
+      return { topic, partition, before };
+    });
+    const plan = await planRecordDeletion(cluster, deletions);
     if (options["dry-run"]) {
       for (const { topic } of wanted) await cluster.topic(topic);
+      await showPlan(terminal, plan);
       const changes = wanted.map(({ topic, partition, at }) => {
         const records =
           at.kind === "offset" ? `the records before offset ${at.offset}` : "all records";
@@ -140,23 +142,11 @@ export function runDeleteRecords(
       return reportDryRun(terminal, changes);
     }
     await write(terminal.stdout, "Executing records delete operation\n");
-    const subjects = subjectsOf(
-      "topic",
-      wanted.map(({ topic }) => topic),
-    );
-    const outcomes = await withUndo(terminal, cluster, subjects, () =>
-      deleteRecords(
-        cluster,
-        wanted.map(({ topic, partition, at }) => {
-          const before = at.kind === "offset" ? at.offset : ("end" as const);
-          return { topic, partition, before };
-        }),
-      ),
-    );
-    const lines = outcomes.map(({ topic, partition, value, error }) => {
+    const outcomes = await runPlan(terminal, cluster, plan, options);
+    const lines = outcomes.map(({ change, value, error }) => {
       const said =
-        error === undefined ? `low_watermark: ${value.lowWatermark}` : `error: ${error.message}`;
-      return `partition: ${topicPartitionName(topic, partition)}\t${said}\n`;
+        value === undefined ? `error: ${messageOf(error)}` : `low_watermark: ${value.lowWatermark}`;
+      return `partition: ${change.name}\t${said}\n`;
     });
     await write(terminal.stdout, `Records delete operation completed:\n${lines.join("")}`);
     const failed = outcomes.filter(({ error }) => error !== undefined).length;

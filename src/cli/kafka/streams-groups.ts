@@ -9,19 +9,25 @@ import type {
   StreamsTasks,
 } from "../../client/admin/streams-groups.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { messageOf } from "../../core/errors.ts";
-import { deleteInternalTopics, internalTopicsByGroup } from "../commands/groups/internal-topics.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaStreamsGroups } from "../specs/kafka-tools.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { deleteAll, planDeletion } from "./group-deletion.ts";
-import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
-import { column, kafkaTable, oneAction, onlyOne, warn, withKafkaCluster } from "./options.ts";
-import { subjectsOf } from "../../changes/undo.ts";
-import { withUndo } from "../commands/undo.ts";
+import { deleteAll } from "./group-deletion.ts";
+import { wrongType, deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
+import {
+  refuseFlags,
+  column,
+  kafkaTable,
+  oneAction,
+  onlyOne,
+  warn,
+  withKafkaCluster,
+} from "./options.ts";
+import type { FoundGroup } from "../../changes/groups/read-groups.ts";
+import type { TopicPartition } from "../../core/topic-partition.ts";
 
 const ACTIONS = ["list", "describe", "delete", "reset-offsets", "delete-offsets"] as const;
 
@@ -32,6 +38,10 @@ export function run(
   options: Options<typeof kafkaStreamsGroups>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ACTIONS);
+  refuseFlags(options, "delete", ["input-topic", "delete-internal-topic"]);
+  refuseFlags(options, "delete-offsets", ["delete-all-internal-topics", "delete-internal-topic"]);
+  if (action !== "list" && action !== "describe")
+    refuseFlags(options, "all-groups", ["group", "state"]);
   return withKafkaCluster(terminal, options, async (cluster) => {
     if (action === "list") {
       await list(terminal, cluster, options);
@@ -41,27 +51,25 @@ export function run(
       ? (await listGroups(cluster, { types: ["Streams"] })).map(({ group }) => group)
       : options.group;
     if (groups.length === 0 && !options["all-groups"]) throw usageProblem("--group is missing");
-    if (action === "delete") return deleteWithTopics(terminal, cluster, groups, options["dry-run"]);
-    if (action === "reset-offsets") return reset(terminal, cluster, groups, options);
-    if (action === "delete-offsets") {
-      const named = inputTopicsOf(options, await internalTopicsByGroup(cluster, groups));
+    if (action === "delete") return deleteStreamsGroups(terminal, cluster, groups, options);
+    const named: NamedTopics = {
+      topics: options["input-topic"],
+      all: options["all-input-topics"] ? inputPartitionsOf : undefined,
+      flags: "--input-topic or --all-input-topics",
+    };
+    if (action === "reset-offsets") return resetOffsets(terminal, cluster, groups, options, named);
+    if (action === "delete-offsets")
       return deleteOffsets(terminal, cluster, onlyOne(groups), options, named);
-    }
     for (const group of groups) await describe(terminal, cluster, group, options);
     return ExitCode.ok;
   });
 }
 
-function inputTopicsOf(
-  options: Options<typeof kafkaStreamsGroups>,
-  internal: ReadonlyMap<string, readonly string[]>,
-): NamedTopics {
-  return {
-    topics: options["input-topic"],
-    all: options["all-input-topics"],
-    except: internal,
-    flags: "--input-topic or --all-input-topics",
-  };
+/** The partitions with committed offsets in the source topics of the group's topology. */
+function inputPartitionsOf({ name, description, error, positions }: FoundGroup): TopicPartition[] {
+  if (description?.type !== "Streams") throw error ?? wrongType(name, "streams");
+  const sources = new Set(description.subtopologies.flatMap(({ sourceTopics }) => sourceTopics));
+  return positions.filter(({ topic }) => sources.has(topic));
 }
 
 async function list(
@@ -196,66 +204,22 @@ async function offsetsTable(cluster: Cluster, group: string, isVerbose: boolean)
   return kafkaTable(columns, rows);
 }
 
-/** Deletes groups with the topics that Kafka Streams created for them. */
-async function deleteWithTopics(
+/** Keeps groups of other types, and keeps the state of a program unless the flag asks for its deletion. */
+async function deleteStreamsGroups(
   terminal: Terminal,
   cluster: Cluster,
-  groups: readonly string[],
-  isDryRun: boolean,
-): Promise<ExitCode> {
-  const topics = await internalTopicsByGroup(cluster, groups);
-  if (isDryRun) return planDeletion(terminal, cluster, groups, [...topics.values()].flat());
-  const subjects = [
-    ...subjectsOf("topic", [...topics.values()].flat()),
-    ...subjectsOf("group", groups),
-  ];
-  const { exitCode, deleted } = await withUndo(terminal, cluster, subjects, () =>
-    deleteAll(terminal, cluster, groups, "streams"),
-  );
-  const withTopics = deleted.filter((group) => (topics.get(group) ?? []).length > 0);
-  if (withTopics.length === 0) return exitCode;
-  const isDone = await deleteTopicsOf(terminal, cluster, topics, withTopics);
-  if (!isDone) return ExitCode.partial;
-  const names = withTopics.map((group) => `'${group}'`).join(", ");
-  const text = `Deletion of associated internal topics of the streams groups (${names}) was successful.\n`;
-  await write(terminal.stdout, text);
-  return exitCode;
-}
-
-/** With `--execute` a program starts without state: its internal topics are deleted too. */
-async function reset(
-  terminal: Terminal,
-  cluster: Cluster,
-  groups: readonly string[],
+  names: readonly string[],
   options: Options<typeof kafkaStreamsGroups>,
 ): Promise<ExitCode> {
-  const topics = await internalTopicsByGroup(cluster, groups);
-  const named = inputTopicsOf(options, topics);
-  const exitCode = await resetOffsets(
+  const refused = (await describeGroups(cluster, names))
+    .filter(({ value }) => value !== undefined && value.type !== "Streams")
+    .map(({ name }) => ({ name, error: wrongType(name, "streams") }));
+  const groups = names.filter((group) => !refused.some(({ name }) => name === group));
+  const deletesInternalTopics = options["delete-all-internal-topics"];
+  return deleteAll(
     terminal,
     cluster,
-    groups,
+    { type: "streams", groups, refused, deletesInternalTopics },
     options,
-    named,
-    [...topics.values()].flat(),
   );
-  if (!options.execute) return exitCode;
-  const isDone = await deleteTopicsOf(terminal, cluster, topics, groups);
-  return isDone ? exitCode : ExitCode.partial;
-}
-
-async function deleteTopicsOf(
-  terminal: Terminal,
-  cluster: Cluster,
-  topics: ReadonlyMap<string, readonly string[]>,
-  groups: readonly string[],
-): Promise<boolean> {
-  const names = groups.flatMap((group) => topics.get(group) ?? []);
-  const outcomes = await deleteInternalTopics(cluster, names);
-  for (const [index, { error }] of outcomes.entries()) {
-    if (error === undefined) continue;
-    const text = `Failed to delete internal topic: ${names[index]} (${messageOf(error)})`;
-    await warn(terminal, text);
-  }
-  return outcomes.every(({ error }) => error === undefined);
 }

@@ -7,7 +7,6 @@ import {
   type TopicDescription,
 } from "../../client/admin/describe-topics.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
-import { createPartitions, createTopics, deleteTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Options } from "../specs/command-spec.ts";
 import { givenOf } from "../specs/option.ts";
@@ -16,17 +15,18 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { wholeName } from "../parsing/name-patterns.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { needed, oneAction, warn, withKafkaCluster } from "./options.ts";
+import { refuseFlags, needed, oneAction, warn, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { subjectsOf } from "../../changes/undo.ts";
-import { withUndo } from "../commands/undo.ts";
 import {
   withTargets,
   type TargetedPartition,
   type TargetedTopic,
 } from "../../client/admin/placement/target-replicas.ts";
-import { morePartitionsRisk } from "../../changes/risks/setting-risks.ts";
 import { printWarnings } from "../terminal/warnings.ts";
+import { planTopicCreation } from "../../changes/topics/topic-creation.ts";
+import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
+import { planTopicAlteration } from "../../changes/topics/topic-alteration.ts";
+import { runPlan, throwFirstError } from "./plans.ts";
 
 /** Filters of `--describe`. */
 const FILTERS = [
@@ -46,6 +46,8 @@ export function run(
   const action = oneAction(options, ["list", "describe", "create", "delete", "alter"]);
   check(options, action);
   return withKafkaCluster(terminal, options, async (cluster) => {
+    if (options["delete-config"] !== undefined)
+      await printWarnings(terminal, ["--delete-config has no effect. Use kafka-configs instead."]);
     switch (action) {
       case "list":
         await list(terminal, cluster, options);
@@ -67,7 +69,11 @@ export function run(
 }
 
 function check(options: Options<typeof kafkaTopics>, action: string): void {
-  if (options["delete-config"] !== undefined) {
+  refuseFlags(options, "delete", ["partitions", "replica-assignment"]);
+  refuseFlags(options, "alter", ["replication-factor"]);
+  if (action === "create" && options.topic.length > 1)
+    throw usageProblem("--create takes one --topic");
+  if (options["delete-config"] !== undefined && options.alter && options.partitions === undefined) {
     throw usageProblem(
       "--delete-config is no longer supported",
       "use kafka-configs --alter --delete-config",
@@ -92,9 +98,15 @@ async function matching(
   options: Options<typeof kafkaTopics>,
 ): Promise<readonly TopicDescription[]> {
   const topics = await listTopics(cluster, { includeInternal: !options["exclude-internal"] });
-  const patterns = options.topic.flatMap((text) => text.split(",")).map(wholeName);
+  const patterns = options.topic.map(topicPattern);
   if (patterns.length === 0) return topics;
   return topics.filter(({ name }) => patterns.some((pattern) => pattern.test(name)));
+}
+
+/** As in Kafka, a comma means "or", blanks and outer quotes are ignored, and `-` and `_` may be escaped. */
+function topicPattern(text: string): RegExp {
+  const bare = text.trim().replaceAll(/ |^["']+|["']+$/g, "");
+  return wholeName(bare.replaceAll(",", "|").replaceAll("\\-", "\\x2d").replaceAll("\\_", "_"));
 }
 
 function missing(options: Options<typeof kafkaTopics>): Problem {
@@ -205,7 +217,8 @@ function partitionLine(
 
 /** Parses `1:2,2:3`: commas between partitions, colons between replicas. */
 function assignmentsOf(text: string | undefined): number[][] | undefined {
-  return text?.split(",").map((partition) =>
+  if (text === undefined || text === "") return undefined;
+  return text.split(",").map((partition) =>
     partition.split(":").map((broker) => {
       if (/^\s*\d+\s*$/.test(broker)) return Number(broker);
       throw usageProblem(
@@ -235,15 +248,17 @@ async function create(
     );
   }
   if (/[._]/.test(name)) await warn(terminal, COLLISION_WARNING);
-  const configs = Object.fromEntries(options.config);
-  const [created] = await createTopics(
+  const configs = Object.fromEntries(
+    Array.from(options.config, ([key, value]) => [key.trim(), value.trim()]),
+  );
+  const plan = await planTopicCreation(
     cluster,
     [{ name, partitions, replicationFactor, assignments, configs }],
-    { validateOnly: options["dry-run"] },
+    { validates: options["dry-run"], skipsUnchanged: options["if-not-exists"] },
   );
-  const { error } = created ?? {};
-  if (error?.code === "TOPIC_ALREADY_EXISTS" && options["if-not-exists"]) return;
-  if (error !== undefined) throw error;
+  const results = await runPlan(terminal, cluster, plan, options);
+  throwFirstError(results);
+  if (results[0]?.unchanged === true) return;
   if (options["dry-run"]) await reportDryRun(terminal, [`create topic ${name}`]);
   else await write(terminal.stdout, `Created topic ${name}.\n`);
 }
@@ -259,20 +274,14 @@ async function remove(
     if (options["if-exists"]) return;
     throw missing(options);
   }
-  if (options["dry-run"]) {
+  const names = topics.map(({ name }) => name);
+  const plan = await planTopicDeletion(cluster, names);
+  throwFirstError(await runPlan(terminal, cluster, plan, options));
+  if (options["dry-run"])
     await reportDryRun(
       terminal,
-      topics.map(({ name }) => `delete topic ${name}`),
+      names.map((name) => `delete topic ${name}`),
     );
-    return;
-  }
-  const names = topics.map(({ name }) => name);
-  const outcomes = await withUndo(terminal, cluster, subjectsOf("topic", names), () =>
-    deleteTopics(cluster, names),
-  );
-  for (const { error } of outcomes) {
-    if (error !== undefined) throw error;
-  }
 }
 
 async function alter(
@@ -290,21 +299,13 @@ async function alter(
   }
   const all = assignmentsOf(options["replica-assignment"]);
   const wanted = topics.map(({ name, partitions }) => ({
-    topic: name,
-    count,
+    name,
+    partitions: count,
     // The list starts with the existing partitions, which stay where they are.
     assignments: all?.slice(partitions.length),
   }));
-  const growing = topics.filter(({ partitions }) => partitions.length < count);
-  await printWarnings(
-    terminal,
-    growing.map(({ name }) => morePartitionsRisk(name)),
-  );
-  for (const { error } of await createPartitions(cluster, wanted, {
-    validateOnly: options["dry-run"],
-  })) {
-    if (error !== undefined) throw error;
-  }
+  const plan = await planTopicAlteration(cluster, wanted, { validates: options["dry-run"] });
+  throwFirstError(await runPlan(terminal, cluster, plan, options));
   if (options["dry-run"])
     await reportDryRun(
       terminal,

@@ -1,10 +1,8 @@
 import { describeTopics, listTopics } from "../../client/admin/describe-topics.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import {
-  abortTransaction,
   describeProducers,
   describeTransactions,
-  fenceProducers,
   listTransactions,
 } from "../../client/admin/transactions.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
@@ -24,6 +22,8 @@ import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, tabTable, withKafkaCluster } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
+import { planAbortAt, planAbortById } from "../../changes/cluster/transaction-abort.ts";
+import { runPlan, throwFirstError } from "./plans.ts";
 
 const MINUTE_MS = 60_000;
 const TRANSACTION_TIMEOUT_MAX_MINUTES = 15;
@@ -199,13 +199,13 @@ export function runAbort(
           ...place,
           producerId: needed(options, "producer-id"),
           producerEpoch: needed(options, "producer-epoch"),
-          coordinatorEpoch: options["coordinator-epoch"] ?? 0,
+          coordinatorEpoch: Math.max(0, options["coordinator-epoch"] ?? 0),
         }
       : { ...place, startOffset };
   return withKafkaCluster(terminal, options, async (cluster) => {
+    throwFirstError(await runPlan(terminal, cluster, await planAbortAt(cluster, spec), options));
     if (options["dry-run"])
       return reportDryRun(terminal, [`abort the transaction in ${place.topic}-${place.partition}`]);
-    await abortTransaction(cluster, spec);
     return ExitCode.ok;
   });
 }
@@ -218,9 +218,9 @@ export function runForceTerminate(
 ): Promise<ExitCode> {
   const id = needed(options, "transactional-id");
   return withKafkaCluster(terminal, options, async (cluster) => {
+    throwFirstError(await runPlan(terminal, cluster, await planAbortById(cluster, id), options));
     if (options["dry-run"])
       return reportDryRun(terminal, [`abort the open transaction of ${id} and fence its producer`]);
-    for (const outcome of await fenceProducers(cluster, [id])) valueOf(outcome);
     return ExitCode.ok;
   });
 }

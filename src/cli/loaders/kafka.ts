@@ -104,6 +104,10 @@ export const kafkaCommands: readonly CommandSpec[] = [
     async () => (await import("../kafka/cluster.ts")).runUnregister,
   ),
   withCode(
+    kafkaTools.kafkaClusterUnregisterController,
+    async () => (await import("../kafka/cluster.ts")).runUnregisterController,
+  ),
+  withCode(
     kafkaTools.kafkaTransactionsList,
     async () => (await import("../kafka/transactions.ts")).runList,
   ),

@@ -190,6 +190,7 @@ export class RecordMaker {
     return text.split(unescapeText(syntax.separator)).map((pair) => {
       const mark = unescapeText(syntax.keySeparator);
       const at = pair.indexOf(mark);
+      if (at < 0 && this.#options.lenient) return [pair, null] as const;
       if (at < 0)
         throw usageProblem(`${where}: the header "${pair}" has no "${syntax.keySeparator}"`);
       const value = pair.slice(at + mark.length);

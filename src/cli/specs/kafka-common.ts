@@ -27,7 +27,11 @@ export const offsetResets = {
   "to-earliest": flag({ about: "reset to the first record" }),
   "to-latest": flag({ about: "reset to the end of the log" }),
   "to-current": flag({ about: "keep the committed offsets" }),
-  "to-offset": whole({ takes: "offset", min: 0, about: "reset to this offset" }),
+  "to-offset": whole({
+    takes: "offset",
+    min: -Number.MAX_SAFE_INTEGER,
+    about: "reset to this offset",
+  }),
   "shift-by": whole({
     takes: "count",
     min: -Number.MAX_SAFE_INTEGER,

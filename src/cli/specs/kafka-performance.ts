@@ -55,6 +55,7 @@ export const kafkaConsumerPerfTest = tool({
     ...common,
     ...settings,
     topic: text({ takes: "name", about: "topic to read", completes: "topics" }),
+    include: text({ takes: "regex", about: "topics that match a regular expression" }),
     "num-records": whole({ takes: "count", min: 1, about: "number of records" }),
     messages: whole({
       takes: "count",

@@ -34,10 +34,8 @@ export const kafkaStreamsGroups = tool({
     ...common,
     list: flag({ about: "list the names, one per line" }),
     describe: flag({ about: "show offsets and lag" }),
-    delete: flag({ about: "delete groups without members, and their internal topics" }),
-    "reset-offsets": flag({
-      about: "reset the offsets of a group without members, and delete its internal topics",
-    }),
+    delete: flag({ about: "delete groups without members" }),
+    "reset-offsets": flag({ about: "reset the offsets of a group without members" }),
     "delete-offsets": flag({ about: "delete the committed offsets of topics" }),
     group: texts({ takes: "name", about: "name of the group", completes: "groups" }),
     "all-groups": flag({ about: "all streams groups" }),
@@ -48,6 +46,14 @@ export const kafkaStreamsGroups = tool({
     }),
     "all-input-topics": flag({ about: "all source topics with committed offsets" }),
     ...offsetResets,
+    "delete-all-internal-topics": flag({
+      about: "with --delete or --reset-offsets: also delete the program's state",
+    }),
+    "delete-internal-topic": texts({
+      takes: "name",
+      about: "with --reset-offsets: also delete this topic",
+      completes: "topics",
+    }),
     members: flag({ about: "describe the members and their tasks instead of the offsets" }),
     offsets: flag({ about: "describe the offsets (default)" }),
     state: optionalText({
@@ -216,7 +222,7 @@ export const kafkaReassignPartitions = tool({
     "broker-list": text({ takes: "ids", about: "for --generate" }),
     additional: flag({ about: "add to the current reassignments" }),
     "disallow-replication-factor-change": flag({ about: "keep the number of replicas" }),
-    "disable-rack-aware": flag({ about: "accepted without effect", hidden: true }),
+    "disable-rack-aware": flag({ about: "for --generate: ignore the racks of brokers" }),
     throttle: whole({ takes: "rate", min: -1, about: "bytes per second between brokers" }),
     "replica-alter-log-dirs-throttle": whole({
       takes: "rate",
@@ -306,8 +312,13 @@ export const kafkaMetadataQuorumRemoveController = command({
   about: "Remove a controller from the voters",
   options: {
     ...common,
-    "controller-id": whole({ takes: "id", min: 0, about: "id of the controller" }),
-    "controller-directory-id": text({ takes: "id", about: "id of its metadata directory" }),
+    "controller-id": whole({ short: "i", takes: "id", min: 0, about: "id of the controller" }),
+    "controller-directory-id": text({
+      short: "d",
+      takes: "id",
+      about: "id of its metadata directory",
+    }),
+    unregister: flag({ about: "also unregister the controller" }),
     "dry-run": dryRun,
   },
 });
@@ -354,6 +365,16 @@ export const kafkaClusterUnregister = command({
     ...clusterFlags,
     id: whole({ short: "i", takes: "id", min: 0, about: "id of the broker" }),
     controller: flag({ about: "unregister a controller instead" }),
+    ...dryRunOption,
+  },
+});
+
+export const kafkaClusterUnregisterController = command({
+  name: "kafka-cluster unregister-controller",
+  about: "Unregister a controller that will not return",
+  options: {
+    ...clusterFlags,
+    id: whole({ short: "i", takes: "id", min: 0, about: "id of the controller" }),
     ...dryRunOption,
   },
 });
@@ -423,5 +444,14 @@ export const kafkaTransactionsAbort = command({
 export const kafkaTransactionsForceTerminateTransaction = command({
   name: "kafka-transactions forceTerminateTransaction",
   about: "Abort the open transaction of a transactional id",
-  options: { ...common, "transactional-id": transactionalId, ...dryRunOption },
+  options: {
+    ...common,
+    "transactional-id": transactionalId,
+    transactionalId: text({
+      takes: "id",
+      about: "the same, in Kafka's spelling",
+      sameAs: "transactional-id",
+    }),
+    ...dryRunOption,
+  },
 });

@@ -138,7 +138,11 @@ export const kafkaConsoleConsumer = tool({
       takes: "position",
       about: "start at earliest, latest or an offset; needs --partition",
     }),
-    "max-messages": whole({ takes: "count", min: 1, about: "stop after this many records" }),
+    "max-messages": whole({
+      takes: "count",
+      min: -1,
+      about: "stop after this many records; -1 for no limit",
+    }),
     "timeout-ms": whole({
       takes: "ms",
       min: 0,
@@ -169,7 +173,7 @@ export const kafkaConsoleConsumer = tool({
     "value-deserializer": text({ takes: "class", about: "such as …StringDeserializer" }),
     "command-property": pairs({
       takes: "name=value",
-      about: "group.id, auto.offset.reset and connection properties",
+      about: "group.id, auto.offset.reset, enable.auto.commit and connection properties",
     }),
     "consumer-property": pairs({
       takes: "name=value",
@@ -255,7 +259,8 @@ export const kafkaConfigs = tool({
       ],
     }),
     "entity-name": texts({ takes: "name", about: "name of the topic, broker, user …" }),
-    "entity-default": flag({ about: "the default for all" }),
+    // Its place among the names decides to which type it belongs.
+    "entity-default": flag({ about: "the default for all", sameAs: "entity-name", implies: "" }),
     topic: namedEntity("topics"),
     broker: namedEntity("brokers"),
     "broker-logger": namedEntity("broker-loggers"),
@@ -268,13 +273,13 @@ export const kafkaConfigs = tool({
     "user-defaults": defaultEntity("users"),
     "client-defaults": defaultEntity("clients"),
     "ip-defaults": defaultEntity("ips"),
-    "add-config": text({ takes: "name=value,…", about: "set settings; lists go in [brackets]" }),
+    "add-config": texts({ takes: "name=value,…", about: "set settings; lists go in [brackets]" }),
     "add-config-file": text({
       takes: "file",
       about: "set the settings of a properties file",
       completes: "files",
     }),
-    "delete-config": text({ takes: "name,…", about: "reset settings to their defaults" }),
+    "delete-config": texts({ takes: "name,…", about: "reset settings to their defaults" }),
     ...dryRunOption,
   },
 });

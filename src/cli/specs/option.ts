@@ -28,6 +28,8 @@ export interface Described {
   readonly section?: OptionSection;
   /** The option is another name of this one, which gets its value. */
   readonly sameAs?: string;
+  /** The value that a switch gives to the option of `sameAs`. */
+  readonly implies?: string;
 }
 
 interface Switch extends Described {

@@ -148,8 +148,9 @@ export function internalTopicsOf({ group, subtopologies }: StreamsGroupDescripti
     [...part.repartitionSourceTopics, ...part.stateChangelogTopics].map(({ name }) => name),
   );
   // A source topic that also has the state of its table is not internal.
+  const sources = new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics));
   return [...new Set(names)].filter(
-    (name) => name.startsWith(`${group}-`) && INTERNAL_TOPIC.test(name),
+    (name) => !sources.has(name) && name.startsWith(`${group}-`) && INTERNAL_TOPIC.test(name),
   );
 }
 

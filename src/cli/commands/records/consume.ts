@@ -68,6 +68,8 @@ export interface Reading {
   readonly group: string | undefined;
   /** In a dry run: the group at whose offsets the reading starts, without joining it. */
   readonly previewedGroup: string | undefined;
+  /** The partitions in which a member commits: those of which it has `read` records (default), `all` that it has, or `none`. */
+  readonly commits?: "read" | "all" | "none";
   readonly partitions: readonly number[] | undefined;
   readonly from: LogPosition;
   readonly until: LogPosition | undefined;
@@ -282,15 +284,17 @@ export async function read(
   try {
     const reader = new RecordReader(
       consumer,
-      { ...reading.limits, until },
+      { ...reading.limits, until, lossWaitMs: cluster.requestTimeoutMs },
       matches,
       signal,
       reading.prepare,
     );
     await begun(consumer, signal);
+    const commits = reading.group === undefined ? "none" : reading.commits;
+    if (commits === "all" && !signal.aborted) await commitPositions(consumer);
     let committedMs = clock.monotonicMs();
     const commit = async (): Promise<void> => {
-      if (reading.group === undefined || reader.positions.length === 0) return;
+      if (commits === "none" || reader.positions.length === 0) return;
       committedMs = clock.monotonicMs();
       await consumer.commit(reader.positions);
     };
@@ -304,10 +308,25 @@ export async function read(
     );
     await sink.end?.();
     await commit();
+    if (reader.failure !== undefined) throw reader.failure;
   } catch (thrown) {
     throw isOutOfRange(thrown) ? outOfRange(thrown, reading.from) : thrown;
   } finally {
     await consumer.close();
+  }
+}
+
+/** Commits where a member is in each partition, so that a group that begins at the end gets all later records. */
+export async function commitPositions(consumer: Consumer): Promise<void> {
+  const positions = consumer.assignment.flatMap(({ topic, partition }) => {
+    const offset = consumer.position({ topic, partition });
+    return offset === undefined ? [] : { topic, partition, offset };
+  });
+  try {
+    if (positions.length > 0) await consumer.commit(positions);
+  } catch (thrown) {
+    // As with an automatic commit in Java, a rebalance at this moment must not end the program.
+    if (!(thrown instanceof KafkaError)) throw thrown;
   }
 }
 
@@ -374,7 +393,7 @@ async function previewStart(
   topics: readonly string[],
 ): Promise<ConsumeOptions> {
   if (previewedGroup === undefined) return {};
-  const { committedOf } = await import("../groups/group-reset.ts");
+  const { committedOf } = await import("../../resources/groups.ts");
   const partitions = await partitionsOf(cluster, topics);
   const defaults = await resolvePositions(
     cluster,

@@ -55,6 +55,12 @@ export function parseOffsetsJson(text: string, file: string): PositionQuery[] {
   const example = '{"partitions":[{"topic":"orders","partition":0,"offset":120}],"version":1}';
   return partitionsIn(text, { file, example }, (entry): Pick<PositionQuery, "at"> => {
     const offset = entry.integer("offset");
+    // Elsewhere in Kafka, -2 means the first offset, so it must not delete all records.
+    if (offset < -1)
+      throw usageProblem(
+        `${file} has the offset ${offset}`,
+        "write an offset, or -1 to delete all records",
+      );
     return { at: offset < 0 ? { kind: "latest" } : { kind: "offset", offset } };
   });
 }
