@@ -14,8 +14,17 @@ import { KAFKA_TOOLS } from "./kinds/kafka-tools.fixture.ts";
 import type { FrontEnd, Kind } from "./kinds/kind.fixture.ts";
 import { RESTORES } from "./kinds/restores.fixture.ts";
 import { TOPICS } from "./kinds/topics.fixture.ts";
+import { NODES } from "./kinds/nodes.fixture.ts";
+import { SECURITY } from "./kinds/security.fixture.ts";
 
-const TABLES = { topics: TOPICS, groups: GROUPS, "Kafka's tools": KAFKA_TOOLS, restores: RESTORES };
+const TABLES = {
+  topics: TOPICS,
+  groups: GROUPS,
+  "security and schemas": SECURITY,
+  nodes: NODES,
+  "Kafka's tools": KAFKA_TOOLS,
+  restores: RESTORES,
+};
 
 interface Report {
   readonly warnings: string;

@@ -34,7 +34,7 @@ export async function planLetterAction(
       act({ ...choice, before: choice.before ?? counted.ends }),
     ),
     warnings: discards
-      ? [`Group ${what.group} will never process the records of ${letters}.`]
+      ? [`The group ${what.group} will never process the records of ${letters}.`]
       : await letterWarnings(cluster, what, counted),
     ...(discards && { question: `Discard ${letters} of ${what.group}?` }),
     counted,

@@ -83,10 +83,3 @@ export async function withInternalTopics<C extends GroupChange>(
     },
   };
 }
-
-export function planInternalTopicDeletion(
-  cluster: Cluster,
-  topics: TopicsByGroup,
-): Promise<Plan<GroupChange>> {
-  return withInternalTopics(cluster, { changes: [], apply: () => Promise.resolve([]) }, topics);
-}

@@ -111,7 +111,7 @@ function keptStateWarnings(
     ? "which refuses to start with moved offsets if it has state"
     : "whose state does not move with its offsets";
   return [
-    `Group ${group.name} belongs to a stream program, ${effect}. To reset both, use moldau streams reset.`,
+    `The group ${group.name} belongs to a stream program, ${effect}. To reset both, use moldau streams reset.`,
   ];
 }
 

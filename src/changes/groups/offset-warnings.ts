@@ -44,11 +44,11 @@ export function moveWarnings(
   }
   return [
     ...skipped.sentence(
-      (records) => `Group ${name} will skip ${records} that it has not processed.`,
+      (records) => `The group ${name} will skip ${records} that it has not processed.`,
     ),
-    ...repeated.sentence((records) => `Group ${name} will process ${records} again.`),
+    ...repeated.sentence((records) => `The group ${name} will process ${records} again.`),
     ...passed.sentence(
-      (records) => `Group ${name} will start after ${records}, where it has no offset yet.`,
+      (records) => `The group ${name} will start after ${records}, where it has no offset yet.`,
     ),
     ...offsetRisks(moves),
   ];
@@ -62,7 +62,7 @@ export function deletionWarnings(
   const { name, offsetsError } = group;
   if (offsetsError !== undefined)
     return [
-      `The offsets of group ${name} cannot be read, so the number of its unprocessed records is unknown.`,
+      `The offsets of the group ${name} cannot be read, so the number of its unprocessed records is unknown.`,
     ];
   const [skipped, repeated] = [new RecordTally(), new RecordTally()];
   for (const position of deleted) {
@@ -70,7 +70,7 @@ export function deletionWarnings(
     skipped.add(position.topic, log && unprocessed(log, position));
     repeated.add(position.topic, log && processed(log, position));
   }
-  const condition = `If group ${name} starts again with ${isShareGroup(group) ? "share." : ""}auto.offset.reset`;
+  const condition = `If the group ${name} starts again with ${isShareGroup(group) ? "share." : ""}auto.offset.reset`;
   return [
     ...skipped.sentence(
       (records) => `${condition}=latest, it will skip ${records} that it has not processed.`,
@@ -83,7 +83,7 @@ export function memberWarnings({ name, description }: FoundGroup): string[] {
   const members = description?.members.length ?? 0;
   if (members === 0) return [];
   return [
-    `Group ${name} has ${countText(members, "member")}, so this change is refused until you stop its consumers.`,
+    `The group ${name} has ${countText(members, "member")}, so this change is refused until you stop its consumers.`,
   ];
 }
 
@@ -94,5 +94,5 @@ export async function programNames(cluster: Cluster): Promise<ReadonlySet<string
 }
 
 export function returningOffsetsWarning(program: string): string {
-  return `Group ${program} belongs to a stream program, which keeps its state and a copy of its offsets. At its next start it restores the offsets, or refuses to run. To remove the program, run: moldau streams delete ${shellWord(program)}`;
+  return `The group ${program} belongs to a stream program, which keeps its state and a copy of its offsets. At its next start it restores the offsets, or refuses to run. To remove the program, run: moldau streams delete ${shellWord(program)}`;
 }

@@ -19,10 +19,11 @@ export async function planJob(job: Job, runner: JobRunner): Promise<JobChange> {
     job.kind === "nodes" &&
     job.leaving !== job.joining?.id &&
     steps.some(({ kind }) => kind === "remove-voter");
+  const note = [...new Set(steps.flatMap(notesOf))].join(" ") || undefined;
   const change = { kind: "job", name: job.kind, action: "alter", differences: [] } as const;
   return {
-    ...singleChange({ ...change, loss: plan.warnings }, () => runner.run(planned)),
-    warnings: [...steps.flatMap(notesOf), ...plan.notes, ...unknownNodeNotes(job, observed)],
+    ...singleChange({ ...change, loss: plan.warnings, note }, () => runner.run(planned)),
+    warnings: [...plan.notes, ...unknownNodeNotes(job, observed)],
     ...(losesVoter && { question: `Remove node ${job.leaving}, which is a voter of the quorum?` }),
     planned,
   };

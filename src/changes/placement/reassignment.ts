@@ -11,6 +11,8 @@ import { Observer } from "./loop/observer.ts";
 import { draftOf } from "./plan/draft.ts";
 import { risksOfMoves } from "./plan/risks.ts";
 import { setLocations } from "./plan/shares.ts";
+import type { PartitionStep } from "./loop/job.ts";
+import { pausedWriteNotes } from "./loop/paused-writes.ts";
 
 export interface WantedReplicas extends TopicPartition {
   readonly replicas: readonly number[];
@@ -52,5 +54,14 @@ function risksOf(observed: Observation, wanted: readonly WantedReplicas[]): stri
       partition,
       targets.get(partition.name)!.map((id) => brokers.get(id)!),
     );
-  return risksOfMoves(changed).map(({ message }) => message);
+  const steps = changed.map(
+    ({ name, observed: { topic, partition, replicas: before } }): PartitionStep => {
+      const move = { topic, partition, before, replicas: targets.get(name)! };
+      return { kind: "move", ...move, copyBytes: null, logDirs: [] };
+    },
+  );
+  return [
+    ...risksOfMoves(changed).map(({ message }) => message),
+    ...pausedWriteNotes(observed, steps),
+  ];
 }

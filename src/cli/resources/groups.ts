@@ -8,6 +8,9 @@ import { namesMatching, notFound } from "../parsing/name-patterns.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
 import { lagsOf, type CountedLag } from "./group-lag.ts";
+import { listGroupOffsets } from "../../client/admin/group-offsets.ts";
+import { valueOf } from "../../client/admin/outcome.ts";
+import type { PartitionOffset } from "../../client/admin/log-positions.ts";
 
 /** The group names of a command: the arguments, or with `--regex` all names that match them. */
 export async function groupNames(
@@ -88,4 +91,14 @@ export function refuseOtherTypes(groups: readonly AnyGroupDescription[], wanted:
   const { group, type } = other;
   const text = `${group} is a ${type.toLowerCase()} group, not a ${wanted.toLowerCase()} group`;
   throw new Problem("MLD3011", text, { remedy: "use moldau group", exitCode: ExitCode.notFound });
+}
+
+/** The committed offsets of a group; empty if it does not exist. */
+export async function committedOf(
+  cluster: Cluster,
+  group: string,
+): Promise<readonly PartitionOffset[]> {
+  const [found] = await listGroupOffsets(cluster, [group]);
+  if (found?.error?.code === "GROUP_ID_NOT_FOUND") return [];
+  return found === undefined ? [] : valueOf(found);
 }

@@ -290,7 +290,7 @@ test("a copy to another cluster names the records that expire and the offsets th
   );
   assert.equal(
     await warningsOf(old, `group reset billing -t orders --to 15 --to-file ${offsets} -y`),
-    "",
+    "The group billing will start after 5 records of orders, where it has no offset yet.",
   );
   assert.match(await warningsOf(old, "group seek billing orders:0=5 -y"), /before the start/);
 

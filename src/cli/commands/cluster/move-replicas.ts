@@ -15,7 +15,7 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { confirmPlan, reportOutcomes } from "../change-plan.ts";
 import { conclusionOf, planSummary } from "./move-texts.ts";
 import { changeOf, planJob } from "../../../changes/placement/job-plan.ts";
-import { lossesOf } from "../../../changes/plan.ts";
+import { lossesOf, notesOf } from "../../../changes/plan.ts";
 import { applySingle } from "../../../changes/single-change.ts";
 
 export type MoveOptions = ChangeOptions & Partial<Values<typeof waitOptions>>;
@@ -41,13 +41,14 @@ export async function runJob(
   const { planned, question, warnings = [] } = change;
   const { plan } = planned;
   for (const line of planSummary(plan)) print(line);
-  for (const note of warnings) print(`note: ${note}`);
+  for (const note of notesOf(change)) print(`note: ${note}`);
   const steps = stepsOf(plan).filter((step) => isListed(job, step));
   const early = await confirmPlan(terminal, options, {
     changes: steps.map((step, index) => ({
       ...changeOf(step),
       loss: index === 0 ? lossesOf(change) : [],
     })),
+    warnings,
     ...(question !== undefined && { question }),
     empty: plan.waits[0] === undefined ? empty : `The command would wait: ${plan.waits[0]}`,
   });

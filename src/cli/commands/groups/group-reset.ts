@@ -1,6 +1,4 @@
 import { describeGroups } from "../../../client/admin/describe-groups.ts";
-import { listGroupOffsets } from "../../../client/admin/group-offsets.ts";
-import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -12,7 +10,6 @@ import { readInput } from "../../files/read-file.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
 import { mayWriteTo, writeText } from "../../files/write-file.ts";
-import type { PartitionOffset } from "../../../client/admin/log-positions.ts";
 import type {
   OffsetMove,
   OffsetTarget,
@@ -126,16 +123,6 @@ export function targetOf(
 
 function parseTarget(text: string, nowMs: number): OffsetTarget {
   return text === "current" ? { kind: "current" } : parsePosition(text, nowMs, "to");
-}
-
-/** The committed offsets of a group; empty if it does not exist. */
-export async function committedOf(
-  cluster: Cluster,
-  group: string,
-): Promise<readonly PartitionOffset[]> {
-  const [found] = await listGroupOffsets(cluster, [group]);
-  if (found?.error?.code === "GROUP_ID_NOT_FOUND") return [];
-  return found === undefined ? [] : valueOf(found);
 }
 
 /** The partitions of the topics, or by default all with a committed offset. */
