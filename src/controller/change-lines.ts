@@ -15,15 +15,28 @@ export interface DecidedChange {
   readonly reason: ChangeReason;
   /** False if this controller resigned first. The next one may commit the records or drop them. */
   readonly isCommitted: boolean;
+  /** The elections that follow a comparison of the undamaged logs of all replicas. */
+  readonly compared?: WeakSet<ClusterRecord> | undefined;
 }
 
 interface Kind {
   readonly level: LineLevel;
   readonly sum: string;
+  /** How the leader was chosen. */
+  readonly election?: string;
 }
 
 const kinds = {
-  unclean: { level: "warn", sum: "partitions had an unclean leader election" },
+  unclean: {
+    level: "warn",
+    sum: "partitions had an unclean leader election",
+    election: " by an unclean election that may lose records",
+  },
+  compared: {
+    level: "warn",
+    sum: "partitions have a leader after a comparison of all replicas",
+    election: " with the most complete log of all replicas",
+  },
   offline: { level: "warn", sum: "partitions have no leader" },
   stopped: { level: "info", sum: "partitions have no leader after a controlled shutdown" },
   reassigned: { level: "info", sum: "partitions changed in a reassignment" },
@@ -49,11 +62,11 @@ export function logChange(logger: Logger, change: DecidedChange): void {
     const now = after.topicById(topicId)?.partitions[partitionId];
     if (topic === undefined || was === undefined || now === undefined || seen.has(now)) continue;
     seen.add(now);
-    const kind = kindOf(was, now, after);
+    const kind = change.compared?.has(record) === true ? kinds.compared : kindOf(was, now, after);
     if (kind === undefined) continue;
     lines.add(kind.level, kind.sum + doubt, () => {
       const name = topicPartitionName(topic.name, partitionId);
-      return `${name} ${describePartitionChange(was, now)}${doubt}: ${reason(before, now)}`;
+      return `${name} ${describePartitionChange(was, now, kind)}${doubt}: ${reason(before, now)}`;
     });
   }
   lines.end();
@@ -103,21 +116,20 @@ function isReassigned(was: PartitionImage, now: PartitionImage): boolean {
   );
 }
 
-function describePartitionChange(was: PartitionImage, now: PartitionImage): string {
+function describePartitionChange(was: PartitionImage, now: PartitionImage, kind: Kind): string {
   const parts: string[] = [];
   if (isReassigned(was, now)) parts.push(describeReassignment(was, now));
-  if (now.leader !== was.leader) parts.push(describeLeader(was, now));
+  if (now.leader !== was.leader) parts.push(describeLeader(was, now, kind));
   if (!sameIds(was.isr, now.isr)) {
     parts.push(`has the in-sync replicas [${now.isr.join()}] (were [${was.isr.join()}])`);
   }
   return parts.join(" and ");
 }
 
-function describeLeader(was: PartitionImage, now: PartitionImage): string {
+function describeLeader(was: PartitionImage, now: PartitionImage, kind: Kind): string {
   const epoch = `in leader epoch ${now.leaderEpoch} (was ${was.leader === NO_LEADER ? "none" : was.leader})`;
   if (now.leader === NO_LEADER) return `has no leader ${epoch}`;
-  const how = isUnclean(was, now) ? " by an unclean election that may lose records" : "";
-  return `has the leader ${now.leader} ${epoch}${how}`;
+  return `has the leader ${now.leader} ${epoch}${kind.election ?? ""}`;
 }
 
 function describeReassignment(was: PartitionImage, now: PartitionImage): string {

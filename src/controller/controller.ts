@@ -348,9 +348,10 @@ export class Controller implements DecidingController, QuorumListener {
     // A single node fences and elects itself at every stop and start, which is no news.
     if (this.#isAloneIn(change.before) && this.#isAloneIn(change.after)) return;
     const { logger } = this.#options;
+    const compared = this.#recoveries?.compared;
     committed.then(
-      () => logChange(logger, { ...change, isCommitted: true }),
-      () => logChange(logger, { ...change, isCommitted: false }),
+      () => logChange(logger, { ...change, compared, isCommitted: true }),
+      () => logChange(logger, { ...change, compared, isCommitted: false }),
     );
   }
 

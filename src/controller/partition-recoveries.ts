@@ -3,6 +3,7 @@ import type { BrokerImage, MetadataImage, TopicImage } from "../metadata/image.t
 import { NO_LEADER } from "../metadata/partition-image.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Logger } from "../logging/logger.ts";
+import type { ClusterRecord } from "../metadata/cluster-record.ts";
 import { sleep } from "../platform/waiting.ts";
 import {
   WAITING_REMEDY,
@@ -57,6 +58,8 @@ interface Waiting extends AskedPartition {
 
 /** Finds leaders for partitions without one, while this controller is active: asks their replicas, and elects. */
 export class PartitionRecoveries {
+  /** The elections that follow a comparison of the undamaged logs of all replicas. */
+  readonly compared = new WeakSet<ClusterRecord>();
   readonly #options: PartitionRecoveriesOptions;
   #waiting = new Map<string, Waiting>();
   /** Brokers with a question under way. */
@@ -157,11 +160,15 @@ export class PartitionRecoveries {
     const records = recoverPartitions(state, findingsOf);
     const elected: string[] = [];
     const revived: string[] = [];
-    for (const { value } of records) {
+    for (const record of records) {
+      const { value } = record;
       const topic = image.topicById(value.topicId)!;
       const { logs } = findingsOf(topic, value.partitionId);
       if (!this.#waiting.delete(keyOf(topic, value.partitionId))) continue;
       const name = topicPartitionName(topic.name, value.partitionId);
+      const { replicas } = topic.partitions[value.partitionId]!;
+      if (replicas.every((id) => logs.has(id)) && ![...logs.values()].some(isDamaged))
+        this.compared.add(record);
       elected.push(`${name} is led by broker ${value.leader} (${describeLogs(logs)})`);
       const start = latestStart(logs.values());
       if (start <= (logs.get(value.leader)?.startOffset ?? start)) continue;

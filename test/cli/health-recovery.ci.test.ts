@@ -56,6 +56,19 @@ test("a partition that has waited for a while gets a leader as soon as its topic
   );
   await machines.pause(1000);
   assert.equal(await recoveryCheck(machines), "");
+  assert.match(machines.warnings.join("\n"), /orders-0 has the leader 1 .* may lose records/);
+});
+
+test("after a crash of all replicas, the log says that the most complete one leads", async () => {
+  using machines = new Machines();
+  await machines.start(4, ...CONTROLLER);
+  await machines.startAll([1, 2], ...BROKER);
+  await machines.ok("topic create orders --assign 2,1");
+  machines.kill(1, 2);
+  await machines.startAll([1, 2], ...BROKER);
+  await machines.ok("cluster health --wait 1m");
+  assert.match(machines.warnings.join("\n"), /orders-0 has the leader .* most complete log of all/);
+  assert.doesNotMatch(machines.warnings.join("\n"), /may lose/);
 });
 
 for (const operation of ["Read", "All"]) {
