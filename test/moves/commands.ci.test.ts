@@ -334,3 +334,15 @@ story(
     assert.match((await removal.succeeded()).text, /acks=all to late are refused/);
   },
 );
+
+story("health counts the running moves beside a leftover throttle", async ({ site, model }) => {
+  await model.create("small", { records: [0], replicas: [[3]] });
+  await model.create("large", { records: [40], replicas: [[3]] });
+  await run(site, `${SLOW_REMOVAL} --no-wait`);
+  await site.sleep(5000);
+  const { text } = await run(site, "cluster health");
+  assert.match(text.replaceAll("\n", " "), /still running.*repeat it/);
+  assert.doesNotMatch(text, /cluster\scancel/);
+  await run(site, "broker remove 3 --yes --throttle 10MiB");
+  checkNoThrottle(site);
+});

@@ -1,4 +1,5 @@
 /** Finds the throttles and cordons that are in force although no move needs them. */
+import { countText } from "../../core/quantity-text.ts";
 import { brokersText, named, type HealthProblem } from "../../client/admin/health/health-check.ts";
 import { CORDONED_LOG_DIRS, hasRemovalCordon } from "./loop/cordon.ts";
 import type { Observation } from "./loop/observation.ts";
@@ -17,7 +18,11 @@ function leftoverThrottles(observed: Observation): HealthProblem[] {
     ({ topic, owned, claims }) => !moving.has(topic) && owned.length + claims.length > 0,
   );
   const why = "A throttled replica that falls behind catches up slowly.";
-  const remedy = "When no move is running and all brokers are up, remove it: moldau cluster cancel";
+  const { length: moves } = state.running;
+  const remedy =
+    moves === 0
+      ? "If a command such as `moldau node add` was interrupted, repeat it. Otherwise remove the throttle when all brokers are up: moldau cluster cancel"
+      : `${countText(moves, "move")} ${moves === 1 ? "is" : "are"} still running. If a command such as \`moldau node add\` was interrupted, repeat it, which finishes its moves and removes the throttle.`;
   const problems: HealthProblem[] = [];
   if (ended.length > 0) {
     problems.push({
