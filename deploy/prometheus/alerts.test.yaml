@@ -554,6 +554,21 @@ tests:
               summary: "The cluster has no recent recovery point that is complete."
               description: A restore would lose more than two intervals of records. The logs of the brokers say why.
 
+  - interval: 5m
+    input_series:
+      - series: 'moldau_cleanup_suspended_topics{job="kafka",instance="one:9404"}'
+        values: 0 2x99 stale 1x198 0x5
+    alert_rule_test:
+      - { alertname: MoldauCleanupSuspended, eval_time: 24h }
+      - alertname: MoldauCleanupSuspended
+        eval_time: 24h5m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka" }
+            exp_annotations:
+              summary: "The cleanup of restored topics has been suspended for a day."
+              description: They keep growing. moldau cluster health names them. Check their records, and run moldau topic resume-cleanup.
+      - { alertname: MoldauCleanupSuspended, eval_time: 25h5m }
+
   - interval: 1m
     input_series:
       - series: 'moldau_backup_damaged_objects{job="kafka",instance="one:9404"}'

@@ -321,6 +321,15 @@ groups:
           summary: "The cluster has no recent recovery point that is complete."
           description: A restore would lose more than two intervals of records. The logs of the brokers say why.
 
+      # The range keeps a restart of the only broker from beginning the day again.
+      - alert: MoldauCleanupSuspended
+        expr: max by (job, namespace) (last_over_time(moldau_cleanup_suspended_topics[15m])) > 0
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: "The cleanup of restored topics has been suspended for a day."
+          description: They keep growing. moldau cluster health names them. Check their records, and run moldau topic resume-cleanup.
+
       - alert: MoldauCertificateExpiresSoon
         expr: min by (job, namespace, subject) (moldau_certificate_expiry_timestamp_seconds) - time() < 21 * 86400
         labels: { severity: warning }

@@ -1,3 +1,6 @@
+import type { MetadataImage } from "../../../metadata/image.ts";
+import { restoreOrderOf } from "../../../metadata/restore-order.ts";
+import { notedTopicIds, suspendedOf } from "../../../metadata/topic-notes.ts";
 import { counter, gauge, type Exposition } from "./exposition.ts";
 import { tieringFamilies } from "./tiering-metrics.ts";
 import type { WatchedNode } from "./watched-node.ts";
@@ -45,9 +48,23 @@ export const backupFamilies = {
     "Bytes that this broker has copied for recovery points, without tiered segments.",
   ),
   errors: counter("moldau_backup_errors_total", "Failed tasks of the backup on this broker."),
+  suspended: gauge(
+    "moldau_cleanup_suspended_topics",
+    "Restored topics of the cluster whose retention and compaction are off until moldau topic resume-cleanup.",
+  ),
 } as const;
 
+/** The metadata have this state, so a broker without a bucket reports it too. */
+function countSuspended(image: MetadataImage): number {
+  return notedTopicIds(image).filter((id) => {
+    const topic = image.topicById(id);
+    if (topic === undefined || restoreOrderOf(image, topic.name) !== undefined) return false;
+    return suspendedOf(image, topic).length > 0;
+  }).length;
+}
+
 export function addBackup(out: Exposition, { broker }: WatchedNode): void {
+  out.add(backupFamilies.suspended, countSuspended(broker.metadata.image));
   const figures = broker.backup?.figures();
   if (figures === undefined) return;
   // The time of a point may come from another broker, whose clock is ahead.
