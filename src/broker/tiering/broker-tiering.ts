@@ -33,6 +33,7 @@ import { reportBucket, type BackupState } from "./report-bucket.ts";
 import { SegmentSurvey } from "./segment-survey.ts";
 import { TieredReplica, type RecordDeletion } from "./tiered-replica.ts";
 import type { PartitionFigures, TieringFigures } from "./tiering-figures.ts";
+import { ObjectStoreError } from "../../platform/object-store.ts";
 
 /** The backoff between checks that the metadata are current. It doubles from the minimum to the maximum. */
 const CONFIRM_MS_MIN = 10;
@@ -209,6 +210,9 @@ export class BrokerTiering implements TieredSegments {
 
   report(backup: BackupState | undefined): BucketReport {
     const { copy, deletion, metadata } = this.#tasks;
+    const outage = [this.ownership?.failure, backup?.failure].find(
+      (error) => error instanceof ObjectStoreError,
+    );
     return reportBucket({
       tasks: {
         copy,
@@ -217,6 +221,7 @@ export class BrokerTiering implements TieredSegments {
         read: this.reader.figures(),
         backup,
         ...this.ownership?.refusals(),
+        call: { failure: outage },
       },
       partitions: this.partitionFigures(),
       backup,

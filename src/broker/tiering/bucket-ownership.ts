@@ -93,6 +93,11 @@ export class BucketOwnership {
     });
   }
 
+  /** The error of the last heartbeat, if it has failed. An idle broker makes no other calls. */
+  get failure(): MoldauError | undefined {
+    return this.#tasks.failure;
+  }
+
   /**
    * Why the broker may not change the bucket, and why it refuses records. An outage is left out, because the
    * other tasks report it.

@@ -26,6 +26,7 @@ const FAILURE_TITLES = {
   deletion: "Deletions in the bucket fail",
   metadata: "Reading the list of tiered segments fails",
   read: "Reads from the bucket fail",
+  call: "Calls to the bucket fail",
   backup: "The backup fails",
 } as const;
 
@@ -46,10 +47,11 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
   const lost = reports.flatMap((report) => report.lost);
   const missing = reports.flatMap((report) => report.missing);
   const unreadable = reports.flatMap(({ losses }) => losses.unreadable);
+  const failures = (["produce", "claim", "copy", "deletion", "metadata", "read"] as const).flatMap(
+    (task) => failing(reports, task),
+  );
   const problems = [
-    ...(["produce", "claim", "copy", "deletion", "metadata", "read"] as const).flatMap((one) =>
-      failing(reports, one),
-    ),
+    ...(failures.length > 0 ? failures : failing(reports, "call")),
     ...stalledUploads(reports),
     ...warnIf(lost.length > 0, {
       title: "The bucket has records that the replicas have lost",
