@@ -11,6 +11,7 @@ import {
   damageRequest,
   lossRequest,
   lossResponse,
+  strayReport,
 } from "./damage-report.ts";
 import { describeLogDirsRequest, describeLogDirsResponse } from "./messages/describe-log-dirs.ts";
 import { array, bool, int32, int64, nested, string, struct, type ValueOf } from "./schema.ts";
@@ -23,9 +24,10 @@ const BACKUP_TAGGED = { ...TAGGED, tag: 19_789 } as const;
 const DAMAGE_TAGGED = { ...TAGGED, tag: DAMAGE_TAG } as const;
 const STALL_TAGGED = { ...TAGGED, tag: STALL_TAG } as const;
 const LOSS_TAGGED = { ...TAGGED, tag: 19_791 } as const;
+const STRAY_TAGGED = { ...TAGGED, tag: 19_800 } as const;
 
 const failure = struct("BucketFailure", {
-  /** As in the metric `moldau_bucket_failing`. */
+  /** As in the metric `moldau_bucket_failing`, or `call` if the store fails a heartbeat or the backup. */
   task: string("0+"),
   message: string("0+"),
   remedy: string("0+"),
@@ -105,6 +107,8 @@ export const logDirsAndBucketRequest = request(ApiKey.DESCRIBE_LOG_DIRS, {
   damage: nested("2+", damageRequest, DAMAGE_TAGGED),
   loss: nested("2+", lossRequest, LOSS_TAGGED),
   includeStalls: bool("2+", STALL_TAGGED),
+  /** Asks for the stray folders instead of the directories. */
+  wantsStrays: bool("2+", STRAY_TAGGED),
 });
 
 export const logDirsAndBucketResponse = response(ApiKey.DESCRIBE_LOG_DIRS, {
@@ -114,4 +118,6 @@ export const logDirsAndBucketResponse = response(ApiKey.DESCRIBE_LOG_DIRS, {
   damage: nested("2+", damageReport, DAMAGE_TAGGED),
   loss: nested("2+", lossResponse, LOSS_TAGGED),
   stalls: nested("2+", stallReport, STALL_TAGGED),
+  /** One entry for each directory, so it is empty only if the broker has not looked. */
+  strays: array("2+", strayReport, STRAY_TAGGED),
 });

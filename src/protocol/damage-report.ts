@@ -33,6 +33,11 @@ const damagedReplica = struct("DamagedReplica", {
 });
 export type DamagedReplica = ValueOf<typeof damagedReplica>;
 
+const damagedTopic = struct("DamagedTopic", {
+  name: string("0+"),
+  partitions: array("0+", "int32"),
+});
+
 /** The counts are those of the running pass, or else of the last complete one. */
 const scrubReport = struct("ScrubReport", {
   isRunning: bool("0+"),
@@ -62,8 +67,18 @@ export const damageReport = struct("DamageReport", {
   acceptedLosses: int32("0+"),
   /** A bounded part of the partitions whose compaction has stopped for another reason than damage. */
   uncleanable: array("0+", "string"),
+  /** The damaged replicas that do not fit into `replicas`. Moldau 0.3.0 does not send them. */
+  unlisted: array("0+", damagedTopic, { tag: 0, taggedVersions: "0+" }),
 });
 export type DamageReport = ValueOf<typeof damageReport>;
+
+/** The stray folders of one directory. Both numbers are −1 if it cannot be read. */
+export const strayReport = struct("StrayReport", {
+  directory: string("0+"),
+  folders: int32("0+"),
+  sizeBytes: int64("0+"),
+});
+export type StrayReport = ValueOf<typeof strayReport>;
 
 export const lossRequest = struct("LossRequest", {
   /** An empty string if the request is about something else. */

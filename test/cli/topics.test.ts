@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { uniqueName } from "../client/target.fixture.ts";
+import { uniqueName, onKafka } from "../client/target.fixture.ts";
 import { jsonLines } from "./moldau.fixture.ts";
 import { differencesIn, Session } from "./session.fixture.ts";
 
@@ -21,20 +21,22 @@ test("topic list has patterns, sizes and formats", async () => {
     internal: false,
     underReplicated: 0,
     leaderless: 0,
+    damaged: onKafka ? null : 0,
   });
   assert.ok(Number(sizeBytes) > 0);
   assert.match(String(topicId), /^\S{22}$/);
+  const health = onKafka ? "ok \\(damage unknown\\)" : "ok";
   const print = (...args: string[]): Promise<string> =>
     moldau.ok(["topic", "list", `${name}|nothing`, ...args]);
   assert.match(
     await print("-o", "table"),
-    new RegExp(`^TOPIC +PARTITIONS +REPLICAS +SIZE +HEALTH\n${name} +3 +1 +\\d+ B +ok\n$`),
+    new RegExp(`^TOPIC +PARTITIONS +REPLICAS +SIZE +HEALTH\n${name} +3 +1 +\\d+ B +${health}\n$`),
   );
   assert.match(await print("-o", "wide"), /INTERNAL +ID\n/);
   assert.match(
     await print("-o", "csv"),
     new RegExp(
-      `^topic,partitions,replicas,sizeBytes,internal,topicId,underReplicated,leaderless\r\n${name},3,1,`,
+      `^topic,partitions,replicas,sizeBytes,internal,topicId,underReplicated,leaderless,damaged\r\n${name},3,1,`,
     ),
   );
   assert.match(await print("-o", "yaml"), new RegExp(`^- topic: ${name}\n`));

@@ -442,3 +442,26 @@ test("dead letters that wait for their topic are reported until they are written
       assert.equal((await kafka.admin.topicOffsets("dlq.mail"))[0]?.latest, 1);
     },
   ));
+
+test("short outages of a partition with commits between them do not add up to a blocked client", () =>
+  StallScene.run({ roles: [BOTH, "broker"] }, async (scene) => {
+    await scene.kafka.admin.createTopic({ name: "pair", assignments: [[1, 2]] });
+    scene.cluster.kill(2);
+    await scene.passMinutes(0.3);
+    const writeWith = async (replicas: number): Promise<void> => {
+      await scene.kafka.admin.alterConfigs(
+        { type: "topic", name: "pair" },
+        { "min.insync.replicas": replicas },
+      );
+      await produce({ name: "pair" })(scene);
+    };
+    await keepTrying(scene, async () => {
+      await writeWith(1);
+      await writeWith(2);
+    });
+    await scene.assertWarnings();
+    await keepTrying(scene, () => writeWith(2));
+    await scene.assertWarnings(/in-sync-replicas/);
+    await writeWith(1);
+    await scene.assertWarnings();
+  }));

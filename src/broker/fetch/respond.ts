@@ -1,5 +1,5 @@
 import { shortLived } from "../../core/short-lived.ts";
-import type { fetchWithBasesResponse } from "../../protocol/compaction-report.ts";
+import type { DamageAdvice, fetchWithAdviceResponse } from "../../protocol/damage-advice.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { FetchResponseInput } from "../../protocol/messages/fetch.ts";
 import type { InputOf } from "../../protocol/schema.ts";
@@ -16,6 +16,8 @@ import type { FetchRegions } from "./regions.ts";
 import { NO_SESSION, type FetchSessions } from "./session.ts";
 import { topicResource } from "../stalls/stall.ts";
 import type { BlockedClients } from "../stalls/blocked-clients.ts";
+import type { ReplicaManager } from "../partition/replica-manager.ts";
+import { adviceForRead } from "../repair/repair-details.ts";
 
 /** The observer is told this often that a client still fetches its idle partitions. */
 const OBSERVE_IDLE_MS = 1000;
@@ -28,6 +30,7 @@ interface Parts {
   readonly observer: Observer | undefined;
   readonly blockedClients: BlockedClients;
   readonly quotas: ClientQuotas;
+  readonly replicas: ReplicaManager;
 }
 
 /** The response of a fetch. Its records count as memory in use until they are sent. */
@@ -35,25 +38,20 @@ export function* respond(
   plan: FetchPlan,
   reading: Reading,
   context: RequestContext,
-  { metadata, fetchMemory, fetchRegions, fetchSessions, observer, quotas, blockedClients }: Parts,
-): Steps<InputOf<typeof fetchWithBasesResponse>> {
+  parts: Parts,
+): Steps<InputOf<typeof fetchWithAdviceResponse>> {
+  const { metadata, fetchMemory, fetchRegions, fetchSessions, observer, quotas } = parts;
   const throttleTimeMs = plan.follower === undefined ? quotas.fetched(context, reading.bytes) : 0;
   if (throttleTimeMs > 0) {
     if (reading.bytes > quotas.fetchBytesMax(context)) {
       const detail = `its next batch of ${reading.bytes} bytes is more than consumer_byte_rate allows at once`;
-      blockedClients.refused(context, { rule: "quota", detail });
+      parts.blockedClients.refused(context, { rule: "quota", detail });
     }
     releaseRecords(reading);
     // An empty response changes nothing in the session, and a full fetch is repeated.
     const sessionId = plan.incremental ? (plan.session?.id ?? NO_SESSION) : NO_SESSION;
     if (!plan.incremental && plan.session !== undefined) fetchSessions.remove(plan.session.id);
     return { errorCode: ErrorCode.NONE, throttleTimeMs, sessionId, responses: [] };
-  }
-  if (reading.failed && plan.follower === undefined) {
-    for (const [key, { errorCode = ErrorCode.NONE }] of reading.answers) {
-      const topic = errorCode === ErrorCode.NONE ? undefined : plan.partitions.get(key)?.topic;
-      if (topic !== undefined) blockedClients.answered(context, topicResource(topic), errorCode);
-    }
   }
   if (reading.releases.length > 0) {
     fetchMemory.hold(reading.bytes);
@@ -73,7 +71,28 @@ export function* respond(
   if (reading.bases !== undefined) return { ...response, bases: reading.bases };
   // A follower knows the addresses of the leaders.
   if (!reading.failed || plan.follower !== undefined) return response;
-  return { ...response, nodeEndpoints: leaderEndpoints(metadata, context, reading) };
+  const advice = noteRefusals(plan, reading, context, parts);
+  return { ...response, advice, nodeEndpoints: leaderEndpoints(metadata, context, reading) };
+}
+
+/** Notes the errors of a consumer, and returns the remedies for its damaged partitions. */
+function noteRefusals(
+  plan: FetchPlan,
+  { answers }: Reading,
+  context: RequestContext,
+  { blockedClients, replicas }: Parts,
+): DamageAdvice[] {
+  const found: DamageAdvice[] = [];
+  for (const [key, { errorCode = ErrorCode.NONE }] of answers) {
+    const wanted = errorCode === ErrorCode.NONE ? undefined : plan.partitions.get(key);
+    if (wanted === undefined) continue;
+    // In a fetch, a corrupt record is not the client's fault.
+    const rule = errorCode === ErrorCode.CORRUPT_MESSAGE ? "storage" : undefined;
+    blockedClients.answered(context, topicResource(wanted.topic), errorCode, { rule });
+    const advice = adviceForRead(replicas.openedOf(wanted.topic, wanted.partition), errorCode);
+    if (advice !== undefined) found.push(advice);
+  }
+  return found;
 }
 
 function observe(

@@ -5,8 +5,11 @@ import type {
   DamageRequest,
   LossRequest,
   LossResponse,
+  StrayReport,
 } from "../../protocol/damage-report.ts";
 import type { Uses } from "./route.ts";
+import { measureStrayFolders } from "../../storage/directories/stray-folders.ts";
+import type { Steps } from "../turns/turns.ts";
 
 /** Maximum length of each list in a report. */
 const LISTED_MAX = 100;
@@ -38,6 +41,10 @@ export function reportDamage(
       ranges: replica.ranges.slice(0, LISTED_MAX),
       detail: replica.detail.slice(0, TEXT_LENGTH_MAX),
     })),
+    unlisted: Array.from(
+      Map.groupBy(damaged.slice(LISTED_MAX), ({ topic }) => topic),
+      ([name, replicas]) => ({ name, partitions: replicas.map(({ partition }) => partition) }),
+    ),
     metadataDamage: formatCause(scrubber.metadataLog?.damage),
     repairs:
       repairs.repaired +
@@ -52,6 +59,20 @@ export function reportDamage(
       .map(({ name }) => name),
   };
   return { damage };
+}
+
+export function* reportStrays({
+  logManager,
+}: Uses<"logManager">): Steps<{ strays: StrayReport[] }> {
+  const strays: StrayReport[] = [];
+  for (const { path, isOffline } of new Set([
+    ...logManager.directories(),
+    logManager.metadataDirectory,
+  ])) {
+    const found = isOffline ? undefined : yield* measureStrayFolders(logManager.disk, path);
+    strays.push({ directory: path, ...(found ?? { folders: -1, sizeBytes: -1 }) });
+  }
+  return { strays };
 }
 
 function formatCause(

@@ -11,7 +11,8 @@ import type { InputOf, ValueOf } from "../../protocol/schema.ts";
 import type { Log } from "../../storage/log.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { acceptLoss, reportDamage } from "./damage-requests.ts";
+import { inTurns } from "../turns/turns.ts";
+import { acceptLoss, reportDamage, reportStrays } from "./damage-requests.ts";
 import { route, type Uses } from "./route.ts";
 
 type Answer = InputOf<typeof logDirsAndBucketResponse>;
@@ -24,12 +25,13 @@ type ReplicasByTopic = Map<string, ReplicaAnswer[]>;
  * DescribeLogDirs, versions 1 to 5.
  *
  * v2 flexible. v3 top-level error. v4 size of the volume (KIP-827). v5 cordoned directories.
- * Tagged fields carry requests about the backup, damage and stalls.
+ * Tagged fields carry requests about the backup, damage, stray folders and stalls.
  */
 function handle(
   request: ValueOf<typeof logDirsAndBucketRequest>,
   context: RequestContext,
   broker: Uses<
+    | "clock"
     | "logManager"
     | "metadata"
     | "replicaMoves"
@@ -44,6 +46,7 @@ function handle(
   if (request.backup.action !== BackupAction.NONE)
     return broker.backup?.requests.serve(request.backup).then((backup) => ({ backup })) ?? {};
   if (request.loss.topic !== "") return acceptLoss(request.loss, broker).then((loss) => ({ loss }));
+  if (request.wantsStrays) return inTurns(broker.clock, reportStrays(broker));
   const wanted = wantedPartitions(request);
   const byDirectory = new Map<string, ReplicasByTopic>();
   const add = (partition: Partition, log: Log, offsetLag: number, isFutureKey: boolean): void => {

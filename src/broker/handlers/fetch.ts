@@ -1,6 +1,6 @@
 import { shortLived } from "../../core/short-lived.ts";
 import { setDeadline } from "../../platform/clock.ts";
-import { fetchWithBasesResponse } from "../../protocol/compaction-report.ts";
+import { fetchWithAdviceResponse } from "../../protocol/damage-advice.ts";
 import {
   fetchRequest,
   type FetchRequest,
@@ -157,4 +157,4 @@ function* readAgain(
   wait.pending.complete(yield* respond(plan, again, context, broker));
 }
 
-export const fetch = route(fetchRequest, fetchWithBasesResponse, handle);
+export const fetch = route(fetchRequest, fetchWithAdviceResponse, handle);

@@ -38,6 +38,8 @@ import { TransactionCheck, type BatchProducer } from "../transactions/transactio
 import { abortUnmarked } from "../transactions/write-marker.ts";
 import { route, type Uses } from "./route.ts";
 import { topicResource } from "../stalls/stall.ts";
+import { watchWrites } from "../stalls/write-progress.ts";
+import { splitRemedy } from "../../protocol/damage-advice.ts";
 
 type Parts = Uses<
   | "blockedClients"
@@ -292,16 +294,15 @@ class Appends {
     partitionResponses.push(answer);
     if (answer.errorCode === ErrorCode.NONE) return;
     this.#failed = true;
-    const { observer, metadata, blockedClients } = this.#broker;
+    const { observer, metadata, replicas, blockedClients } = this.#broker;
     const { name = "", topicId = "" } = this.#responses.at(-1)!;
     const topic = metadata.topicName(topicId) ?? name;
     observer?.topics?.refusedProduce(topic, answer.errorCode);
-    blockedClients.answered(
-      this.#context,
-      topicResource(topic),
-      answer.errorCode ?? ErrorCode.NONE,
-      answer.errorMessage,
-    );
+    const { index: partition = -1, errorCode = ErrorCode.NONE, errorMessage } = answer;
+    blockedClients.answered(this.#context, topicResource(topic), errorCode, {
+      message: splitRemedy(errorMessage).message,
+      hasEnded: watchWrites(replicas, { topic, partition }, errorCode),
+    });
   }
 
   /** False when the client has closed its connection before the check of the batch began. */

@@ -32,6 +32,8 @@ import {
 import { allowedWaitMs } from "../fetch/wait-limit.ts";
 import { route, type Uses } from "./route.ts";
 import { groupResource } from "../stalls/stall.ts";
+import { withRemedy } from "../../protocol/damage-advice.ts";
+import { adviceForRead } from "../repair/repair-details.ts";
 
 type Parts = Uses<
   "blockedClients" | "clock" | "config" | "metadata" | "observer" | "readyFetches" | "shareGroups"
@@ -223,7 +225,7 @@ async function fetchAll(
     if (acquired.pending === undefined) idle.push(partition);
     else bucket.add(where, acquired.pending);
     if (acquired.errorCode !== ErrorCode.NONE)
-      answers.put(where, { errorCode: acquired.errorCode });
+      answers.put(where, failedRead(partition, acquired.errorCode));
     if (acquired.ranges.length === 0) continue;
     answers.put(where, recordsOf(acquired));
     answers.hasRecords = true;
@@ -354,6 +356,15 @@ function respond(
     responses,
     nodeEndpoints: leaderEndpoints(broker, listenerName, responses),
   };
+}
+
+function failedRead(
+  { partition }: SharePartition,
+  errorCode: number,
+): { errorCode: number; errorMessage?: string } {
+  const advice = adviceForRead(partition, errorCode);
+  if (advice === undefined) return { errorCode };
+  return { errorCode, errorMessage: withRemedy(`${partition.log.name} is damaged`, advice) };
 }
 
 function refuse(errorCode: ErrorCode): ShareFetchResponseInput {

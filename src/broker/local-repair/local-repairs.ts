@@ -6,6 +6,8 @@ import { loadModule, sleep } from "../../platform/waiting.ts";
 import { buildBatch } from "../../records/build.ts";
 import { magicAt, RecordBatchView } from "../../records/record-batch.ts";
 import type { DamagedRange } from "../../storage/damage/log-damage.ts";
+import { listStrayFolders } from "../../storage/directories/stray-folders.ts";
+import { logNameOf } from "../../storage/file-names.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
 import { acceptLoss, fillHoles, type AcceptedLoss } from "../../storage/mending/accept-loss.ts";
@@ -30,6 +32,8 @@ const REFRESH_POLL_MS = 50;
 const REFRESH_ATTEMPTS = 2;
 /** Each repair has about 10 MB in memory. */
 const REPAIRS_MAX = 2;
+/** All damaged replicas share one listing of the stray folders for this time. */
+const STRAYS_KEPT_MS = 10_000;
 const SCHEMAS_TOPIC = "_schemas";
 const TOPICS_WITHOUT_COPIES = [REMOTE_LOG_METADATA_TOPIC, TRANSACTION_STATE_TOPIC];
 /** In this time the segment is read again several times, so a transient error ends by itself. */
@@ -77,6 +81,7 @@ export class LocalRepairs {
   readonly #downloads = new TaskLimit(REPAIRS_MAX);
   /** An attempt that was stopped must end before the next one begins. */
   readonly #menders = new WeakMap<Log, TaskLimit>();
+  #strays = { logs: new Set<string>(), untilMs: -Infinity };
   #isClosed = false;
 
   constructor(broker: LocalRepairsOptions) {
@@ -120,7 +125,7 @@ export class LocalRepairs {
         isDownloading: false,
         detail: `The other records are uploaded, and the remains of the damaged files are in a -stray folder. Consumers stop at the lost offsets, and recovery points are incomplete, until you run \`${commandOf(partition)}\`.`,
       };
-    const remedy = `${adviseOnLoss(this.#broker.logManager, partition.log)} To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets. ${COPY_ADVICE}`;
+    const remedy = `${adviseOnLoss(partition.log, this.#straysOf(partition.log))} To give the records up, run \`${commandOf(partition)}\`; with --dry-run it only prints their offsets. ${COPY_ADVICE}`;
     if (partition.topic === REMOTE_LOG_METADATA_TOPIC)
       return {
         isDownloading: false,
@@ -191,6 +196,23 @@ export class LocalRepairs {
     } finally {
       this.#accepting.delete(partition);
     }
+  }
+
+  /** Patterns for the existing stray folders of a log. */
+  #straysOf({ name }: Log): string[] {
+    const { clock, logManager } = this.#broker;
+    if (clock.monotonicMs() >= this.#strays.untilMs) {
+      const paths = logManager.directories().flatMap(({ path, isOffline }) => {
+        const folders = isOffline ? [] : (listStrayFolders(logManager.disk, path) ?? []);
+        return folders.map((folder) => `${path}/${logNameOf(folder)}`);
+      });
+      this.#strays = { logs: new Set(paths), untilMs: clock.monotonicMs() + STRAYS_KEPT_MS };
+    }
+    return logManager
+      .directories()
+      .flatMap(({ path }) =>
+        this.#strays.logs.has(`${path}/${name}`) ? `${path}/${name}.*-stray` : [],
+      );
   }
 
   #hasBucket({ topic, log }: Partition): boolean {
@@ -360,12 +382,9 @@ function refused(message: string, remedy: string): MoldauError {
 }
 
 /** What an operator should know before the loss of a log's records is accepted, which cannot be undone. */
-function adviseOnLoss(
-  logManager: Pick<LogManager, "directories">,
-  { name, folder, damage }: Log,
-): string {
-  const strays = logManager.directories().map(({ path }) => `${path}/${name}.*-stray`);
-  const advice = `If the files exist elsewhere, for example in ${strays.join(" or ")}, stop the node and put them directly into ${folder}.`;
+function adviseOnLoss({ folder, damage }: Log, strays: readonly string[]): string {
+  const example = strays.length === 0 ? "" : `, for example in ${strays.join(" or ")}`;
+  const advice = `If the files exist elsewhere${example}, stop the node and put them directly into ${folder}.`;
   return damage.hidesTransactions
     ? `Consumers with read_committed can read none of this partition, because the outcomes of transactions are lost. ${advice}`
     : advice;

@@ -1,3 +1,4 @@
+import { withRemedy } from "../../protocol/damage-advice.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ProduceResponseInput } from "../../protocol/messages/produce.ts";
 import type { RefusedAppend } from "../../storage/append.ts";
@@ -35,11 +36,16 @@ export function errorInVersion(errorCode: number, apiVersion: number): number {
 
 /** The answer for a batch that the partition refused. */
 export function refuseBatch(
-  { log, partition: index }: Partition,
+  { log, partition: index, damageAdvice }: Partition,
   refusal: RefusedAppend,
   apiVersion: number,
 ): PartitionAnswer {
-  const { errorCode, message, recordErrors = [], isInvalidRequest = false } = refusal;
+  const { errorCode, recordErrors = [], isInvalidRequest = false } = refusal;
+  const isDamage = errorCode === ErrorCode.KAFKA_STORAGE_ERROR && log.damage.isEndLost;
+  const message =
+    isDamage && damageAdvice !== undefined
+      ? withRemedy(refusal.message, damageAdvice)
+      : refusal.message;
   const answer = {
     ...refuse(index, errorInVersion(errorCode, apiVersion), message),
     logStartOffset: isInvalidRequest || withoutLogStart.has(errorCode) ? -1 : log.logStartOffset,

@@ -1,7 +1,11 @@
-/** Tells the operator why a repair waits, and what to do. */
+/** Tells the operator and blocked clients why a repair waits, and what to do. */
+import type { DamageAdvice } from "../../protocol/damage-advice.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Partition } from "../partition/partition.ts";
 import { bytesToSetAside } from "./repair-facts.ts";
 import { possibleSuppliers, type RepairFacts, type RepairStep } from "./repair-step.ts";
+
+const INTERNAL_TOPIC = /^(__|_schemas$|_moldau_)/;
 
 export function detailOf(partition: Partition, step: RepairStep, facts: RepairFacts): string {
   const { leader, supply } = facts;
@@ -58,6 +62,33 @@ export function describeSuppliers(partition: Partition, facts: RepairFacts): str
   );
   const brokers = suppliers.map(({ id }) => `broker ${id}`).join(" and ");
   return `${sentences.join(" ")} To give up the damaged records instead, reassign the partition without ${brokers}, and run \`${acceptCommand(partition)}\`.`;
+}
+
+/** Adds the remedy for a topic that is not needed. The cluster needs its internal topics. */
+export function withDeletion(remedy: string, { topic }: Partition): string {
+  if (INTERNAL_TOPIC.test(topic)) return remedy;
+  return `${remedy} If you need none of the topic's records, run \`moldau topic delete ${topic}\`.`;
+}
+
+/** Names no files, because a client needs no permission on the cluster to get this advice. */
+export function adviseClients(replica: Partition, isLost: boolean): DamageAdvice {
+  const remedy = isLost
+    ? withDeletion(
+        `The cluster cannot repair the partition. Put back the files that \`moldau cluster health\` names, or give their records up with \`${acceptCommand(replica)}\`.`,
+        replica,
+      )
+    : "Another replica or the bucket may have the records. `moldau cluster health` shows the state of the repair.";
+  return { topic: replica.topic, partition: replica.partition, isLost, remedy };
+}
+
+/** The advice that belongs to the error of a read, if damage has caused it. */
+export function adviceForRead(
+  replica: Partition | undefined,
+  errorCode: number,
+): DamageAdvice | undefined {
+  const isUnreadable =
+    errorCode === ErrorCode.CORRUPT_MESSAGE || errorCode === ErrorCode.KAFKA_STORAGE_ERROR;
+  return isUnreadable && replica?.isOffline === false ? replica.damageAdvice : undefined;
 }
 
 function acceptCommand({ topic, partition }: Partition): string {

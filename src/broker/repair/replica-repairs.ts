@@ -11,7 +11,7 @@ import type { ReplicaManager } from "../partition/replica-manager.ts";
 import type { BrokerPeers } from "../peers/broker-peers.ts";
 import { TurnQueue } from "../turns/turn-queue.ts";
 import { askLeader } from "./ask-leader.ts";
-import { describeSuppliers, detailOf } from "./repair-details.ts";
+import { adviseClients, describeSuppliers, detailOf, withDeletion } from "./repair-details.ts";
 import { bytesToSetAside, factsOf } from "./repair-facts.ts";
 import { withRepair, type RepairHistory } from "./repair-pauses.ts";
 import {
@@ -340,12 +340,17 @@ export class ReplicaRepairs {
     const mayBeSupplied = facts.peers.some(({ stuckAt }) => stuckAt === undefined);
     const state = mayBeSupplied ? "waiting" : "unrepairable";
     const isAlone = possibleSuppliers(facts).length === 0;
-    return { state, detail: isAlone ? `${detail} ${local.detail}` : detail };
+    return {
+      state,
+      detail: isAlone ? withDeletion(`${detail} ${local.detail}`, partition) : detail,
+    };
   }
 
   #report(repair: Repair, decided: Decided): void {
     const { clock, logger } = this.#options;
     const { state, detail } = this.#statusOf(repair, decided);
+    const isLost = state === "unrepairable" && possibleSuppliers(decided.facts).length === 0;
+    repair.partition.damageAdvice = adviseClients(repair.partition, isLost);
     if (state === "fetching" || state === "downloading" || repair.logged === detail) return;
     const needsOperator = state === "unrepairable";
     if (!needsOperator && clock.monotonicMs() - repair.announcedAtMs < REPORT_AFTER_MS) return;

@@ -74,6 +74,14 @@ interface Refusal {
   readonly resource?: Resource;
   /** The time for which the client cannot try again. */
   readonly delayMs?: number;
+  /** Whether the cause has ended at some time since this refusal. */
+  readonly hasEnded?: (() => boolean) | undefined;
+}
+
+interface ErrorDetails extends Pick<Refusal, "hasEnded"> {
+  readonly message?: string | undefined;
+  /** Replaces the rule that the error usually stands for. */
+  readonly rule?: ClientRule | undefined;
 }
 
 interface Row {
@@ -85,11 +93,13 @@ interface Row {
   readonly lastMs: number;
   /** The longest time between two refusals. */
   readonly gapMs: number;
+  /** Kept from the first refusal, because later ones may concern other partitions. */
+  readonly hasEnded: Refusal["hasEnded"];
 }
 
 /**
  * The clients that a rule keeps refusing. Successful requests never get here, so a client counts as free again when its
- * refusals have ended.
+ * refusals or their cause have ended.
  */
 export class BlockedClients {
   readonly #clock: Clock;
@@ -113,6 +123,7 @@ export class BlockedClients {
       rows.size < ROWS_PER_RULE_MAX && (resource?.name.length ?? 0) <= NAME_LENGTH_MAX;
     const key = hasRoom || rows.has(own) ? own : OTHERS;
     const nowMs = this.#clock.monotonicMs();
+    if (rows.get(key)?.hasEnded?.() === true) rows.delete(key);
     const { count = 0, firstMs = nowMs, lastMs = nowMs, gapMs = 0 } = rows.get(key) ?? {};
     // A burst of retries, or a request for many partitions, counts once.
     if (count > 0 && delayMs === 0 && toSeconds(nowMs) === toSeconds(lastMs)) return;
@@ -123,16 +134,21 @@ export class BlockedClients {
       firstMs,
       lastMs: nowMs + Math.min(delayMs, FORGOTTEN_AFTER_MS),
       gapMs: Math.max(gapMs, nowMs - lastMs),
+      hasEnded: key === OTHERS ? undefined : (rows.get(key) ?? refusal).hasEnded,
     });
   }
 
   /** Notes an error of a response, if it stands for a rule. */
-  answered(client: Client, resource: Resource, errorCode: number, message?: string | null): void {
-    const rule = RULES_BY_ERROR.get(errorCode);
+  answered(
+    client: Client,
+    resource: Resource,
+    errorCode: number,
+    { message, hasEnded, rule = RULES_BY_ERROR.get(errorCode) }: ErrorDetails = {},
+  ): void {
     if (rule === undefined) return;
     const reason = typeof message === "string" ? ` (${message.slice(0, NAME_LENGTH_MAX)})` : "";
     const detail = `the broker answers ${errorName(errorCode)}${reason}`;
-    this.refused(client, { rule, resource, detail });
+    this.refused(client, { rule, resource, detail, hasEnded });
   }
 
   denied(client: Requester, { operation, resourceType: type, resourceName: name }: Action): void {
@@ -151,7 +167,8 @@ export class BlockedClients {
   *stalls(): Generator<Stall> {
     const nowMs = this.#clock.monotonicMs();
     for (const [cause, rows] of this.#rows) {
-      for (const { subject, refusal, count, firstMs, lastMs, gapMs } of rows.values()) {
+      for (const { subject, refusal, count, firstMs, lastMs, gapMs, hasEnded } of rows.values()) {
+        if (hasEnded?.() === true) continue;
         const durationMs = Math.min(nowMs, lastMs) - firstMs;
         if (durationMs < BLOCKED_AFTER_MS || (count < REFUSALS_MIN && lastMs <= nowMs)) continue;
         if (nowMs - lastMs > Math.max(BLOCKED_AFTER_MS, 2 * gapMs)) continue;

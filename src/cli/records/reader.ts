@@ -2,6 +2,7 @@ import { KafkaError } from "../../client/errors.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { PrintableRecord } from "./printable.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { Problem } from "../terminal/problem.ts";
 
 /** How long one poll waits; limits are checked between polls. */
 const POLL_MS = 1_000;
@@ -14,6 +15,8 @@ export interface ReadLimits {
   readonly count: number;
   readonly untilEnd: boolean;
   readonly idleMs: number;
+  /** After this time without a record, the reader gives up an end that lies beyond lost records. */
+  readonly lossWaitMs?: number;
   /** For each partition, the offset to stop before. */
   readonly until: ReadonlyMap<string, number> | undefined;
 }
@@ -26,6 +29,7 @@ export interface ReadPosition extends TopicPartition {
 /** The part of a consumer that a reader needs. */
 export interface RecordSource {
   readonly atEnd: boolean;
+  readonly losses?: readonly (ReadPosition & { readonly remedy: string })[];
   readonly assignment: readonly TopicPartition[];
   position(partition: TopicPartition): number | undefined;
   poll(
@@ -42,6 +46,8 @@ export type Prepare = (records: readonly PrintableRecord[]) => Promise<readonly 
 /** Reads records until a limit is reached, and passes on those that match. */
 export class RecordReader {
   taken = 0;
+  /** Set if the reader has stopped before its end, because records are lost. */
+  failure: Problem | undefined;
   readonly #consumer: RecordSource;
   readonly #limits: ReadLimits;
   readonly #matches: Matches | undefined;
@@ -74,7 +80,7 @@ export class RecordReader {
     take: (records: readonly PrintableRecord[]) => Promise<void>,
     afterPoll?: () => Promise<void>,
   ): Promise<void> {
-    const { count, idleMs, untilEnd, until } = this.#limits;
+    const { count, idleMs, untilEnd, until, lossWaitMs = Infinity } = this.#limits;
     const waitMs = Math.min(untilEnd || until !== undefined ? POLL_NEAR_END_MS : POLL_MS, idleMs);
     let lastMs = clock.monotonicMs();
     while (!this.#signal.aborted && this.taken < count && !this.#isPast()) {
@@ -86,7 +92,24 @@ export class RecordReader {
       if (untilEnd && this.#consumer.atEnd) return;
       if (records.length > 0) lastMs = clock.monotonicMs();
       if (clock.monotonicMs() - lastMs >= idleMs) return;
+      if (clock.monotonicMs() - lastMs >= lossWaitMs) this.failure = this.#findLoss();
+      if (this.failure !== undefined) return;
     }
+  }
+
+  #findLoss(): Problem | undefined {
+    const { idleMs, untilEnd, until } = this.#limits;
+    if (idleMs < Infinity || (!untilEnd && until === undefined)) return undefined;
+    for (const { topic, partition, offset, remedy } of this.#consumer.losses ?? []) {
+      const name = `${topic}-${partition}`;
+      if (offset >= (until?.get(name) ?? Infinity)) continue;
+      return new Problem(
+        "MLD1044",
+        `partition ${name} is damaged at offset ${offset}, so it cannot be read to its end`,
+        { remedy },
+      );
+    }
+    return undefined;
   }
 
   /** Polls once; returns nothing if the signal stops it, which can also happen while it joins a group. */

@@ -20,6 +20,7 @@ export const topicShape = shape("Topic", "one topic of moldau topic list", {
   sizeBytes: nullable(integer("size of all replicas; null if unknown")),
   underReplicated: integer("partitions with replicas out of sync"),
   leaderless: integer("partitions without a leader"),
+  damaged: nullable(integer("partitions with a damaged replica; null if unknown")),
 });
 
 export type TopicRow = ItemOf<typeof topicShape>;
@@ -36,6 +37,7 @@ const partitionFields = {
   firstOffset: nullable(integer("offset of the first record")),
   endOffset: nullable(integer("offset of the next record")),
   sizeBytes: nullable(integer("size of the leader's log")),
+  damagedReplicas: nullable(list(integer(""), "broker ids of damaged replicas; null if unknown")),
   localStartOffset: optional(nullable(integer("if tiered: first offset on the leader's disk"))),
   lastTieredOffset: optional(nullable(integer("if tiered: last offset in the bucket"))),
   localRecords: optional(nullable(integer("if tiered: offsets on the leader's disk"))),

@@ -35,11 +35,13 @@ export const clusterHealth = command({
   about: "Check leaders, replicas, directories, controllers and damage",
   options: {
     wait: duration({ takes: "duration", about: "wait this long for the cluster to be healthy" }),
+    strict: flag({ about: "fail on warnings too, such as an outdated backup" }),
     ...common,
   },
   examples: [
     ["moldau cluster health", "exit code 0 if healthy, 1 if not"],
     ["moldau cluster health --wait 2m", "for scripts that restart brokers"],
+    ["moldau cluster health --strict --wait 5m", "for cron jobs"],
   ],
   shape: async () => (await shapes()).healthShape,
 });

@@ -228,12 +228,13 @@ export function remedyFor(code: string): string | undefined {
 }
 
 const STORAGE_REMEDY =
-  "run moldau cluster health, which names a full disk or a damaged partition; if its records are lost, moldau topic accept-loss lets it continue";
+  "run moldau cluster health, which names a full disk or a damaged partition, and the remedy";
 
-/** Whether a broker's storage error is behind a timeout, so that waiting longer does not help. */
-function hasStorageError(cause: unknown): boolean {
-  if (!(cause instanceof MoldauError)) return false;
-  return cause.code === "KAFKA_STORAGE_ERROR" || hasStorageError(cause.cause);
+/** The remedy if a broker's storage error has caused a timeout. */
+function storageRemedy(cause: unknown): string | undefined {
+  if (!(cause instanceof MoldauError)) return undefined;
+  if (cause.code === "KAFKA_STORAGE_ERROR") return cause.remedy ?? STORAGE_REMEDY;
+  return storageRemedy(cause.cause);
 }
 
 /** INVALID_CONFIG from a broker is not a mistake in this node's configuration, which has the same code. */
@@ -241,8 +242,8 @@ function knownOf(error: MoldauError): Known {
   const { cause } = error;
   const isWrapped = error.code === "BOOTSTRAP_FAILED" && cause instanceof MoldauError;
   if (isWrapped && /^(?:SASL|TLS)_/.test(cause.code)) return knownOf(cause);
-  if (error.code === "TIMED_OUT" && hasStorageError(cause))
-    return { ...known.TIMED_OUT!, remedy: STORAGE_REMEDY };
+  const remedy = error.code === "TIMED_OUT" ? storageRemedy(cause) : undefined;
+  if (remedy !== undefined) return { ...known.TIMED_OUT!, remedy };
   const status = error.code === "REGISTRY_REFUSED" && "status" in error ? error.status : undefined;
   if (status === 401 || status === 403)
     return { code: error.code, exitCode: ExitCode.notAuthorised };

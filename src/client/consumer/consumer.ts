@@ -307,6 +307,19 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     return this.#core.isAtEnd;
   }
 
+  /**
+   * The partitions in which the consumer waits at records that the cluster cannot repair, each with the broker's remedy.
+   * Only brokers of Moldau report them.
+   */
+  get losses(): readonly (TopicPartition & { readonly offset: number; readonly remedy: string })[] {
+    return [...this.#these(undefined)].flatMap(
+      ({ topic, partition, fetchOffset, lostOffset: offset, damageRemedy: remedy }) =>
+        offset >= 0 && offset === fetchOffset && remedy !== undefined
+          ? { topic, partition, offset, remedy }
+          : [],
+    );
+  }
+
   /** Bytes that are buffered, and those that pending responses may add. */
   get bufferedBytes(): number {
     return this.#core.heldBytes;

@@ -43,6 +43,8 @@ import type { SharePace } from "./share-pace.ts";
 import type { SharePartition } from "./share-partition.ts";
 import { FINAL_EPOCH } from "./share-session.ts";
 import { nextTurn } from "./share-turns.ts";
+import { splitRemedy } from "../../protocol/damage-advice.ts";
+import { warnOfDamage } from "../cluster/damage-warning.ts";
 
 /**
  * How long a broker may hold a ShareFetch while the program has records, whose acknowledgements wait for the response.
@@ -440,6 +442,7 @@ export class ShareFetcher {
       return;
     }
     partition.failures = 0;
+    partition.damageRemedy = undefined;
     if (acquiredRecords.length === 0) return;
     broker.hasBacklog = true;
     const { options, buffer, jobs } = this.#context;
@@ -460,6 +463,8 @@ export class ShareFetcher {
   ): void {
     const { errorCode } = data;
     const { topic, partition: index } = partition;
+    const { remedy } = splitRemedy(detail);
+    warnOfDamage(this.#context.cluster.logger, partition, { topic, remedy });
     if (isElsewhere(errorCode)) {
       this.#moved(partition, data, endpoints, errorCode);
       return;

@@ -21,6 +21,8 @@ export class SharePartition implements TopicPartition {
   retryAtMs = 0;
   /** Failures in a row. */
   failures = 0;
+  /** The remedy of the last warning about damage, until a request succeeds. */
+  damageRemedy: string | undefined = undefined;
 
   constructor(
     { topic, partition }: TopicPartition,

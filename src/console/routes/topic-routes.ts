@@ -18,7 +18,6 @@ import type {
 } from "../shared/topic-api.ts";
 import { lagAt, offsetsOf, sumOfCounts, sumOfLags, topicsOf } from "../state/group-lag.ts";
 import { AuthorizationError } from "../../client/errors.ts";
-import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { GroupSample } from "../sampling/cluster-sample.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
@@ -156,17 +155,11 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     state.reader.bounds(name, undefined),
     state.firstSample(),
   ]);
-  const partitions = described.partitions.map(({ partition }) => ({ topic: name, partition }));
-  const brokers = new Set(
-    described.partitions.flatMap(({ replicas, offlineReplicas }) =>
-      replicas.filter((id) => !offlineReplicas.includes(id)),
-    ),
-  );
   const retention = state.view.retentionOf(name);
   const isTiered = typeof retention === "object" ? retention.isTiered : undefined;
   const [logs, sizes, tiering, damage] = await Promise.all([
     countedLogs(state, described, offsets),
-    sizesOf(state, [...brokers], partitions),
+    sizesOf(state, described),
     describeTiering(cluster, described, { isTiered, timeoutMs: FIGURES_MAX_MS }),
     describeTopicDamage(cluster, state.figures.nodes.isLimited ? [] : [described], FIGURES_MAX_MS),
   ]);
@@ -244,13 +237,21 @@ function knownTiering(figures: PartitionTiering | undefined): Pick<PartitionRow,
 /** Bytes of the replicas on these brokers, by partition. Brokers that do not answer are left out. */
 async function sizesOf(
   { kafka }: ConsoleState,
-  brokers: readonly number[],
-  partitions: readonly TopicPartition[],
+  described: TopicDescription,
 ): Promise<ReadonlyMap<number, number> | "not allowed"> {
+  const partitions = described.partitions.map(({ partition }) => ({
+    topic: described.name,
+    partition,
+  }));
+  const brokers = new Set(
+    described.partitions.flatMap(({ replicas, offlineReplicas }) =>
+      replicas.filter((id) => !offlineReplicas.includes(id)),
+    ),
+  );
   const sizes = new Map<number, number>();
-  if (brokers.length === 0) return sizes;
+  if (brokers.size === 0) return sizes;
   const options = { timeoutMs: FIGURES_MAX_MS, partitions };
-  for (const { value, error } of await kafka.admin.describeLogDirs(brokers, options)) {
+  for (const { value, error } of await kafka.admin.describeLogDirs([...brokers], options)) {
     if (error instanceof AuthorizationError) return "not allowed";
     for (const { topic, partition, sizeBytes } of value?.logDirs.flatMap((dir) => dir.replicas) ??
       []) {

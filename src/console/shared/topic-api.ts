@@ -25,6 +25,8 @@ export interface TopicRow extends NoteRevision, Counted {
   readonly groups: number;
   readonly lag?: number;
   readonly underReplicated: number;
+  /** The number of partitions with a damaged replica. It is missing if it is unknown. */
+  readonly damaged?: number;
   readonly labels: readonly string[];
 }
 export interface TopicRows {
@@ -35,6 +37,12 @@ export interface TopicRows {
 
 /** `GET /api/topics/:name`. `POST /api/topics` takes {@link NewTopic}; `DELETE /api/topics/:name`. */
 export interface TopicDetail extends TopicRow {
+  /** The cause and the remedy for the first damaged replica on each broker. */
+  readonly damage?: readonly {
+    readonly title: string;
+    readonly why: string;
+    readonly remedy: string;
+  }[];
   readonly partitionRows: readonly PartitionRow[];
   readonly groupRows: readonly Pick<GroupRow, "name" | "state" | "lag" | "upperBounds">[];
 }
@@ -44,6 +52,8 @@ export interface PartitionRow extends Counted {
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
+  /** The brokers whose replica is known to be damaged, if there are any. */
+  readonly damagedReplicas?: readonly number[];
   readonly startOffset?: number;
   readonly endOffset?: number;
   readonly records?: number;

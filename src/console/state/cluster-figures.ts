@@ -11,6 +11,7 @@ import type { ClusterView, ViewChanges } from "./cluster-view.ts";
 import { Flow } from "./flow.ts";
 import { LagHistory } from "./lag-history.ts";
 import { groupWarnings, healthInfoOf, programWarnings } from "./warnings.ts";
+import { TopicDamage } from "../../client/admin/health/topic-damage.ts";
 
 interface KnownNodes {
   readonly brokers: readonly BrokerInfo[];
@@ -56,6 +57,7 @@ export class ClusterFigures {
   learnNodes(facts: ClusterFacts): void {
     const { nodes, quorum, isLimited } = facts;
     this.view.learnSizes(isLimited ? "not allowed" : sizesOf(nodes));
+    this.view.learnDamage(new TopicDamage(nodes));
     const controllerId = typeof quorum === "string" ? -1 : quorum.leaderId;
     const brokers = brokerRowsOf(facts, controllerId);
     this.#nodes = { brokers, controllerId, isLimited, health: healthInfoOf(facts) };

@@ -29,11 +29,13 @@ import type { TopicOwners } from "../../client/admin/stream-programs/topic-owner
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import type { Count } from "../../client/admin/counting/record-counts.ts";
 import { LagGrowth } from "./lag-growth.ts";
+import { TopicDamage } from "../../client/admin/health/topic-damage.ts";
 
 /** Facts that are fetched less often, because they cost more and change less. */
 interface SlowFacts {
   /** Bytes of each topic over all its replicas. */
   readonly sizes: ReadonlyMap<string, number> | "not allowed";
+  readonly damage: TopicDamage;
   readonly retention: Retentions;
   readonly notes: ListedNotes;
   readonly owners: TopicOwners;
@@ -41,6 +43,7 @@ interface SlowFacts {
 
 const NO_FACTS: SlowFacts = {
   sizes: new Map(),
+  damage: new TopicDamage([]),
   retention: new Map(),
   notes: new Map(),
   owners: new Map(),
@@ -190,6 +193,10 @@ export class ClusterView {
     this.#facts = { ...this.#facts, sizes };
   }
 
+  learnDamage(damage: TopicDamage): void {
+    this.#facts = { ...this.#facts, damage };
+  }
+
   learnRetention(retention: SlowFacts["retention"]): void {
     this.#facts = { ...this.#facts, retention };
   }
@@ -281,6 +288,7 @@ export class ClusterView {
     const facts = {
       ...topic,
       sizeBytes,
+      damaged: this.#facts.damage.countIn(topic),
       inRecords: rate.records,
       isRateUpperBound: rate.isUpperBound,
       inBytes: Math.max(0, bytes.perSecond),

@@ -16,6 +16,8 @@ export interface TopicFacts {
   readonly replicationFactor?: number;
   /** The number of partitions with a replica out of sync that no move is adding. */
   readonly underReplicated?: number;
+  /** The number of partitions with a damaged replica; null if it is unknown. */
+  readonly damaged: number | null;
   readonly partitions: readonly Pick<
     PartitionSample,
     "replicas" | "isr" | "startOffset" | "endOffset" | "counts" | "isUnknown"
@@ -72,6 +74,7 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
       lag: facts.isLagUpperBound,
     }),
     underReplicated,
+    ...(facts.damaged === null ? {} : { damaged: facts.damaged }),
     labels: facts.note?.labels ?? [],
     noteOffset: facts.note?.noteOffset ?? -1,
   };

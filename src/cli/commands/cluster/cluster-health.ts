@@ -1,6 +1,16 @@
-import { ANSWER_MS_MAX, clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
+import {
+  ANSWER_MS_MAX,
+  clusterFacts,
+  type NodeFacts,
+} from "../../../client/admin/health/cluster-facts.ts";
 import { healthOf } from "../../../client/admin/health/cluster-health.ts";
-import { checkWith, type HealthProblem } from "../../../client/admin/health/health-check.ts";
+import {
+  checkWith,
+  plainCheck,
+  type HealthCheck,
+  type HealthProblem,
+} from "../../../client/admin/health/health-check.ts";
+import { strayHealth } from "../../../client/admin/health/stray-health.ts";
 import { leftoversOf } from "../../../changes/placement/leftovers.ts";
 import { isTransientFailure, Observer } from "../../../changes/placement/loop/observer.ts";
 import { expectedError } from "../../../client/admin/requests/settle.ts";
@@ -15,11 +25,16 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { printItems } from "../../output/listing.ts";
 import type { HealthItem } from "../../shapes/cluster.ts";
 import { wrap } from "../../output/wrap.ts";
-import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
+import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 
 /** Time between two checks with `--wait`. */
 const CHECK_EVERY_MS = 500;
 const LEFTOVERS = "moves-left";
+
+interface Findings {
+  readonly items: readonly HealthItem[];
+  readonly nodes: readonly NodeFacts[];
+}
 
 /** `moldau cluster health`. */
 export function run(
@@ -36,12 +51,14 @@ export function run(
       ? { timeoutMs: Math.max(waitMs, timeoutMsOf(options)), patienceMs: waitMs }
       : connectCall(options);
   const report = async (cluster: Cluster): Promise<ExitCode> => {
-    let items = await examine(cluster, waitMs > 0);
-    while (isBroken(items) && clock.monotonicMs() < untilMs) {
+    const fails = ({ items }: Findings): boolean =>
+      isBroken(items) || (options.strict && items.some(failsIfStrict));
+    let findings = await examine(cluster, waitMs > 0);
+    while (fails(findings) && clock.monotonicMs() < untilMs) {
       await sleep(clock, CHECK_EVERY_MS);
-      items = await examine(cluster, true);
+      findings = await examine(cluster, true);
     }
-    if (!isBroken(items)) items = [...items, ...(await examineLeftovers(cluster))];
+    const items = [...findings.items, ...(await strayHealth(cluster, findings.nodes)).map(itemOf)];
     const listing = {
       items,
       id: ({ check }: HealthItem) => check,
@@ -53,8 +70,13 @@ export function run(
         { title: "items", of: ({ items: of }: HealthItem) => of.join(" ") },
       ],
     };
-    await printItems(terminal, options, listing, (wide) => inWords(terminal, items, wide));
-    return isBroken(items) ? ExitCode.failed : ExitCode.ok;
+    await printItems(
+      terminal,
+      options,
+      listing,
+      (wide) => inWords(terminal, items, wide) + `${verdict(terminal, items, options.strict)}\n`,
+    );
+    return fails(findings) ? ExitCode.failed : ExitCode.ok;
   };
   // A connection to a node that hangs would otherwise keep the process alive after the report.
   return withCluster(
@@ -69,18 +91,30 @@ function isBroken(items: readonly HealthItem[]): boolean {
   return items.some(({ status }) => status === "failed");
 }
 
+/** A broker reports its backup together with its directories. If either is unknown, the backup may be out of date. */
+function failsIfStrict({ check, status }: HealthItem): boolean {
+  return (
+    status === "warning" ||
+    (status === "unknown" && (check === "backup" || check === "directories"))
+  );
+}
+
+function itemOf(check: HealthCheck): HealthItem {
+  return { ...check, problems: check.problems.map(problemText) };
+}
+
 /** While it waits, a cluster that does not answer is not healthy yet. */
-async function examine(cluster: Cluster, isWaiting: boolean): Promise<HealthItem[]> {
+async function examine(cluster: Cluster, isWaiting: boolean): Promise<Findings> {
   try {
-    const checks = healthOf(await clusterFacts(cluster), { needsAllVoters: isWaiting });
-    return checks.map((check) => ({ ...check, problems: check.problems.map(problemText) }));
+    const facts = await clusterFacts(cluster);
+    const items = healthOf(facts, { needsAllVoters: isWaiting }).map(itemOf);
+    const leftovers = isBroken(items) ? [] : await examineLeftovers(cluster);
+    return { items: [...items, ...leftovers], nodes: facts.nodes };
   } catch (thrown) {
     const isPassing =
       thrown instanceof KafkaError && (thrown.retriable || thrown.code === "TIMED_OUT");
     if (!isWaiting || !isPassing) throw thrown;
-    return [
-      { check: "brokers", status: "failed", detail: thrown.message, items: [], problems: [] },
-    ];
+    return { items: [itemOf(plainCheck("brokers", "failed", thrown.message))], nodes: [] };
   }
 }
 
@@ -96,7 +130,7 @@ async function examineLeftovers(cluster: Cluster): Promise<HealthItem[]> {
   }
   const problems = leftoversOf(observed).filter(({ severity }) => severity !== "info");
   if (problems.length === 0) return [];
-  return [{ ...checkWith(LEFTOVERS, problems, []), problems: problems.map(problemText) }];
+  return [itemOf(checkWith(LEFTOVERS, problems, []))];
 }
 
 function problemText({ title, why, remedy, lastSeenMs }: HealthProblem): string {
@@ -131,11 +165,15 @@ function inWords(terminal: Terminal, items: readonly HealthItem[], wide: boolean
   const paragraphs = items
     .flatMap(({ problems }) => problems)
     .map((text) => `${wrap(text, lineWidth).join("\n")}\n\n`);
-  return `${lines.join("")}\n${paragraphs.join("")}${verdict(paint, items)}\n`;
+  return `${lines.join("")}\n${paragraphs.join("")}`;
 }
 
-function verdict(paint: Paint, items: readonly HealthItem[]): string {
+function verdict(terminal: Terminal, items: readonly HealthItem[], isStrict: boolean): string {
+  const paint = paintFor(terminal, terminal.stdout);
   if (isBroken(items)) return paint.red("The cluster is not healthy.");
+  const failing = isStrict ? items.filter(failsIfStrict).map(({ check }) => check) : [];
+  if (failing.length > 0)
+    return paint.red(`With --strict, these checks fail: ${failing.join(", ")}.`);
   const hasWarnings = items.some(({ status }) => status === "warning");
   return hasWarnings
     ? paint.yellow("The cluster is healthy, with warnings.")

@@ -17,12 +17,16 @@ import { optionalResponse } from "../../terminal/problem.ts";
 import type { PartitionRow, TopicDescriptionItem } from "../../shapes/topic.ts";
 import { nestedListing } from "../../output/nested-listing.ts";
 import { type Column, renderTable } from "../../output/table.ts";
-import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 import { isCsvFormat } from "../../parsing/choices.ts";
 import { withTargets } from "../../../client/admin/placement/target-replicas.ts";
+import {
+  describeTopicDamage,
+  type TopicDamage,
+} from "../../../client/admin/health/topic-damage.ts";
 
 /** `moldau topic describe`. */
 export function run(
@@ -35,12 +39,17 @@ export function run(
     const items: TopicDescriptionItem[] = [];
     const topics = await describeTopics(cluster, names);
     const owners = await topicOwners(cluster, names);
+    const damage = await describeTopicDamage(
+      cluster,
+      topics.flatMap(({ value }) => value ?? []),
+    );
     for (const outcome of topics) {
       if (outcome.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") {
         throw await missingTopic(cluster, outcome.name);
       }
-      items.push(await itemOf(cluster, valueOf(outcome), owners.get(outcome.name)));
+      items.push(await itemOf(cluster, valueOf(outcome), owners.get(outcome.name), damage));
     }
+    for (const { topic } of items.filter(isDamaged)) await warnOfDamage(terminal, topic, damage);
     if (isCsvFormat(options.output)) {
       await printItems(terminal, options, csvListing(items));
       return ExitCode.ok;
@@ -79,13 +88,27 @@ function csvListing(items: readonly TopicDescriptionItem[]) {
       { title: "configsError", of: ({ configsError }) => configsError },
     ],
   });
-  if (!items.some(isTiered)) return listing;
   // These come last, so that the other columns have the same places for all topics.
-  const more = tieringColumns.map(({ title, field = title, of }) => ({
+  const last = [...(items.some(isTiered) ? tieringColumns : []), damageColumn];
+  const more = last.map(({ title, field = title, of }) => ({
     title: field,
     of: ({ row }: { readonly row: PartitionRow }) => of(row),
   }));
   return { ...listing, columns: [...listing.columns, ...more] };
+}
+
+function isDamaged({ partitions }: TopicDescriptionItem): boolean {
+  return partitions.some(
+    ({ damagedReplicas }) => damagedReplicas !== null && damagedReplicas.length > 0,
+  );
+}
+
+async function warnOfDamage(terminal: Terminal, topic: string, damage: TopicDamage): Promise<void> {
+  const lines = damage
+    .problemsOf(topic)
+    .map(({ title, why, remedy }) => `${title}. ${why} ${remedy}`);
+  if (lines.length === 0) lines.push(`Topic ${topic} is damaged. Run \`moldau cluster health\`.`);
+  for (const line of lines) await write(terminal.stderr, `warning: ${line}\n`);
 }
 
 function isTiered({ partitions }: TopicDescriptionItem): boolean {
@@ -96,6 +119,7 @@ async function itemOf(
   cluster: Cluster,
   topic: TopicDescription,
   program: string | undefined,
+  damage: TopicDamage,
 ): Promise<TopicDescriptionItem> {
   const { name, topicId } = topic;
   const led = topic.partitions
@@ -123,6 +147,7 @@ async function itemOf(
       firstOffset: boundsOf.get(partition.partition)?.first ?? null,
       endOffset: boundsOf.get(partition.partition)?.end ?? null,
       sizeBytes: ofLeader?.sizeBytes ?? null,
+      damagedReplicas: damage.replicasOf(name, partition),
       ...tiering.get(partition.partition),
     };
   });
@@ -193,6 +218,13 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
   },
 ];
 
+const damageColumn: Column<PartitionRow> = {
+  title: "damaged on",
+  field: "damagedReplicas",
+  of: ({ damagedReplicas }) => damagedReplicas?.join(",") ?? "unknown",
+  color: () => "red",
+};
+
 function tieringColumn(title: string, field: keyof PartitionTiering): Column<PartitionRow> {
   return {
     title,
@@ -251,13 +283,14 @@ function inWords(
     },
     wide,
   );
+  const columns = isDamaged(item) ? [...partitionColumns, damageColumn] : partitionColumns;
   const withoutSettings =
     configsError === null
       ? "All settings have their defaults."
       : `Its settings are unknown: ${configsError}`;
   return [
     `${bold(topic)}  ${shape}  ${dim(topicId ?? "")}\n\n`,
-    renderTable(terminal, { items: partitions, columns: partitionColumns }, wide),
+    renderTable(terminal, { items: partitions, columns }, wide),
     "\n",
     isTiered(item)
       ? `${renderTable(terminal, { items: partitions, columns: [numberColumn, ...tieringColumns] }, wide)}\n`

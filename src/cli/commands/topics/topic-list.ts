@@ -20,6 +20,10 @@ import {
   withTargets,
   type TargetedTopic,
 } from "../../../client/admin/placement/target-replicas.ts";
+import {
+  describeTopicDamage,
+  type TopicDamage,
+} from "../../../client/admin/health/topic-damage.ts";
 
 /** `moldau topic list`. */
 export function run(
@@ -42,9 +46,14 @@ export function run(
       !isInternalTopic(topic, owners.get(topic.name)) ||
       patterns.includes(topic.name) ||
       asked.some((pattern) => pattern.test(topic.name));
-    const rows = matching(topics.filter(isShown), patterns, ({ name }) => name)
-      .map((topic) => rowOf(topic, sizes, owners))
-      .filter((row) => !options.unhealthy || row.underReplicated + row.leaderless > 0)
+    const shown = matching(topics.filter(isShown), patterns, ({ name }) => name);
+    const needsDamage = outputFormat(terminal, options) !== "id" || options.unhealthy;
+    const damage = await describeTopicDamage(cluster, needsDamage ? shown : []);
+    const rows = shown
+      .map((topic) => rowOf(topic, sizes, owners, damage))
+      .filter(
+        (row) => !options.unhealthy || row.underReplicated + row.leaderless > 0 || isDamaged(row),
+      )
       .sort(orders[sort]);
     await printItems(terminal, options, topicListing(rows, patterns));
     return ExitCode.ok;
@@ -61,6 +70,7 @@ function rowOf(
   topic: TargetedTopic,
   sizes: ReadonlyMap<string, number> | undefined,
   owners: TopicOwners,
+  damage: TopicDamage,
 ): TopicRow {
   const { name, topicId, partitions, replicationFactor } = topic;
   return {
@@ -72,6 +82,7 @@ function rowOf(
     sizeBytes: sizes?.get(name) ?? null,
     underReplicated: partitions.filter(({ isUnderReplicated }) => isUnderReplicated).length,
     leaderless: partitions.filter(({ leader }) => leader === null).length,
+    damaged: damage.countIn(topic),
   };
 }
 
@@ -110,7 +121,12 @@ function topicListing(items: readonly TopicRow[], patterns: readonly string[]): 
         title: "health",
         of: () => null,
         text: healthText,
-        color: (row) => (row.leaderless > 0 ? "red" : row.underReplicated > 0 ? "yellow" : "green"),
+        color: (row) =>
+          row.leaderless > 0 || isDamaged(row)
+            ? "red"
+            : row.underReplicated > 0
+              ? "yellow"
+              : "green",
         peopleOnly: true,
       },
       { title: "internal", of: ({ internal }) => internal, wide: true },
@@ -121,11 +137,20 @@ function topicListing(items: readonly TopicRow[], patterns: readonly string[]): 
         programsOnly: true,
       },
       { title: "leaderless", of: ({ leaderless }) => leaderless, programsOnly: true },
+      { title: "damaged", of: ({ damaged }) => damaged, programsOnly: true },
     ],
   };
 }
 
-function healthText({ leaderless, underReplicated }: TopicRow): string {
-  if (leaderless > 0) return `${leaderless} without a leader`;
-  return underReplicated > 0 ? `${underReplicated} out of sync` : "ok";
+function isDamaged({ damaged }: TopicRow): boolean {
+  return damaged !== null && damaged > 0;
+}
+
+function healthText(row: TopicRow): string {
+  const { leaderless, underReplicated, damaged } = row;
+  const faults = isDamaged(row) ? [`${damaged} damaged`] : [];
+  if (leaderless > 0) faults.push(`${leaderless} without a leader`);
+  else if (underReplicated > 0) faults.push(`${underReplicated} out of sync`);
+  if (faults.length > 0) return faults.join(", ");
+  return damaged === null ? "ok (damage unknown)" : "ok";
 }

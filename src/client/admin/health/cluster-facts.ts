@@ -2,7 +2,7 @@
 import type { BucketReport } from "../../../protocol/bucket-report.ts";
 import type { DamageReport } from "../../../protocol/damage-report.ts";
 import type { RecoveryReport } from "../../../protocol/recovery-report.ts";
-import type { BrokerConnection } from "../../../wire/connection.ts";
+import type { BrokerConnection, RequestOptions } from "../../../wire/connection.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { AuthorizationError, KafkaError, UnsupportedError } from "../../errors.ts";
 import { describeBrokersAt, type BrokerDescription } from "../brokers.ts";
@@ -24,6 +24,8 @@ const QUORUM_BROKERS_MAX = 3;
 const NODE_CHANNEL = "health";
 /** Without a controller, DescribeQuorum holds up all later requests on its connection. */
 const QUORUM_CHANNEL = "health-quorum";
+/** A request that times out here must not close the connection of a probe. */
+const DETAIL_CHANNEL = "health-detail";
 const QUORUM_SETTINGS = ["controller.quorum.voters", "controller.quorum.bootstrap.servers"];
 
 /** A node as this client finds it. */
@@ -267,6 +269,20 @@ async function controllersInSettingsOf(cluster: Cluster, id: number): Promise<st
   const configs = await orError(describeConfigs(cluster, [resource], options));
   if (configs instanceof KafkaError) return undefined;
   return configs[0]?.value?.map(({ value }) => value ?? "").find((value) => value !== "");
+}
+
+/** Asks a broker once. Resolves with `undefined` if it refuses, or does not respond in time. */
+export async function askBroker<T>(
+  cluster: Cluster,
+  id: number,
+  ask: (connection: BrokerConnection, bounds: RequestOptions) => Promise<T>,
+  timeoutMs: number = soon(cluster).timeoutMs,
+): Promise<T | undefined> {
+  const deadline = cluster.deadline({ timeoutMs });
+  const send = async (): Promise<T> =>
+    ask(await cluster.connectionTo(id, deadline, DETAIL_CHANNEL), cluster.bounds(deadline));
+  const response = await orError(send());
+  return response instanceof KafkaError ? undefined : response;
 }
 
 function soon({ requestTimeoutMs }: Cluster): { readonly timeoutMs: number } {

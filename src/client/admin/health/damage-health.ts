@@ -104,7 +104,7 @@ export function damageProblems(id: number, report: DamageReport): HealthProblem[
   return problems;
 }
 
-function replicaProblem(id: number, replica: DamagedReplica): HealthProblem {
+export function replicaProblem(id: number, replica: DamagedReplica): HealthProblem {
   const { topic, partition, cause, detail } = replica;
   const ranges = formatRanges(replica.ranges);
   const sentences = [

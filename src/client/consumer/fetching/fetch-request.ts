@@ -1,20 +1,17 @@
 import { ApiKey } from "../../../protocol/apis.ts";
-import {
-  fetchRequest,
-  fetchResponse,
-  type FetchRequestInput,
-} from "../../../protocol/messages/fetch.ts";
+import { fetchWithAdviceResponse } from "../../../protocol/damage-advice.ts";
+import { fetchRequest, type FetchRequestInput } from "../../../protocol/messages/fetch.ts";
 import { apiCall } from "../../../wire/api-call.ts";
 import type { SessionPartition, SessionRequest } from "./fetch-session.ts";
 
 /** Since this version topics are named by id. */
 export const FETCH_BY_ID_VERSION = 13;
-export const fetchByIdCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
+export const fetchByIdCall = apiCall(ApiKey.FETCH, fetchRequest, fetchWithAdviceResponse);
 /** For brokers and topics without ids. */
 export const fetchByNameCall = apiCall(
   ApiKey.FETCH,
   fetchRequest,
-  fetchResponse,
+  fetchWithAdviceResponse,
   FETCH_BY_ID_VERSION - 1,
 );
 

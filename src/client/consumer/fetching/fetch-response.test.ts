@@ -41,6 +41,8 @@ function receive(scene: PositionScene, state: State, answer: Partial<Answer>): A
     sessionId: 0,
     responses: [],
     nodeEndpoints: [],
+    bases: [],
+    advice: [],
   };
   takePartition(
     scene,

@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import type { FetchResponse } from "../../../protocol/messages/fetch.ts";
+import type { FetchWithAdviceResponse } from "../../../protocol/damage-advice.ts";
 import type { ElementOf } from "../../../protocol/schema.ts";
 import { CorruptRecordsError } from "../../../records/errors.ts";
 import { brokerError, type KafkaError } from "../../errors.ts";
@@ -9,11 +9,14 @@ import { measureChunk } from "../../reading/record-chunk.ts";
 import { FetchedChunk } from "../state/fetched-chunk.ts";
 import { pausePartition, refusedByLeader } from "../../reading/partition-retry.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
+import { warnOfDamage } from "../../cluster/damage-warning.ts";
 
-type PartitionData = ElementOf<ElementOf<FetchResponse["responses"]>["partitions"]>;
+type PartitionData = ElementOf<ElementOf<FetchWithAdviceResponse["responses"]>["partitions"]>;
 
 /** How long to read from a replica that the leader recommended (KIP-392). */
 const PREFERRED_REPLICA_MS = 300_000;
+/** For a broker that does not say whether a repair is under way. */
+const GENERAL_REMEDY = "Run `moldau cluster health`, or read the log of the broker.";
 
 /**
  * Handles one partition of a Fetch response: buffers its records, or handles its error. Drops it if the partition was
@@ -23,7 +26,7 @@ export function takePartition(
   context: ReadingContext,
   { partition, generation, fetchOffset, leaderEpoch }: SessionPartition,
   data: PartitionData,
-  response: FetchResponse,
+  response: FetchWithAdviceResponse,
   nodeId: number,
 ): void {
   if (partition.isGone || partition.generation !== generation) return;
@@ -31,10 +34,13 @@ export function takePartition(
   // A former leader may lack the records up to this offset, and not know that it is no longer the leader.
   if (partition.leaderEpoch !== leaderEpoch) return;
   if (data.errorCode !== ErrorCode.NONE) {
+    noteDamage(context, partition, data.errorCode, response);
     onError(context, partition, data, response, nodeId);
     return;
   }
   partition.failures = 0;
+  partition.damageRemedy = undefined;
+  partition.lostOffset = -1;
   partition.highWatermark = data.highWatermark;
   partition.lastStableOffset = data.lastStableOffset;
   if (data.logStartOffset >= 0) partition.logStartOffset = data.logStartOffset;
@@ -75,7 +81,7 @@ function onError(
   context: ReadingContext,
   partition: AssignedPartition,
   data: PartitionData,
-  response: FetchResponse,
+  response: FetchWithAdviceResponse,
   nodeId: number,
 ): void {
   const { topic, partition: index } = partition;
@@ -136,13 +142,23 @@ function onCorrupt(
   partition: AssignedPartition,
   error: KafkaError,
 ): void {
-  const { topic, partition: index, fetchOffset: offset } = partition;
   pausePartition(cluster, partition);
-  if (partition.damage?.offset === offset) buffer.awaitRepair(partition, error);
-  else if (partition.refusedOffset !== offset)
-    cluster.logger.warn(
-      "the consumer waits for records that are damaged on the broker; run `moldau cluster health`, and `moldau topic accept-loss` if they cannot be repaired",
-      { topic, partition: index, offset },
-    );
-  partition.refusedOffset = offset;
+  if (partition.damage?.offset === partition.fetchOffset) buffer.awaitRepair(partition, error);
+}
+
+function noteDamage(
+  { cluster }: ReadingContext,
+  partition: AssignedPartition,
+  errorCode: number,
+  response: FetchWithAdviceResponse,
+): void {
+  const { topic, partition: index, fetchOffset: offset } = partition;
+  const advice = response.advice.find(
+    (entry) => entry.partition === index && entry.topic === topic,
+  );
+  // The buffer has already warned of a batch that the consumer itself has found corrupt.
+  const isNews = errorCode === ErrorCode.CORRUPT_MESSAGE && partition.damage?.offset !== offset;
+  const remedy = advice?.remedy ?? (isNews ? GENERAL_REMEDY : undefined);
+  partition.lostOffset = advice?.isLost === true ? offset : -1;
+  warnOfDamage(cluster.logger, partition, { topic, offset, remedy });
 }

@@ -2,7 +2,7 @@ import { messageOf } from "../../../core/errors.ts";
 import { ZERO_UUID } from "../../../core/uuid.ts";
 import { inMicrotask } from "../../../core/ticks.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import type { FetchResponse } from "../../../protocol/messages/fetch.ts";
+import type { FetchWithAdviceResponse } from "../../../protocol/damage-advice.ts";
 import { consumerFetchChannel, type ConsumerFetchTrace } from "../../diagnostics/channels.ts";
 import { hooksOf } from "../../cluster/connection-hooks.ts";
 import { brokerError, isRetriableError } from "../../errors.ts";
@@ -323,7 +323,12 @@ export class Fetcher {
     return !this.#context.closing.aborted && this.#brokers.get(broker.nodeId) === broker;
   }
 
-  async #ask({ broker, wanted, maxBytes, maxWaitMs }: PlannedFetch): Promise<FetchResponse> {
+  async #ask({
+    broker,
+    wanted,
+    maxBytes,
+    maxWaitMs,
+  }: PlannedFetch): Promise<FetchWithAdviceResponse> {
     const { cluster, channel, options, closing, metrics } = this.#context;
     const timeoutMs = cluster.requestTimeoutMs + maxWaitMs;
     const deadline = cluster.deadline({ timeoutMs, signal: closing });
@@ -359,7 +364,7 @@ export class Fetcher {
     broker.reservedBytes = 0;
   }
 
-  #answered(broker: FetchedBroker, response: FetchResponse): void {
+  #answered(broker: FetchedBroker, response: FetchWithAdviceResponse): void {
     const { session, nodeId } = broker;
     switch (response.errorCode) {
       case ErrorCode.NONE:
@@ -468,7 +473,11 @@ export class Fetcher {
   }
 }
 
-function finishTrace(trace: ConsumerFetchTrace, { responses }: FetchResponse, ms: number): void {
+function finishTrace(
+  trace: ConsumerFetchTrace,
+  { responses }: FetchWithAdviceResponse,
+  ms: number,
+): void {
   trace.bytes = 0;
   trace.partitionsWithRecords = 0;
   for (const { partitions } of responses) {

@@ -23,7 +23,7 @@ test("a new partition knows no offsets and no epochs, and nothing holds it back"
     positionEpoch: unknown,
     fetchEpoch: unknown,
     leaderEpoch: unknown,
-    refusedOffset: unknown,
+    lostOffset: unknown,
     preferredReplica: unknown,
     highWatermark: unknown,
     lastStableOffset: unknown,

@@ -115,8 +115,10 @@ export class AssignedPartition implements TopicPartition, ChunkOwner {
   /** Failures in a row. */
   failures = 0;
   damage: DamagedBatch | undefined;
-  /** The last offset that a broker has refused as corrupt, so that each gets one warning. */
-  refusedOffset = -1;
+  /** The remedy of the last warning about damage, until a request succeeds. */
+  damageRemedy: string | undefined = undefined;
+  /** The offset of the last fetch if the cluster cannot repair its records, or -1. */
+  lostOffset = -1;
 
   /** The replica that the leader recommends (KIP-392), -1 for the leader. */
   preferredReplica = -1;

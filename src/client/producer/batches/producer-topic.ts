@@ -52,6 +52,8 @@ export class PartitionQueue implements PartitionLoad {
   #launchedMs = 0;
   /** When the batches last moved up, because an earlier batch of the partition or of its broker was acknowledged. */
   progressMs = -Infinity;
+  /** The remedy of the last warning about damage, until a request succeeds. */
+  damageRemedy: string | undefined = undefined;
   /** Failures in a row. */
   failures = 0;
   /** Bytes of the last batch, as a guess for the next one. */

@@ -49,6 +49,10 @@ export function deliveryTimedOut(
   return clientError("TIMED_OUT", `${message}${fate}${because}`, {
     context: { topic, partition },
     cause,
+    remedy:
+      cause instanceof KafkaError && cause.code === "KAFKA_STORAGE_ERROR"
+        ? cause.remedy
+        : undefined,
   });
 }
 

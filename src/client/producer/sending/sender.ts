@@ -22,6 +22,8 @@ import type { PartitionQueue, ProducerTopic, QueuedBatch } from "../batches/prod
 import type { RecordAccumulator } from "../batches/record-accumulator.ts";
 import type { TopicLookup } from "./topic-lookup.ts";
 import { isWritten } from "./written-check.ts";
+import { splitRemedy } from "../../../protocol/damage-advice.ts";
+import { warnOfDamage } from "../../cluster/damage-warning.ts";
 
 /** While a request is under way, a batch waits for more records until it is this full. */
 const WORTH_A_REQUEST = 0.25;
@@ -425,10 +427,12 @@ export class Sender {
     } else if (errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       this.#succeed(batch, -1, -1);
     } else {
-      const detail = recordErrors[0]?.batchIndexErrorMessage ?? errorMessage;
+      const { message, remedy } = splitRemedy(errorMessage);
+      warnOfDamage(this.#parts.cluster.logger, batch.queue, { topic: topic.name, remedy });
+      const detail = recordErrors[0]?.batchIndexErrorMessage ?? message;
       // The producer continues after errors of sequence, epoch or producer id.
       const isNew = errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING;
-      const details = isNew || outOfSequence.has(errorCode) ? { fatal: false } : {};
+      const details = isNew || outOfSequence.has(errorCode) ? { fatal: false } : { remedy };
       const error = brokerError(errorCode, { topic: topic.name, partition }, detail, details);
       this.#refused(batch, error, endpoints, answer);
     }
@@ -441,6 +445,7 @@ export class Sender {
     traceWritten(batch, queue.progressMs, baseOffset);
     this.onWritten?.(batch, baseOffset);
     queue.acknowledged();
+    queue.damageRemedy = undefined;
     queue.topic.missingSinceMs = undefined;
     if (!batch.isAbandoned) {
       metrics.recordsSent += batch.count;

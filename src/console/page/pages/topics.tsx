@@ -39,6 +39,7 @@ const columns: readonly Column<TopicRow>[] = [
       <>
         <NameLink href={linkTo(["topics", topic.name])} name={topic.name} />
         {topic.isInternal ? <span class="badge">internal</span> : null}
+        {(topic.damaged ?? 0) > 0 ? <span class="badge bad">damaged</span> : null}
         {topic.underReplicated > 0 ? <span class="badge bad">under-replicated</span> : null}
         {topic.labels.map((label) => (
           <span key={label} class="badge accent label hide-narrow">
