@@ -16,6 +16,7 @@ import {
 import { undoPointOf } from "./replaced-topic.ts";
 import { readSavedOffsets, type SavedOffset } from "./saved-offsets.ts";
 import { SavedPoint, type BucketReader } from "./saved-point.ts";
+import type { RecordBatchView } from "../../records/record-batch.ts";
 
 /** The delivery states "acknowledged" and "archived" of KIP-932. */
 const FINISHED_STATES = new Set([2, 4]);
@@ -65,7 +66,9 @@ async function findOpenBatches(
   let bytesLeft = TAIL_BYTES;
   for (const piece of piecesOf(log).reverse()) {
     for (const copy of (await copiesOf(reader.store, [piece])).reverse()) {
-      for (const batch of (await Array.fromAsync(batchesOfCopies(reader, [copy]))).reverse()) {
+      const batches: RecordBatchView[] = [];
+      for await (const batch of batchesOfCopies(reader, [copy])) batches.push(batch);
+      for (const batch of batches.reverse()) {
         if (batch.isControl) ended.add(batch.producerId);
         else if (batch.isTransactional && !ended.has(batch.producerId))
           open.push({ partition: log.partition, first: batch.baseOffset, end: batch.nextOffset });

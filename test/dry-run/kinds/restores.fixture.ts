@@ -46,7 +46,7 @@ export const RESTORES: Kinds = {
         groupRestore[0] = `${/group restore .*/.exec(stderr)?.[0]} -y`;
       },
       frontEnds: groupRestore,
-      warns: /^Group billing will process 7 records of sales again\.$/,
+      warns: /^The group billing will process 7 records of sales again\.$/,
       hasUndo: true,
     },
   ],
