@@ -7,6 +7,7 @@ import { onKafka, uniqueName } from "../client/target.fixture.ts";
 import { javaTool } from "../interop/java.ts";
 import { scratchFolder } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
+import { mainClassOf } from "../interop/kafka-tools.ts";
 
 // Compares kafka-* with Kafka's own tools, against the Apache Kafka of npm run interop -- cli.
 const options = { timeout: 300_000 };
@@ -52,26 +53,6 @@ after(async () => {
   await moldau.close();
 });
 
-const mainClasses: Readonly<Record<string, string>> = {
-  "kafka-topics": "TopicCommand",
-  "kafka-get-offsets": "GetOffsetShell",
-  "kafka-features": "FeatureCommand",
-  "kafka-metadata-quorum": "MetadataQuorumCommand",
-  "kafka-log-dirs": "LogDirsCommand",
-  "kafka-transactions": "TransactionsCommand",
-  "kafka-leader-election": "LeaderElectionCommand",
-  "kafka-delete-records": "DeleteRecordsCommand",
-  "kafka-reassign-partitions": "reassign.ReassignPartitionsCommand",
-  "kafka-consumer-groups": "consumer.group.ConsumerGroupCommand",
-  "kafka-console-consumer": "consumer.ConsoleConsumer",
-  "kafka-cluster": "ClusterTool",
-};
-
-function javaClass(tool: string): string {
-  if (tool === "kafka-configs") return "kafka.admin.ConfigCommand";
-  return `org.apache.kafka.tools.${mainClasses[tool] ?? ""}`;
-}
-
 /** Runs a command line with Kafka's tool and with ours, and compares the output. */
 async function same(line: string): Promise<void> {
   const [tool = "", ...rest] = line.split(" ");
@@ -79,7 +60,7 @@ async function same(line: string): Promise<void> {
   // Sub-commands come before the flags.
   const at = tool === "kafka-cluster" ? 1 : 0;
   const args = [...rest.slice(0, at), ...server, ...rest.slice(at)];
-  const theirs = await javaTool(javaClass(tool), args, { timeoutMs: 60_000 });
+  const theirs = await javaTool(mainClassOf(tool), args, { timeoutMs: 60_000 });
   const ours = await moldau.run([tool, ...args]);
   assert.equal(
     comparable(ours.stdout),

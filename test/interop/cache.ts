@@ -180,6 +180,11 @@ export function javaToolsClassPath(): Promise<string> {
   return jars("tools");
 }
 
+/** The class path of the program that runs Kafka's tools in one JVM, compiled. */
+export function javaToolRunner(): Promise<string> {
+  return compiled("java-tool-runner", "ToolRunner.java", "tools");
+}
+
 /** The class path of Kafka Connect's worker, with the connectors for files. */
 export function javaConnectClassPath(): Promise<string> {
   return jars("connect");
@@ -243,7 +248,7 @@ export function javaTelemetry(): Promise<string> {
 async function compiled(
   name: string,
   files: string | readonly string[],
-  libraries: "broker" | "streams" | "spring" | "flink" | "schemas" = "broker",
+  libraries: "broker" | "tools" | "streams" | "spring" | "flink" | "schemas" = "broker",
 ): Promise<string> {
   const classPath = await jars(libraries);
   const sources = [files].flat().map((file) => join(here, "java", file));

@@ -49,6 +49,7 @@ import {
   movesPart,
 } from "./parts/test-files.ts";
 import { tieringPart } from "./parts/tiering.ts";
+import { toolEffectsPart } from "./parts/tool-effects.ts";
 import { versionsPart } from "./parts/versions.ts";
 
 const confluentKafka: ClientProgram = {
@@ -109,6 +110,7 @@ export const clientParts: readonly (Part | PartWithOwnBrokers)[] = [
   schemasPart,
   javaToolsPart,
   controllerToolsPart,
+  toolEffectsPart,
   swapPart({ name: "swap-from-kafka", first: "kafka", second: "moldau" }, [
     "clean stop",
     "kill -9",

@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 
 /** How a program that ran to its end went. */
@@ -86,6 +86,17 @@ export function run(
     });
     child.once("close", (code) => finish(code ?? -1));
   });
+}
+
+/** Starts a program with which the caller exchanges lines. */
+export function startWithPipes(
+  program: string,
+  args: readonly string[],
+): ChildProcessWithoutNullStreams {
+  const child = spawn(program, args);
+  remember(child);
+  child.stdin.on("error", () => undefined);
+  return child;
 }
 
 /** A program that goes on: a broker, or a member of a group. */

@@ -37,6 +37,7 @@ import type { kafkaStreamsGroups } from "../specs/kafka-tools.ts";
 import { reportKeptTopics } from "./group-deletion.ts";
 import { runPlan, throwFirstError } from "./plans.ts";
 import { messageOf } from "../../core/errors.ts";
+import { parsePartitions } from "../parsing/name-patterns.ts";
 
 /** The topics that the flags of a tool name. */
 export interface NamedTopics {
@@ -83,7 +84,7 @@ export async function deleteOffsets(
   return isAllDone ? ExitCode.ok : ExitCode.partial;
 }
 
-/** As in Kafka's tools, a missing topic does not prevent the deletion of the other offsets. */
+/** As in Kafka's tools, a missing topic or partition does not prevent the deletion of the other offsets. */
 async function existingPartitions(
   cluster: Cluster,
   named: NamedTopics,
@@ -96,11 +97,16 @@ async function existingPartitions(
     return { partitions: await chosenPartitions(cluster, named, group), errors: [] };
   const partitions: TopicPartition[] = [];
   const errors: Problem[] = [];
-  for (const topic of named.topics) {
+  const places = named.topics
+    .map(parsePartitions)
+    .flatMap(
+      ({ topic, partitions: numbers }) => numbers?.map((number) => `${topic}:${number}`) ?? topic,
+    );
+  for (const place of places) {
     try {
-      pushAll(partitions, await partitionsOf(cluster, [topic]));
+      pushAll(partitions, await partitionsOf(cluster, [place]));
     } catch (thrown) {
-      if (!(thrown instanceof Problem) || thrown.exitCode !== ExitCode.notFound) throw thrown;
+      if (!(thrown instanceof Problem)) throw thrown;
       errors.push(thrown);
     }
   }

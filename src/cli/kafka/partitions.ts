@@ -192,9 +192,8 @@ function assignmentJson(
 }
 
 /** The current assignment of partitions. */
-async function currentOf(cluster: Cluster, topics: readonly string[]): Promise<Wanted[]> {
-  const described = (await describeTopics(cluster, topics)).map((outcome) => valueOf(outcome));
-  return described.flatMap(({ name, partitions }: TopicDescription) =>
+function replicasIn(topics: readonly TopicDescription[]): Wanted[] {
+  return topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partition, replicas }) => ({ topic: name, partition, replicas })),
   );
 }
@@ -306,7 +305,7 @@ async function execute(
     );
   }
   const topics = [...new Set(wanted.map(({ topic }) => topic))];
-  const there = await currentOf(cluster, topics);
+  const there = replicasIn((await describeTopics(cluster, topics)).map(valueOf));
   const isWanted = (one: TopicPartition): boolean =>
     wanted.some(({ topic, partition }) => topic === one.topic && partition === one.partition);
   const before = await currentJson(cluster, there.filter(isWanted));
@@ -396,7 +395,11 @@ async function verify(
 ): Promise<ExitCode> {
   // The brokers' rates also limit the moves of other partitions.
   const ongoing = await listPartitionReassignments(cluster, null);
-  const there = await currentOf(cluster, [...new Set(wanted.map(({ topic }) => topic))]);
+  const described = await describeTopics(cluster, [...new Set(wanted.map(({ topic }) => topic))]);
+  // A topic that was deleted during its move must not keep the brokers throttled.
+  const there = replicasIn(
+    described.filter(({ error }) => error?.code !== "UNKNOWN_TOPIC_OR_PARTITION").map(valueOf),
+  );
   const lines = wanted.map(({ topic, partition, replicas }) => {
     const name = topicPartitionName(topic, partition);
     const isUnderWay = ongoing.some((one) => one.topic === topic && one.partition === partition);
@@ -411,9 +414,11 @@ async function verify(
   const status = [...lines, ...moves.lines].join("\n");
   await write(terminal.stdout, `Status of partition reassignment:\n${status}\n`);
   const isOver = ongoing.length === 0 && !moves.isUnderWay;
-  if (!isOver || options["preserve-throttles"]) return ExitCode.ok;
-  if (options["dry-run"]) return reportDryRun(terminal, ["clear the throttles"]);
-  await clearThrottles(terminal, cluster, wanted);
+  if (isOver && !options["preserve-throttles"]) {
+    if (options["dry-run"]) await reportDryRun(terminal, ["clear the throttles"]);
+    else await clearThrottles(terminal, cluster, wanted);
+  }
+  throwFirstError(described);
   return ExitCode.ok;
 }
 

@@ -85,7 +85,7 @@ export async function runProducerTest(
           terminal,
           "WARNING: transactional.id is ignored. This test uses no transactions.",
         );
-      const producer = new Producer(cluster, sending);
+      const producer = new Producer(cluster, { ...sending, createTopics: true });
       const rate = new RateLimit(clock, throughput > 0 ? throughput : Infinity);
       const total = new Latencies();
       const startedMs = clock.monotonicMs();

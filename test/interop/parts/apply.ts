@@ -42,7 +42,7 @@ async function topicsOf(broker: Broker): Promise<string[]> {
   const described = await tool(broker, "org.apache.kafka.tools.TopicCommand", "--describe");
   const configs = await tool(
     broker,
-    "kafka.admin.ConfigCommand",
+    "org.apache.kafka.tools.ConfigCommand",
     "--describe",
     "--entity-type",
     "topics",
@@ -144,7 +144,7 @@ async function applyGenerated(
   );
   await report.test(name, `only Moldau gets records of the applied ACLs (${on})`, async () => {
     const flags = ["--describe", "--entity-type", "brokers", "--entity-default"];
-    const defaults = await tool(broker, "kafka.admin.ConfigCommand", ...flags);
+    const defaults = await tool(broker, "org.apache.kafka.tools.ConfigCommand", ...flags);
     assert.equal(defaults.includes("moldau.applied.acls."), broker.product === "moldau");
   });
   return files;

@@ -1,30 +1,18 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { describeMetadataQuorum } from "../../../src/client/admin/quorum.ts";
 import { Cluster } from "../../../src/client/cluster/cluster.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { updateFeatures } from "../../../src/client/admin/features.ts";
-import { here } from "../cache.ts";
-import { javaTool } from "../java.ts";
 import { MixedNodes } from "../mixed-nodes.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
+import { KafkaTools } from "../kafka-tools.ts";
 
 const name = "controller-tools";
 const WAIT_MS_MAX = 120_000;
 const settings = {
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   "super.users": "User:ANONYMOUS",
-};
-
-const tools = "org.apache.kafka.tools";
-const mainClasses: Readonly<Record<string, string>> = {
-  "kafka-acls": `${tools}.AclCommand`,
-  "kafka-cluster": `${tools}.ClusterTool`,
-  "kafka-configs": "kafka.admin.ConfigCommand",
-  "kafka-features": `${tools}.FeatureCommand`,
-  "kafka-metadata-quorum": `${tools}.MetadataQuorumCommand`,
-  "kafka-reassign-partitions": `${tools}.reassign.ReassignPartitionsCommand`,
 };
 
 /** A command line, in which `@` stands for `--bootstrap-controller` and its address, with what it prints. */
@@ -75,19 +63,12 @@ async function runTests({ report, scratch, product }: PartContext): Promise<void
   try {
     await Promise.all(ids.map((id) => nodes.start(id, product)));
     const flag = `--bootstrap-controller ${addresses[(await followerOf(addresses)) - 1]}`;
-    const lines = calls.map(([line]) =>
-      line.replace(/^\S+/, (tool) => mainClasses[tool] ?? tool).replace("@", flag),
-    );
-    const input = `${lines.join("\n")}\n`;
-    const runner = join(here, "java", "ToolRunner.java");
-    const { stdout, stderr } = await javaTool(runner, [], { input, timeoutMs: 2 * WAIT_MS_MAX });
-    const results = [...stdout.matchAll(/([^]*?)\nexit (\d+)\n/g)];
-    for (const [index, [line, output, exitCode = 0]] of calls.entries()) {
-      await report.test(name, line.replace(" @", ""), () => {
-        const [, printed = stderr, code] = results[index] ?? [];
-        assert.equal(Number(code), exitCode, printed);
+    await using tools = new KafkaTools();
+    for (const [line, output, exitCode = 0] of calls) {
+      await report.test(name, line.replace(" @", ""), async () => {
+        const { code, output: printed } = await tools.run(line.replace("@", flag).split(" "));
+        assert.equal(code, exitCode, printed);
         assert.match(printed, output);
-        return Promise.resolve();
       });
     }
   } finally {

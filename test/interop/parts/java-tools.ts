@@ -110,7 +110,7 @@ async function groups(t: Tools): Promise<void> {
 }
 
 async function configs(t: Tools): Promise<void> {
-  const command = "kafka.admin.ConfigCommand";
+  const command = "org.apache.kafka.tools.ConfigCommand";
   const topic = ["--entity-type", "topics", "--entity-name", t.topic];
   await t.call(command, ["--alter", ...topic, "--add-config", "max.message.bytes=70000"]);
   await t.expect(command, ["--describe", ...topic], "max.message.bytes=70000");
@@ -154,8 +154,7 @@ async function records(t: Tools): Promise<void> {
   await t.expect(`${tools}.GetOffsetShell`, [...offsets, "latest"], `${t.topic}.perf:0:50000`);
 }
 
-// The tool, being older, does not know the name of level 33.
-const metadataVersion = /metadata\.version .* FinalizedVersionLevel: (4\.4-IV2|UNKNOWN 33) /;
+const metadataVersion = /metadata\.version .* FinalizedVersionLevel: 4\.4-IV2 /;
 
 async function describes(t: Tools): Promise<void> {
   await t.expect(
