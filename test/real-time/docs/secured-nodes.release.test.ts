@@ -6,7 +6,7 @@ import { readProperties } from "../../../src/cli/files/read-file.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { followRecipe } from "../../docs/recipes.fixture.ts";
 import { run } from "../../interop/processes.ts";
-import { bin, startBroker, type BrokerProcess } from "../cli/process.fixture.ts";
+import { bin, moldauOnMachine, startBroker, type BrokerProcess } from "../cli/process.fixture.ts";
 import { reservePort } from "../ports.fixture.ts";
 
 const HOSTS = [
@@ -65,8 +65,13 @@ class Site implements AsyncDisposable {
     return node.ready.bootstrap;
   }
 
-  admin(words: string, folder = "moldau-data-secure"): Promise<string> {
-    return this.type(`moldau ${words} --command-config ${folder}/admin.properties`);
+  /** Runs a command in this process, for the steps that are not in the manual. */
+  async admin(words: string, folder = "moldau-data-secure"): Promise<string> {
+    const login = join(this.#scratch.path, folder, "admin.properties");
+    const args = [...this.local(words).split(" "), "--command-config", login];
+    const { code, stdout, stderr } = await moldauOnMachine(args);
+    assert.equal(code, 0, `moldau ${words}\n${stdout}${stderr}`);
+    return stdout;
   }
 
   async assertBrokers(hosts: string): Promise<void> {

@@ -150,10 +150,7 @@ function summary(
   const shown = SecureFolder.shown(folder.path);
   const command = commandOf(terminal);
   // A client file that keeps an address of the user's own may lead to another cluster.
-  const where =
-    change.warnings.length > 0 && change.address !== undefined
-      ? ` -b ${shellWord(change.address)}`
-      : "";
+  const where = change.warnings.length > 0 ? ` -b ${shellWord(change.address ?? "HOST:PORT")}` : "";
   const asAdmin = `--command-config ${SecureFolder.shellPath(folder.clientOf(ADMIN))}${where}`;
   const others = added.filter((user) => user !== ADMIN);
   const lines = [
