@@ -12,15 +12,16 @@ import { Kafka } from "../../../src/client/kafka.ts";
 import { Transaction } from "../../../src/client/producer/transactions/transaction.ts";
 import { json, topic } from "../../../src/index.ts";
 import { NO_SAVED_TOPIC } from "../../../src/protocol/saved-topic.ts";
+import { Machines } from "../../cli/machines.fixture.ts";
 import { runWith } from "../../client/documented-program.fixture.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
-import { withOperator, type Operator } from "./operator.fixture.ts";
+import { withOperator } from "./operator.fixture.ts";
 
 const KEEP = "topic keep-newer orders --yes -o table";
 const KEEP_ALL = { topic: "orders", point: "", all: true, groups: [] };
 const REPLACE = { topic: "orders", target: "orders", timeMs: -1, withGroups: true, replace: true };
 
-async function makePoint(operator: Operator): Promise<string> {
+async function makePoint(operator: { ok(line: string): Promise<string> }): Promise<string> {
   return /"after":"(\d+\.\d+)"/.exec(await operator.ok("backup now"))![1]!;
 }
 
@@ -233,3 +234,31 @@ test("the manual's recipe bills each order once after a restore, a re-created to
     await runWith({ kafka }, markedBlock("rerun"));
     assert.equal(await bill(), 1_111_111, "after a rerun");
   }));
+
+test("a restored cluster gets its unprocessed records back, although it has used their offsets again", async () => {
+  using machines = new Machines();
+  const start = (): ReturnType<Machines["start"]> =>
+    machines.start(
+      1,
+      "controller.quorum.voters=1@one:9093",
+      "default.replication.factor=1",
+      "rsm.config.tier=s3://logs/shop",
+      "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+    );
+  const node = await start();
+  await machines.ok("topic create orders -p 1");
+  await machines.ok("produce orders a");
+  const point = await makePoint(machines);
+  await machines.ok("produce orders b c d");
+  await machines.ok("group seek billing orders:0=2 --yes");
+  await node.close();
+  machines.loseDisks(1);
+  const { stderr } = await machines.run(`restore s3://logs/shop --data /data --point ${point}`, {
+    on: 1,
+  });
+  assert.match(stderr, /loses up to 3 newer.*has processed up to 1 .*any from 1 on in orders-0/s);
+  await start();
+  await machines.ok("produce orders w x y z");
+  await machines.ok(`${/not processed up to 2 .*: moldau (.*)/.exec(stderr)?.[1]} --yes`);
+  assert.equal((await machines.ok("consume orders -e -o raw")).replaceAll("\n", ""), "awxyzcd");
+});
