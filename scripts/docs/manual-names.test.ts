@@ -9,6 +9,8 @@ import { unknownCommandsAndFlags, unknownOptions, unknownSettings } from "./unkn
 const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   "Apache Kafka":
     "num.stream.threads org.apache.kafka.producer kafka.authorizer.logger min.isr replication.factor",
+  "Apache Kafka's tools":
+    "--date-format --transaction-duration-ms --key-distribution --record-key-range --random-seed --warmup-records --topology",
   "AWS's login module": "awsProfileName awsRoleArn awsRoleSessionName",
   benchmarks: "--save --segments --rounds",
   "Confluent's registry": "findTags validateRules metadata.sensitive",
