@@ -183,7 +183,7 @@ async function nestjsExample(): Promise<string> {
     const commands = /```sh\n([^]*?)```/.exec(readme)?.[1] ?? "";
     const env = { ...environmentOf(process.execPath), npm_config_audit: "false" };
     const { code, output } = await run("sh", ["-ec", commands], { cwd, env });
-    return code === 0 && /pass 1\b/.test(output) ? "" : `unexpected output:\n${output}`;
+    return code === 0 && /pass 2\b/.test(output) ? "" : `unexpected output:\n${output}`;
   } finally {
     fs.rmSync(clone, { recursive: true, force: true });
   }
