@@ -107,6 +107,9 @@ async function setTraffic(perSecond: number): Promise<void> {
 }
 
 test("an order is accepted, paid, shipped and counted, and a suspicious one is listed", async () => {
+  // The page lists only the six newest alerts, so a backlog of other orders could displace this one at once.
+  await setTraffic(0);
+  await eventually(nodeClock, "fraud has no backlog", async () => (await lagOf("fraud")) === 0);
   await page.locator("#item").selectOption("Cup");
   await page.locator("#quantity").fill("12");
   await click("Place an order");
