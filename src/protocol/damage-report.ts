@@ -67,7 +67,7 @@ export const damageReport = struct("DamageReport", {
   acceptedLosses: int32("0+"),
   /** A bounded part of the partitions whose compaction has stopped for another reason than damage. */
   uncleanable: array("0+", "string"),
-  /** The damaged replicas that do not fit into `replicas`. Moldau 0.3.0 does not send them. */
+  /** The damaged replicas that do not fit into `replicas`. Earlier versions do not send them. */
   unlisted: array("0+", damagedTopic, { tag: 0, taggedVersions: "0+" }),
 });
 export type DamageReport = ValueOf<typeof damageReport>;

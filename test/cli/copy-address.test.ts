@@ -47,7 +47,7 @@ test("a read-only copy may not send its clients to the original, which is down",
   assert.equal(base.disk.readFile(MARK).toString(), SAMPLE);
   assert.match(await check("one:9092", "one:9092"), /if the original runs on this machine too/);
 
-  // Versions up to 0.3.0 left the mark empty.
+  // Earlier versions left the mark empty.
   for (const mark of ["", SAMPLE]) {
     writeFileAtomically(base.disk, MARK, Buffer.from(mark));
     for (const bound of ["two:9092", "127.0.0.1:9092", "one:9192", ":0"])

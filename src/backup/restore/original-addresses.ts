@@ -29,7 +29,7 @@ export function formatOriginalAddresses(image: MetadataImage): string {
     .join("");
 }
 
-/** Returns `undefined` unless the directory was restored with `--read-only`. Versions up to 0.3.0 recorded no addresses. */
+/** Returns `undefined` unless the directory was restored with `--read-only`. Earlier versions recorded no addresses. */
 export function readOriginalAddresses(disk: Disk, directory: string): Address[] | undefined {
   const path = `${directory}/${READ_ONLY_FILE}`;
   if (!exists(disk, path)) return undefined;
