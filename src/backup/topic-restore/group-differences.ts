@@ -111,7 +111,7 @@ function repeats(
   const known =
     repeated === 0
       ? "any that it has processed since"
-      : `those that it has processed since, at least ${repeated} offsets`;
+      : `those that it has processed since. It has processed or skipped at least ${repeated} offsets`;
   const message = `${title} continues where it was at that time, with a lag of ${unread}, which also counts transaction markers and ${isShare ? "finished" : "aborted"} records. If there are other records, it repeats ${known}.`;
   const unknown = `${title} had no offset in some partitions. There it starts like a new group, so it may skip or repeat records.`;
   return ends.flatMap((toOffset, partition) => {

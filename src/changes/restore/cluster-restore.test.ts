@@ -41,7 +41,7 @@ const CASES: readonly [
     "55 10 45 15",
     /keep-newer/,
   ],
-  ["was emptied", { logs: [{ ...log, first: 65 }] }, "5 5 40 20", /keep-newer/],
+  ["was emptied", { logs: [{ ...log, first: 65 }] }, "5 45 5 40 20", /keep-newer/],
   [
     "has a share group",
     {

@@ -14,6 +14,7 @@ import {
 } from "../../protocol/restore-difference.ts";
 import type { GroupProgress, SavedTopic } from "../../protocol/saved-topic.ts";
 import { UNCOUNTED, type RecordCounts } from "../../client/admin/counting/record-counts.ts";
+import { countOffsets, type OffsetRange } from "../records/offset-ranges.ts";
 
 const NAMED_PARTITIONS_MAX = 10;
 /** Every plan has these differences, so only programs get them. People get the matching commands after the restore. */
@@ -89,19 +90,12 @@ export function consequencesOf(later: LaterTopic): Consequence[] {
   const newer = logs.map(({ end }, partition) => ({ first: shared[partition] ?? 0, end }));
   if (sum(newer.map(lengthOf)) === 0) return [];
   const { unprocessed: count, isExact } = countProgress(later, []);
-  const deleted = sum(
-    newer.map((range, partition) => lengthOf(range) - overlap(range, logs[partition]!)),
-  );
   const source = point === undefined ? "" : `, which recovery point ${point} has`;
-  const facts = [
-    `${name} loses ${isExact ? "" : "up to "}${countText(count, "newer record")}${source}.`,
-    ...(deleted > 0
-      ? [`It has already lost up to ${deleted} more, which only an earlier point can have.`]
-      : []),
-  ].join(" ");
+  const facts = `${name} loses ${isExact ? "" : "up to "}${countText(count, "newer record")}${source}.`;
   const remedy = count === 0 ? undefined : keeping(later, "all");
   return [
     consequence("records-newer", { subject: name, count, facts }, remedy),
+    ...deletedNewer(later),
     ...groupConsequences(later),
     ...reusedOffsets(
       newer.flatMap((range, partition) =>
@@ -109,6 +103,21 @@ export function consequencesOf(later: LaterTopic): Consequence[] {
       ),
     ),
   ];
+}
+
+/** Warns of records that were both written and deleted after the restored time, as under a wrong retention. */
+export function deletedNewer({
+  name: topic,
+  logs,
+  shared,
+}: Pick<LaterTopic, "name" | "logs" | "shared">): Consequence[] {
+  const ranges = logs
+    .map((log, partition) => ({ topic, partition, first: shared[partition] ?? 0, end: log.first }))
+    .filter((range) => lengthOf(range) > 0);
+  if (ranges.length === 0) return [];
+  const count = countOffsets(ranges);
+  const facts = `${topic} has already deleted up to ${countText(count, "other newer record")}, at the offsets ${rangesText(ranges)}. They do not return, and groups may have skipped them. Other recovery points may have them; see docs/operate/restore.md#newer-records-that-were-deleted.`;
+  return [consequence("records-newer", { subject: topic, count, facts }, undefined)];
 }
 
 /** A line about newer records whose number is not known. */
@@ -121,9 +130,14 @@ export function uncounted(later: Pick<LaterTopic, "name" | "canKeep">, facts: st
 }
 
 /** All ranges share one message. A range has the end −1 if it is unknown how far the partition has grown. */
-export function reusedOffsets(
-  ranges: readonly (LogBounds & { readonly topic: string; readonly partition: number })[],
-): Consequence[] {
+export function reusedOffsets(ranges: readonly OffsetRange[]): Consequence[] {
+  const message = `These offsets are used again for other records: ${rangesText(ranges)}. If a consumer has stored them in its own database, delete them there, or it skips those records.`;
+  return ranges.map(({ topic: subject, partition, first: fromOffset, end: toOffset }) =>
+    differenceOf("offsets-reused", { subject, partition, fromOffset, toOffset, message }),
+  );
+}
+
+function rangesText(ranges: readonly OffsetRange[]): string {
   const named = ranges.slice(0, NAMED_PARTITIONS_MAX).map(({ topic, partition, first, end }) => {
     const offsets =
       end < 0 ? `any from ${first} on` : end - first === 1 ? `${first}` : `${first} to ${end - 1}`;
@@ -131,10 +145,7 @@ export function reusedOffsets(
   });
   const more = ranges.length - named.length;
   if (more > 0) named.push(`and others in ${countText(more, "more partition")}`);
-  const message = `These offsets are used again for other records: ${named.join(", ")}. If a consumer has stored them in its own database, delete them there, or it skips those records.`;
-  return ranges.map(({ topic: subject, partition, first: fromOffset, end: toOffset }) =>
-    differenceOf("offsets-reused", { subject, partition, fromOffset, toOffset, message }),
-  );
+  return named.join(", ");
 }
 
 function groupTitle(group: string, progress: readonly Progress[]): string {

@@ -104,7 +104,7 @@ function checkNothingCleaned(
   const point = removed.logs[0]?.saved.point;
   if (!isCleaned || point === undefined) return;
   throw refusal(
-    `${name} may have lost records since its restore, so it is unknown which newer records it still needs`,
+    `${name} may have lost records since its restore, because its cleanup has resumed or records were deleted, so it is unknown which newer records it still needs`,
     `Make a copy, and choose its records with "moldau replay": ${commandFor("topic restore", name, [`--point ${point}`, "--groups", `--as=${name}-newer`])}`,
   );
 }

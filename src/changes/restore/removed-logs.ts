@@ -4,6 +4,7 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { commandFor } from "../../core/shell-word.ts";
 import type { SavedTopic } from "../../protocol/saved-topic.ts";
+import { deletedNewer } from "./consequences.ts";
 import type { PresentTopic } from "./present-topic.ts";
 import { describeSavedTopic } from "./saved-records.ts";
 import { sharedWithPresent, sharedWithSaved } from "./shared-offsets.ts";
@@ -52,9 +53,12 @@ export async function findRemoved(
     ? { versions: [last], warnings: [] }
     : await withEarlierAttempts(cluster, present, last);
   const logs: RemovedLog[] = [];
+  const deleted: string[] = [];
   let shared: number[] = [];
   for (const [index, saved] of versions.entries()) {
     shared = await sharedWithPresent(cluster, saved, present);
+    for (const line of deletedNewer({ name: topic, logs: saved.logs, shared }))
+      deleted.push(line.message);
     const earlier = versions
       .slice(0, index)
       .map((version) => ({ version, ends: sharedWithSaved(saved, version) }));
@@ -77,7 +81,7 @@ export async function findRemoved(
   return {
     logs: logs.filter(({ first, end }) => first < end),
     restoredEnds: present.logs.map((_, partition) => ends[partition] ?? 0),
-    warnings,
+    warnings: [...warnings, ...deleted],
   };
 }
 

@@ -1,5 +1,5 @@
 import { waitForRestore } from "../../../client/admin/restore/restore-wait.ts";
-import { messagesOf } from "../../../changes/restore/consequences.ts";
+import { messagesOf, type Consequence } from "../../../changes/restore/consequences.ts";
 import { planTopicRestore } from "../../../changes/restore/topic-restore.ts";
 import { readByPeople } from "../../output/listing.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
@@ -42,6 +42,7 @@ export function run(
         value === null && readByPeople(terminal, options) ? name : [],
       ),
     );
+    let differences: readonly Consequence[] = plan.restore.differences;
     const exitCode = await carryOut(terminal, options, {
       ...plan,
       changes: plan.changes.map((change) => ({
@@ -51,6 +52,7 @@ export function run(
       isShownFirst: true,
       apply: async () => {
         const [started] = await plan.apply();
+        differences = [...differences, ...started.recounted];
         for (const message of messagesOf(started.recounted)) warn(terminal, message);
         for (const undo of started.undoCommands ?? [])
           await write(terminal.stderr, `${started.undoAdvice}, run:\n  ${undo}\n`);
@@ -59,10 +61,15 @@ export function run(
       },
     });
     const command = plan.cleanupCommand;
+    const keepFirst = differences.some((line) =>
+      line.command?.startsWith("moldau topic keep-newer"),
+    )
+      ? " If you need its newer records, run keep-newer first, because it may refuse once the cleanup has resumed."
+      : "";
     if (exitCode === ExitCode.ok && !options["dry-run"] && command !== undefined)
       await write(
         terminal.stderr,
-        `Cleanup is suspended for ${target}. When you have checked its records, run:\n  ${command}\n`,
+        `Cleanup is suspended for ${target}.${keepFirst} When you have checked its records, run:\n  ${command}\n`,
       );
     return exitCode;
   });

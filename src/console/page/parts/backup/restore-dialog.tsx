@@ -98,7 +98,10 @@ function Started({ name, answer }: { name: string; answer: RestoreAnswer }): JSX
       ))}
       {answer.retentionCommand === undefined ? null : (
         <>
-          <p>Its retention and compaction are off. To allow them again, run:</p>
+          <p>
+            Its retention and compaction are off. If the plan names newer records that you need,
+            keep them first. To allow the cleanup again, run:
+          </p>
           <Code text={`${answer.retentionCommand}${addressFlag()}`} label="commands" />
         </>
       )}
