@@ -42,8 +42,9 @@ export function run(
   options: Options<typeof kafkaAcls>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ["add", "remove", "list"]);
-  refuseFlags(options, "remove", ["principal"]);
-  refuseFlags(options, "operation", ["producer", "consumer"]);
+  // --principal filters only the printed list, so alone it would remove the ACLs of all principals.
+  if (!hasPrincipals(options)) refuseFlags(options, "remove", ["principal"]);
+  if (action !== "list") refuseIgnoredOperations(options);
   return withKafkaCluster(terminal, options, async (cluster) => {
     const resources = resourcesOf(options);
     if (action === "add") {
@@ -69,6 +70,22 @@ export function run(
     await write(terminal.stdout, aclsText("Current ACLs", shown));
     return ExitCode.ok;
   });
+}
+
+function hasPrincipals(options: Options<typeof kafkaAcls>): boolean {
+  return options["allow-principal"].length + options["deny-principal"].length > 0;
+}
+
+/** `--producer` and `--consumer` choose the operations, so `--operation` may only repeat one of them. */
+function refuseIgnoredOperations(options: Options<typeof kafkaAcls>): void {
+  if (!options.producer && !options.consumer) return;
+  const included = changedResources(options).flatMap((resource) => operationsOf(options, resource));
+  const ignored = options.operation.find((text) => !included.includes(aclOperation(text.trim())));
+  if (ignored === undefined) return;
+  throw usageProblem(
+    `--${options.producer ? "producer" : "consumer"} does not include --operation ${ignored}`,
+    "run a separate command for that operation",
+  );
 }
 
 async function showPlanned(
@@ -143,7 +160,8 @@ function operationsOf(
   if (options.producer) {
     if (resourceType === "topic") add("write", "describe", "create");
     if (resourceType === "transactionalId") add("write", "describe");
-    if (resourceType === "cluster" && options.idempotent) add("idempotentWrite");
+    if (resourceType === "cluster" && (options.idempotent || hasPrincipals(options)))
+      add("idempotentWrite");
   }
   if (options.consumer) {
     if (resourceType === "topic") add("read", "describe");
@@ -154,12 +172,12 @@ function operationsOf(
   return given.length === 0 ? ["all"] : given;
 }
 
-/** The resources of `--add` and `--remove`. Like Kafka's tool, it leaves out those that do not fit the pattern type or the role. */
+/** The resources of `--add` and `--remove`. Like Kafka's tool, it leaves out those that do not fit the role. */
 function changedResources(options: Options<typeof kafkaAcls>): Resource[] {
   const named = resourcesOf(options);
-  const keepsCluster = patternOf(options) === "literal" || named.length === 1;
-  const resources = new Set(named.filter((resource) => resource !== CLUSTER || keepsCluster));
-  if (options.producer && options.idempotent) resources.add(CLUSTER);
+  const resources = new Set(named);
+  // Without a principal, a removal would delete all ACLs of the cluster.
+  if (options.producer && options.idempotent && hasPrincipals(options)) resources.add(CLUSTER);
   const fitting = [...resources].filter((resource) => operationsOf(options, resource).length > 0);
   if (named.length > 0 && fitting.length > 0) return fitting;
   throw usageProblem("name a resource: --topic, --cluster, --group, --transactional-id, …");

@@ -138,8 +138,12 @@ function entitiesOf(options: Options<typeof kafkaConfigs>): Entity[] {
   if (entities.length > 1 && !isUserAndClient) {
     throw usageProblem("only a user and a client can be combined");
   }
-  const isAmbiguous =
-    names.length > 0 || new Set(entities.map(({ type }) => type)).size < entities.length;
+  const isAmbiguous = [
+    ...entities,
+    ...names.map((name) =>
+      entityOf(options["entity-type"].at(-1) ?? entities[0]?.type ?? "", name),
+    ),
+  ].some(({ type, name }) => name !== entities.find((entity) => entity.type === type)?.name);
   if (options.alter && entities.length > 0 && isAmbiguous) {
     throw usageProblem(
       "--alter takes one name or default for each type of entity",
@@ -355,9 +359,11 @@ async function alterQuotas(
   if (credentials.length + Object.keys(quotas).length === 0) {
     throw usageProblem("--alter needs --add-config or --delete-config");
   }
-  const isOneUser = entities.length === 1 && first?.type === "users" && first.name !== null;
-  if (credentials.length > 0 && !isOneUser)
-    throw usageProblem("SCRAM credentials need a user name, and no client");
+  if (credentials.length > 0 && (first?.type !== "users" || first.name === null))
+    throw usageProblem("SCRAM credentials need a user name");
+  const hasClient = entities.some(({ type }) => type === "clients");
+  if (hasClient && deletions.some((name) => SCRAM_NAME.test(name)))
+    throw usageProblem("SCRAM credentials cannot be deleted for one client", "name only the user");
   if (Object.keys(quotas).length > 0) {
     const entity = Object.fromEntries(
       entities.map(({ type, name }) => [QUOTA_TYPES[type] ?? type, name]),
@@ -386,7 +392,7 @@ function numberOf(name: string, value: string): number {
 /** Parses `iterations=8192,password=secret`. As in Kafka, everything after `password=` is the password. */
 function scramOf(user: string, mechanism: string, text: string): ScramAlteration {
   const password = /(?:^|,)password=(.*)$/s.exec(text)?.[1];
-  const iterations = /^iterations=(\d+)/.exec(text)?.[1];
+  const iterations = /(?:^|,)iterations=(\d+),(?:.*,)?password=/s.exec(text)?.[1];
   if (password === undefined) {
     throw usageProblem(`${mechanism} needs a password`, `write ${mechanism}=[password=…]`);
   }

@@ -47,14 +47,16 @@ export async function run(
   const action = oneAction(options, ACTIONS);
   if (action === "validate-regex") return validateRegex(terminal, options["validate-regex"] ?? "");
   refuseFlags(options, "delete", ["topic"]);
-  if (action !== "list" && action !== "describe")
-    refuseFlags(options, "all-groups", ["group", "state", "type"]);
+  if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
   return withKafkaCluster(terminal, options, async (cluster) => {
     if (action === "list") {
       await list(terminal, cluster, options);
       return ExitCode.ok;
     }
-    const filter = action === "describe" ? {} : CONSUMER_GROUPS;
+    const filter =
+      action === "describe" || !options["all-groups"]
+        ? {}
+        : { ...groupFilter(options), ...CONSUMER_GROUPS };
     const groups = options["all-groups"]
       ? (await listGroups(cluster, filter)).map(({ group }) => group)
       : options.group;

@@ -13,8 +13,6 @@ import { runPlan } from "./plans.ts";
 interface Deletion {
   readonly type: "consumer" | "streams";
   readonly groups: readonly string[];
-  /** Further groups of the command line, which the tool must not delete. */
-  readonly refused?: readonly GroupOutcome[];
   readonly deletesInternalTopics?: boolean;
 }
 
@@ -27,7 +25,7 @@ interface GroupOutcome {
 export async function deleteAll(
   terminal: Terminal,
   cluster: Cluster,
-  { type, groups, refused = [], deletesInternalTopics = false }: Deletion,
+  { type, groups, deletesInternalTopics = false }: Deletion,
   options: { readonly "dry-run": boolean },
 ): Promise<ExitCode> {
   const validates = options["dry-run"];
@@ -37,10 +35,7 @@ export async function deleteAll(
     results,
     ({ change }) => change.kind,
   );
-  const outcomes = [
-    ...ofGroups.map(({ change, error }) => ({ name: change.name, error })),
-    ...refused,
-  ];
+  const outcomes = ofGroups.map(({ change, error }) => ({ name: change.name, error }));
   if (validates) {
     for (const outcome of outcomes) throwRefusal(outcome);
     return reportDryRun(terminal, [

@@ -16,7 +16,6 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, column, kafkaTable, oneAction, warn } from "./options.ts";
 import { reportDryRun } from "../terminal/dry-run.ts";
-import { PartitionIndex } from "../../client/admin/requests/partition-index.ts";
 import {
   isShareGroup,
   readGroup,
@@ -119,10 +118,7 @@ const DRY_RUN_WARNING =
 
 type ResetOptions = Values<typeof offsetResets> &
   Partial<
-    Pick<
-      Options<typeof kafkaStreamsGroups>,
-      "all-groups" | "delete-all-internal-topics" | "delete-internal-topic"
-    >
+    Pick<Options<typeof kafkaStreamsGroups>, "delete-all-internal-topics" | "delete-internal-topic">
   >;
 
 /** Plans new offsets of groups, and sets them with `--execute`. A group with members does not prevent the reset of the others. */
@@ -146,7 +142,7 @@ export async function resetOffsets(
   const resets: OffsetReset[] = [];
   for (const group of idle) {
     if (group.offsetsError !== undefined) throw group.offsetsError;
-    if (isShareGroup(group)) throw wrongType(group.name, "consumer");
+    if (isShareGroup(group)) throw shareGroupError(group.name);
     const wanted =
       target === undefined
         ? (inFile?.get(group.name) ?? [])
@@ -178,9 +174,8 @@ export async function resetOffsets(
   return keepsTopics ? ExitCode.partial : ExitCode.ok;
 }
 
-/** The error of a group that does not exist for this tool. */
-export function wrongType(group: string, type: "consumer" | "streams"): Error {
-  return kafkaError(`Group '${group}' does not exist or is not a ${type} group.`, {
+function shareGroupError(group: string): Error {
+  return kafkaError(`Group '${group}' is a share group, which this tool cannot reset.`, {
     code: "GROUP_ID_NOT_FOUND",
     remedy: "List the groups with their types: moldau kafka-groups --list",
   });
@@ -202,13 +197,6 @@ function offsetsInFile(
 ): ReadonlyMap<string, readonly WantedOffset[]> {
   const file = needed(options, "from-file");
   const text = readText(file);
-  // Lines without a group apply to any name, also to the empty one.
-  if (options["all-groups"] && groups.length > 1 && wantedIn(text, file, "").length > 0) {
-    throw usageProblem(
-      `${file} has lines without a group, which --all-groups cannot use`,
-      "name a --group, or write lines such as billing,orders,0,120",
-    );
-  }
   const offsets = new Map(groups.map((group) => [group, wantedIn(text, file, group)]));
   if ([...offsets.values()].every(({ length }) => length === 0))
     throw noOffsets(file, groups.join(", "));
@@ -221,16 +209,8 @@ async function offsetsAt(
   group: FoundGroup,
   target: OffsetTarget,
 ): Promise<WantedOffset[]> {
-  const committed = new PartitionIndex(group.positions);
-  return (await chosenPartitions(cluster, named, group)).map(({ topic, partition }) => {
-    if (target.kind === "shift" && committed.get(topic, partition) === undefined) {
-      throw usageProblem(
-        `Cannot shift offset for partition ${topic}-${partition} since there is no current committed offset`,
-        `name only partitions in which ${group.name} has an offset, or use --to-offset`,
-      );
-    }
-    return { topic, partition, target };
-  });
+  const partitions = await chosenPartitions(cluster, named, group);
+  return partitions.map(({ topic, partition }) => ({ topic, partition, target }));
 }
 
 function movesCsv(moves: readonly OffsetChange[], withGroups: boolean): string {

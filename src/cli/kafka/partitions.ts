@@ -26,7 +26,7 @@ import { planElection } from "../../changes/cluster/election.ts";
 import { planReassignment, type ReplicaChange } from "../../changes/placement/reassignment.ts";
 import { applyPlan, type Result } from "../../changes/plan.ts";
 import { orUnknown } from "../../changes/risks/optional-reads.ts";
-import { describeCluster } from "../../client/admin/brokers.ts";
+import { registeredBrokerIds } from "../../client/admin/brokers.ts";
 import { placeReplicas } from "../../controller/rules/replica-placer.ts";
 import { printWarnings } from "../terminal/warnings.ts";
 import { runPlan, showPlan, throwFirstError } from "./plans.ts";
@@ -84,11 +84,17 @@ function electionPartitions(options: Options<typeof kafkaLeaderElection>): Topic
   const file = options["path-to-json-file"];
   const topic = options.topic;
   refuseFlags(options, "all-topic-partitions", ["topic", "partition", "path-to-json-file"]);
-  refuseFlags(options, "path-to-json-file", ["topic", "partition"]);
   if (options["all-topic-partitions"]) return null;
   if (file !== undefined) {
     const example = '{"partitions":[{"topic":"orders","partition":0}]}';
-    return partitionsIn(readText(file), { file, example }, () => ({}));
+    const listed = partitionsIn(readText(file), { file, example }, () => ({}));
+    const fitsFlags = listed.every(
+      (entry) =>
+        entry.topic === (topic ?? entry.topic) &&
+        entry.partition === (options.partition ?? entry.partition),
+    );
+    if (!fitsFlags) refuseFlags(options, "path-to-json-file", ["topic", "partition"]);
+    return listed;
   }
   if (topic === undefined) {
     throw usageProblem(
@@ -357,11 +363,7 @@ async function mistakesIn(
   current: readonly Wanted[],
 ): Promise<string[]> {
   const existing = new Set(current.map((partition) => names([partition])));
-  // Controllers do not list the brokers.
-  const described = cluster.isOfControllers
-    ? undefined
-    : await orUnknown(describeCluster(cluster, { includeFencedBrokers: true }));
-  const registered = described?.brokers.map(({ id }) => id);
+  const registered = await orUnknown(registeredBrokerIds(cluster));
   return wanted.flatMap(({ topic, partition, replicas }) => {
     const name = topicPartitionName(topic, partition);
     if (!existing.has(name)) return `${name}: the partition does not exist`;

@@ -16,7 +16,7 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll } from "./group-deletion.ts";
-import { wrongType, deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
+import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import {
   refuseFlags,
   column,
@@ -40,18 +40,26 @@ export function run(
   const action = oneAction(options, ACTIONS);
   refuseFlags(options, "delete", ["input-topic", "delete-internal-topic"]);
   refuseFlags(options, "delete-offsets", ["delete-all-internal-topics", "delete-internal-topic"]);
-  if (action !== "list" && action !== "describe")
-    refuseFlags(options, "all-groups", ["group", "state"]);
+  if (action !== "list" && action !== "describe") refuseFlags(options, "all-groups", ["group"]);
   return withKafkaCluster(terminal, options, async (cluster) => {
     if (action === "list") {
       await list(terminal, cluster, options);
       return ExitCode.ok;
     }
+    const filter = action === "describe" || !options["all-groups"] ? {} : groupFilter(options);
     const groups = options["all-groups"]
-      ? (await listGroups(cluster, { types: ["Streams"] })).map(({ group }) => group)
+      ? (await listGroups(cluster, { ...filter, types: ["Streams"] })).map(({ group }) => group)
       : options.group;
     if (groups.length === 0 && !options["all-groups"]) throw usageProblem("--group is missing");
-    if (action === "delete") return deleteStreamsGroups(terminal, cluster, groups, options);
+    if (action === "delete") {
+      const deletesInternalTopics = options["delete-all-internal-topics"];
+      return deleteAll(
+        terminal,
+        cluster,
+        { type: "streams", groups, deletesInternalTopics },
+        options,
+      );
+    }
     const named: NamedTopics = {
       topics: options["input-topic"],
       all: options["all-input-topics"] ? inputPartitionsOf : undefined,
@@ -66,8 +74,12 @@ export function run(
 }
 
 /** The partitions with committed offsets in the source topics of the group's topology. */
-function inputPartitionsOf({ name, description, error, positions }: FoundGroup): TopicPartition[] {
-  if (description?.type !== "Streams") throw error ?? wrongType(name, "streams");
+function inputPartitionsOf({ name, description, positions }: FoundGroup): TopicPartition[] {
+  // The brokers know no topology of other groups, such as those of moldau/streams.
+  if (description?.type !== "Streams" || description.subtopologies.length === 0)
+    return positions.filter(
+      ({ topic }) => !(topic.startsWith(`${name}-`) && topic.endsWith("-repartition")),
+    );
   const sources = new Set(description.subtopologies.flatMap(({ sourceTopics }) => sourceTopics));
   return positions.filter(({ topic }) => sources.has(topic));
 }
@@ -202,24 +214,4 @@ async function offsetsTable(cluster: Cluster, group: string, isVerbose: boolean)
     return [group, topic, String(partition), ...(isVerbose ? details : []), text(behind)];
   });
   return kafkaTable(columns, rows);
-}
-
-/** Keeps groups of other types, and keeps the state of a program unless the flag asks for its deletion. */
-async function deleteStreamsGroups(
-  terminal: Terminal,
-  cluster: Cluster,
-  names: readonly string[],
-  options: Options<typeof kafkaStreamsGroups>,
-): Promise<ExitCode> {
-  const refused = (await describeGroups(cluster, names))
-    .filter(({ value }) => value !== undefined && value.type !== "Streams")
-    .map(({ name }) => ({ name, error: wrongType(name, "streams") }));
-  const groups = names.filter((group) => !refused.some(({ name }) => name === group));
-  const deletesInternalTopics = options["delete-all-internal-topics"];
-  return deleteAll(
-    terminal,
-    cluster,
-    { type: "streams", groups, refused, deletesInternalTopics },
-    options,
-  );
 }

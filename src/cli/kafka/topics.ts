@@ -69,9 +69,7 @@ export function run(
 }
 
 function check(options: Options<typeof kafkaTopics>, action: string): void {
-  refuseFlags(options, "delete", ["partitions", "replica-assignment"]);
-  refuseFlags(options, "alter", ["replication-factor"]);
-  if (action === "create" && options.topic.length > 1)
+  if (action === "create" && new Set(options.topic).size > 1)
     throw usageProblem("--create takes one --topic");
   if (options["delete-config"] !== undefined && options.alter && options.partitions === undefined) {
     throw usageProblem(
@@ -274,6 +272,10 @@ async function remove(
     if (options["if-exists"]) return;
     throw missing(options);
   }
+  // These flags may describe the whole topic, but cannot select a part of it.
+  const count = options.partitions ?? assignmentsOf(options["replica-assignment"])?.length;
+  if (count !== undefined && topics.some(({ partitions }) => partitions.length !== count))
+    refuseFlags(options, "delete", ["partitions", "replica-assignment"]);
   const names = topics.map(({ name }) => name);
   const plan = await planTopicDeletion(cluster, names);
   throwFirstError(await runPlan(terminal, cluster, plan, options));
@@ -297,6 +299,13 @@ async function alter(
     if (options["if-exists"]) return;
     throw missing(options);
   }
+  const factor = options["replication-factor"] ?? -1;
+  const present = factor === -1 ? [] : await withTargets(cluster, topics);
+  if (present.some(({ replicationFactor }) => replicationFactor !== factor))
+    throw usageProblem(
+      "--alter cannot change the replication factor",
+      "use moldau topic alter --replicas",
+    );
   const all = assignmentsOf(options["replica-assignment"]);
   const wanted = topics.map(({ name, partitions }) => ({
     name,

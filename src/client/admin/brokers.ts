@@ -114,6 +114,19 @@ export function describeBrokers(
   );
 }
 
+/** The ids of all brokers, also of stopped ones. Controllers and Apache Kafka before 4.0 cannot list them. */
+export function registeredBrokerIds(cluster: Cluster): Promise<number[] | undefined> {
+  const deadline = cluster.deadline();
+  return deadline.retry(async () => {
+    const connection = await cluster.anyConnection(deadline);
+    const version = connection.versionOf(describeClusterCall) ?? 0;
+    if (cluster.isOfControllers || version < FENCED_BROKERS_VERSION) return undefined;
+    const options = { includeFencedBrokers: true };
+    const { brokers } = await describeBrokersAt(cluster, connection, deadline, options);
+    return brokers.map(({ id }) => id);
+  });
+}
+
 /** Asks one node for the brokers, once. */
 export async function describeBrokersAt(
   cluster: Cluster,

@@ -141,6 +141,7 @@ const elections: Scene = {
     `${PREFERRED} --all-topic-partitions --partition 0`,
     "--election-type unclean --topic orders --all-topic-partitions",
   ],
+  differs: { [ACCEPTS_MORE]: [`${PREFERRED} --path-to-json-file @/both --topic orders`] },
 };
 
 const CONTROLLER = "--bootstrap-controller $CONTROLLER --command-config @/client";

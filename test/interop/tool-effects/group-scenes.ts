@@ -83,20 +83,22 @@ const consumerGroups: Scene = {
     "--validate-regex a.*",
   ],
   refuses: [
-    `${RESET} --group audit --topic orders --topic old-orders --shift-by 1`,
     `${RESET} --group billing --topic orders --topic missing --to-latest`,
     `${RESET} --group billing --topic orders:0,9 --to-latest`,
     `${RESET} --group billing --all-groups --all-topics --to-latest`,
     `${RESET} --group billing --all-topics --to-latest --dry-run`,
     `${RESET} --group mail --topic orders --to-latest`,
-    `${RESET} --all-groups --from-file @/offsets`,
     "--delete --group billing --topic orders",
     "--delete --group billing --all-groups",
-    "--delete --all-groups --type consumer",
-    "--delete --all-groups --state Dead",
   ],
   differs: {
-    [ACCEPTS_MORE]: ["--delete-offsets --group billing --all-topics"],
+    [ACCEPTS_MORE]: [
+      `${RESET} --group audit --topic orders --topic old-orders --shift-by 1`,
+      `${RESET} --all-groups --from-file @/offsets`,
+      "--delete --all-groups --type classic",
+      "--delete --all-groups --state Empty",
+      "--delete-offsets --group billing --all-topics",
+    ],
     "deletes in spite of it": [
       "--delete --group billing --dry-run",
       "--delete-offsets --group billing --topic orders --dry-run",
@@ -123,10 +125,7 @@ const streamsGroups: Scene = {
     "--delete-offsets --group counter --input-topic orders:1",
     "--delete-offsets --group counter --all-input-topics",
   ],
-  changesPartly: [
-    "--delete --group counter --group billing",
-    `${ALL} --to-latest --delete-internal-topic missing`,
-  ],
+  changesPartly: [`${ALL} --to-latest --delete-internal-topic missing`],
   keeps: [
     "--reset-offsets --group counter --all-input-topics --to-latest --dry-run",
     "--list --state",
@@ -134,14 +133,19 @@ const streamsGroups: Scene = {
     "--describe --group counter --members",
   ],
   refuses: [
-    `${RESET} --group billing --all-input-topics --to-latest`,
-    "--delete --group billing",
     "--delete --group counter --input-topic orders",
     "--delete --group counter --all-groups",
     "--delete --group counter --delete-internal-topic counter-a-changelog",
     "--delete-offsets --group counter --all-input-topics --delete-all-internal-topics",
   ],
-  differs: { [ACCEPTS_MORE]: [`${RESET} --group table --input-topic orders --to-latest`] },
+  differs: {
+    [ACCEPTS_MORE]: [
+      `${RESET} --group billing --all-input-topics --to-latest`,
+      "--delete --group billing",
+      "--delete --group counter --group billing",
+      `${RESET} --group table --input-topic orders --to-latest`,
+    ],
+  },
 };
 
 export const groupScenes: readonly Scene[] = [

@@ -7,7 +7,7 @@ import type { CaseCluster } from "./case-cluster.ts";
 const HOUR_MS = 3_600_000;
 
 /** The words with which the manual lists the lines that only Moldau's tools accept. */
-export const ACCEPTS_MORE = "Moldau carries out some commands that Kafka refuses";
+export const ACCEPTS_MORE = "accepts more than Kafka's tool";
 
 export async function oneNode(cluster: CaseCluster): Promise<Kafka> {
   await cluster.start(1);

@@ -50,6 +50,9 @@ const topics: Scene = {
   ],
   differs: {
     [ACCEPTS_MORE]: [
+      "--create --topic new --topic new",
+      "--alter --topic orders --partitions 3 --replication-factor 1",
+      "--delete --topic orders --partitions 2",
       "--delete --topic orders --topic old-orders",
       "--delete --topic .* --exclude-internal",
     ],
@@ -136,6 +139,7 @@ const configs: Scene = {
   ].map((line) => `--alter ${line}`),
   differs: {
     [ACCEPTS_MORE]: [
+      `--alter --user joe --client shop ${RATE},SCRAM-SHA-256=[password=secret]`,
       `--alter --user joe ${RATE},SCRAM-SHA-256=[password=secret]`,
       "--alter --user ada --delete-config consumer_byte_rate,producer_byte_rate",
       "--alter --topic orders --add-config flush.ms=1 --add-config segment.ms=88888",
