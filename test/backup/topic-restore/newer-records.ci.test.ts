@@ -103,6 +103,20 @@ test("the plan leads with the numbers of each group, and the unprocessed records
     },
   ));
 
+test("a record with the stored form of the header moldau.kept is not appended again", () =>
+  withOperator({ configs: UNTIERED }, async (operator) => {
+    await using kafka = await operator.connect();
+    await write(kafka, "a");
+    const point = await makePoint(operator);
+    await write(kafka, "b c");
+    const { topicId } = await kafka.admin.describeTopic("orders");
+    await operator.ok(restoreTo(point));
+    const headers = { "moldau.kept": `${topicId}:0:1:0` };
+    await kafka.producer().send("orders", { value: "b", headers });
+    await operator.ok(`${KEEP} --all`);
+    assert.deepEqual(await operator.values(), ["a", "b", "c"]);
+  }));
+
 test("transactions return whole or not at all, also from tiered segments", () =>
   withOperator({}, async (operator, tiered) => {
     await using kafka = await operator.connect();
