@@ -54,7 +54,6 @@ export const backupFamilies = {
   ),
 } as const;
 
-/** The metadata have this state, so a broker without a bucket reports it too. */
 function countSuspended(image: MetadataImage): number {
   return notedTopicIds(image).filter((id) => {
     const topic = image.topicById(id);
@@ -64,8 +63,10 @@ function countSuspended(image: MetadataImage): number {
 }
 
 export function addBackup(out: Exposition, { broker }: WatchedNode): void {
-  out.add(backupFamilies.suspended, countSuspended(broker.metadata.image));
   const figures = broker.backup?.figures();
+  const suspended = countSuspended(broker.metadata.image);
+  // Restored topics stay suspended if the broker is later started without its bucket.
+  if (figures !== undefined || suspended > 0) out.add(backupFamilies.suspended, suspended);
   if (figures === undefined) return;
   // The time of a point may come from another broker, whose clock is ahead.
   const ageOf = (timeMs: number | undefined): number | undefined =>
