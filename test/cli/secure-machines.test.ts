@@ -1,4 +1,4 @@
-/** Later runs of `moldau secure` in the folder of a cluster. */
+/** Later runs of `moldau secure` in an existing folder. */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
@@ -86,4 +86,26 @@ test("an edited folder of an early version gets machines, names and ports with i
     await assertSays(flags, 2, reason);
   assert.match(read("admin.mjs"), /"first:2000,two:1000,three:2000"/);
   assert.equal(read("authority.pem"), authority);
+});
+
+test("a renewal changes no settings or client files unless it has --change-address", async () => {
+  for (const [first, later, address] of [
+    ["--port 1000", "--host alias", "alias:1000"],
+    ["--host one --port 1000", "--host alias", "alias:1000"],
+    ["--host one --port 1000", "--host one --port 2000", "one:2000"],
+    ["--nodes one --port 1000", "--nodes one --port 2000", "one:2000"],
+  ] as const) {
+    fs.rmSync(pathOf(""), { recursive: true, force: true });
+    await secure(first);
+    const names = fs.readdirSync(pathOf(""), { recursive: true, encoding: "utf8" });
+    const files = names.filter((name) => /\.(properties|conf|py|mjs)$/.test(name));
+    const before = files.map(read);
+    await assertSays(later, 0, /warning: .*--change-address\n.*are renewed/);
+    assert.deepEqual(files.map(read), before, later);
+    if (later.includes("alias"))
+      assert.ok(new X509Certificate(read("node.pem")).checkHost("alias"));
+    await secure(`${later} --change-address`);
+    assert.equal(readProperties(pathOf("admin.properties")).get("bootstrap.servers"), address);
+  }
+  await assertSays("--change-address", 2, /needs --host or --port/);
 });

@@ -56,6 +56,18 @@ export function planAddressChange(folder: SecureFolder, wanted: WantedAddress): 
   };
 }
 
+/**
+ * Plans a run without `--change-address`, which only warns of another address. A renewal job may name an alias, or repeat the
+ * flags of the first run after the user has edited the settings. A change would break the clients at the node's next start.
+ */
+export function planRenewal(folder: SecureFolder, wanted: WantedAddress): AddressChange {
+  const change = planAddressChange(folder, wanted);
+  if (change.edits.length === 0) return change;
+  const present = addressText(new NodeSettings(folder.settings).clients.advertised);
+  const warning = `the settings and client files are unchanged, so clients still go to ${present}; to move the node to ${change.address}, repeat the command with --change-address`;
+  return { ...change, edits: [], warnings: [warning] };
+}
+
 export function isSameHost(first: string, second: string): boolean {
   return (
     first.toLowerCase() === second.toLowerCase() ||

@@ -31,6 +31,8 @@ export interface WantedMachines {
   /** The machines that get `port`. Those without a folder are added. */
   readonly hosts: readonly string[];
   readonly port: number | undefined;
+  /** Whether present machines may get other addresses. A renewal job may repeat a port that the user has since changed. */
+  readonly changesAddresses: boolean;
   /** New names by former names. */
   readonly renamed: ReadonlyMap<string, string>;
   readonly addsControllers: boolean;
@@ -58,7 +60,7 @@ export function planMachineChanges(
 ): MachineChanges {
   const machines = readMachines(folder);
   const moves = new Map<string, BrokerAddress>();
-  for (const machine of machines) moveMachine(machine, wanted, moves);
+  if (wanted.changesAddresses) for (const machine of machines) moveMachine(machine, wanted, moves);
   const follow = (entry: AddressEntry): AddressEntry => ({
     ...entry,
     host: wanted.renamed.get(entry.host) ?? entry.host,
@@ -67,7 +69,7 @@ export function planMachineChanges(
   if (moves.size > 0)
     for (const { settings } of machines)
       for (const name of [VOTERS, CONTROLLERS]) settings.mapAddresses(name, follow);
-  const warnings: string[] = [];
+  const warnings = wanted.changesAddresses ? [] : warnOfKeptPorts(machines, wanted);
   const added = addMachines({ disk, folder, machines, warnings }, wanted);
   const hosts = machines.map(({ host }) => host);
   const clients = editClientFiles(folder, (list) => {
@@ -85,6 +87,14 @@ export function planMachineChanges(
     clients: clients.filter(({ isChanged }) => isChanged),
     warnings,
   };
+}
+
+function warnOfKeptPorts(machines: readonly Machine[], { hosts, port }: WantedMachines): string[] {
+  if (port === undefined) return [];
+  return machines
+    .filter(({ host }) => hosts.includes(host))
+    .filter(({ settings }) => parseAddresses(settings.get(LISTENERS) ?? "")?.[0]?.port !== port)
+    .map(({ host }) => `${host} keeps its ports; to change them, add --change-address`);
 }
 
 /** Returns the newest machine first. */

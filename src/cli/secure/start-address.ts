@@ -37,7 +37,7 @@ export async function prepareAddress(
     isBorrowed && !isCopy
       ? `copy the secure folder to ${SecureFolder.shown(SecureFolder.of(data).path)}, `
       : "";
-  const remedy = `${prepare}run "moldau secure --data ${SecureFolder.shellPath(data)} --host HOST --port PORT"${isBorrowed ? ", and start without --secure-folder" : ""}`;
+  const remedy = `${prepare}run "moldau secure --data ${SecureFolder.shellPath(data)} --change-address --host HOST --port PORT"${isBorrowed ? ", and start without --secure-folder" : ""}`;
   const warnings: string[] = [];
   if (!isDirect && !hasAdvertisedFlag)
     warnings.push(

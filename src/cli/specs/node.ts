@@ -28,6 +28,9 @@ export const secure = command({
       takes: "id",
       about: "cluster id for the added machines, after a restore",
     }),
+    "change-address": flag({
+      about: "in a later run, write --host and --port into the settings and client files",
+    }),
     rename: texts({ takes: "old=new", about: "give a machine of --nodes a new name" }),
     port: whole({
       short: "p",
@@ -42,7 +45,10 @@ export const secure = command({
     ["moldau secure --nodes one,two,three", "a cluster of three machines"],
     ["moldau secure", "then moldau start runs with TLS and logins"],
     ["moldau secure shop billing --host kafka.example.com", "two users, on other machines"],
-    ["moldau secure --host new.example.com --port 9192", "later: a new address for the node"],
+    [
+      "moldau secure --change-address --host new.example.com --port 9192",
+      "later: a new address for the node",
+    ],
   ],
 });
 

@@ -173,7 +173,7 @@ function adviseOnSecurity(terminal: Terminal, options: Options<typeof restore>):
   if (!options["read-only"])
     return [
       `${fact} Start it with its security settings: your server.properties, or --secure-folder with the folder of moldau secure. Without them the node refuses to start (MLD1026).`,
-      "If the address is new, first change it in that folder: run moldau secure with --host and --port, or with --rename for several machines.",
+      "If the address is new, first change it in that folder: run moldau secure --change-address with --host and --port, or moldau secure --rename for several machines.",
     ];
   return [
     `${fact} Without them the copy refuses to start (MLD1026).`,

@@ -65,6 +65,7 @@ export async function secureMachines(
     );
   }
   const changes = planMachineChanges(terminal.platform.disk, folder, wanted);
+  for (const warning of changes.warnings) await write(terminal.stderr, `warning: ${warning}\n`);
   const isChange = changes.added.length + changes.changed.length + wanted.renamed.size > 0;
   return isChange ? change(run, changes) : renew(run);
 }
@@ -72,8 +73,9 @@ export async function secureMachines(
 function readWanted(
   folder: SecureFolder,
   known: readonly string[],
-  { nodes, port, rename, controller, "cluster-id": clusterId }: Options<typeof secure>,
+  options: Options<typeof secure>,
 ): WantedMachines {
+  const { nodes, port, rename, controller, "cluster-id": clusterId } = options;
   if (rename.length > 0 && nodes !== undefined)
     throw usageProblem("give either --rename or --nodes");
   const renamed = parseRenames(folder, known, rename);
@@ -91,7 +93,8 @@ function readWanted(
     throw usageProblem(`--cluster-id takes 22 characters, not "${clusterId}"`);
   if (port !== undefined && port + PORTS_PER_NODE - 1 > PORT_MAX)
     throw usageProblem(`--port ${port} is too high, because a node also needs the next two ports`);
-  return { hosts, port, renamed, addsControllers: controller, clusterId };
+  const changesAddresses = options["change-address"] || renamed.size > 0;
+  return { hosts, port, changesAddresses, renamed, addsControllers: controller, clusterId };
 }
 
 function parseRenames(
@@ -163,7 +166,7 @@ async function renew(run: Run): Promise<ExitCode> {
 
 async function change(run: Run, changes: MachineChanges): Promise<ExitCode> {
   const { terminal, folder, wanted } = run;
-  const { added, changed, clients, warnings } = changes;
+  const { added, changed, clients } = changes;
   const authority = folder.readAuthority();
   // The running nodes would not trust a new CA.
   if (authority === undefined) {
@@ -172,7 +175,6 @@ async function change(run: Run, changes: MachineChanges): Promise<ExitCode> {
       "put authority.pem and authority-key.pem back, and run the command again",
     );
   }
-  for (const warning of warnings) await write(terminal.stderr, `warning: ${warning}\n`);
   const edits = [...clients, ...changed.map(({ settings }) => settings)];
   if (run.isDryRun) {
     return reportDryRun(terminal, [

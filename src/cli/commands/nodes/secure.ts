@@ -6,7 +6,7 @@ import { shellWord } from "../../../core/shell-word.ts";
 import { addressText } from "../../../wire/address.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { secure } from "../../specs/node.ts";
-import { planAddressChange, type AddressChange } from "../../secure/address-change.ts";
+import { planAddressChange, planRenewal, type AddressChange } from "../../secure/address-change.ts";
 import { renewAuthority, renewNode } from "../../secure/authority.ts";
 import {
   ADMIN,
@@ -45,6 +45,9 @@ export async function run(
   if (wrong !== undefined) {
     throw usageProblem(`"${wrong}" is not a user name`, "use letters, digits, dots and dashes");
   }
+  const hasAddress = options.host.length + options.rename.length > 0 || options.port !== undefined;
+  if (options["change-address"] && !hasAddress)
+    throw usageProblem("--change-address needs --host or --port");
   const folder = SecureFolder.of(options.data ?? DATA_FOLDER);
   if (options.nodes !== undefined || machinesIn(folder).length > 0) {
     if (options.host.length > 0) {
@@ -59,7 +62,7 @@ export async function run(
   if (options.rename.length > 0 || options.controller || options["cluster-id"] !== undefined) {
     throw usageProblem(
       "--rename, --controller and --cluster-id are for a folder that --nodes has made",
-      "give a single machine a new name with --host",
+      "give a single machine a new name with --change-address --host NAME",
     );
   }
   return secureMachine(terminal, folder, users, options);
@@ -79,7 +82,8 @@ async function secureMachine(
   const added = [...new Set([ADMIN, ...users])].filter(
     (user) => !existsSync(folder.clientOf(user)),
   );
-  const change = planAddressChange(folder, { hosts: reachable, port: options.port });
+  const plan = options["change-address"] ? planAddressChange : planRenewal;
+  const change = plan(folder, { hosts: reachable, port: options.port });
   for (const warning of isNew ? [] : listWarnings(folder, change))
     await write(terminal.stderr, `warning: ${warning}\n`);
   if (options["dry-run"]) {
@@ -124,7 +128,7 @@ function listWarnings(folder: SecureFolder, { edits, warnings }: AddressChange):
   const original = originalOf(folder);
   if (edits.length === 0 && original !== undefined)
     all.push(
-      `${shown} is a copy of ${SecureFolder.shown(original.path)}; if both nodes are to run, give this one its own address with --host or --port`,
+      `${shown} is a copy of ${SecureFolder.shown(original.path)}; if both nodes are to run, give this one its own address with --change-address and --host or --port`,
     );
   if (folder.readAuthority() === undefined)
     all.push(`${shown} lacks its CA and gets a new one, so all clients need the new authority.pem`);
@@ -149,18 +153,17 @@ function summary(
   const { bold, dim, cyan } = paintFor(terminal, terminal.stdout);
   const shown = SecureFolder.shown(folder.path);
   const command = commandOf(terminal);
-  // A client file that keeps an address of the user's own may lead to another cluster.
+  // A client file that keeps its former address may lead to another cluster.
   const where = change.warnings.length > 0 ? ` -b ${shellWord(change.address ?? "HOST:PORT")}` : "";
   const asAdmin = `--command-config ${SecureFolder.shellPath(folder.clientOf(ADMIN))}${where}`;
   const others = added.filter((user) => user !== ADMIN);
+  const kept =
+    change.edits.length === 0 ? ` Listeners stay as they are in ${shown}/server.properties.` : "";
   const lines = [
     isNew
       ? `${bold(shown)} has a CA, a certificate and settings for TLS and logins.`
       : `Certificates in ${bold(shown)} are renewed. A running node uses them within ten seconds.`,
-    ...(hosts.length > 0 && !isNew ? [`It is valid for ${hosts.join(", ")} too.`] : []),
-    ...(change.edits.length === 0 && change.address !== undefined
-      ? [`The node keeps the address ${change.address}.`]
-      : []),
+    ...(hosts.length > 0 && !isNew ? [`It is valid for ${hosts.join(", ")} too.${kept}`] : []),
     ...(change.edits.length === 0
       ? []
       : [
