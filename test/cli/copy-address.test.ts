@@ -58,6 +58,18 @@ test("a read-only copy may not send its clients to the original, which is down",
       assert.equal(await check(":9092", advertised), "", advertised);
   }
 
+  // Another listener at the address is not the copy. In a separate network, the same address can lead to the copy.
+  const other = await base.network.listen({ host: "two", port: 7000 }, (connection) => {
+    connection.write([Buffer.alloc(64)]);
+  });
+  const connect = base.network.connect.bind(base.network);
+  base.network.connect = (address) => connect({ ...address, host: "two", port: 7000 });
+  await assert.rejects(check("two:9092", "one:9092"), REFUSED);
+  await other.close();
+  for (const bound of ["two:7000", ":7000"])
+    assert.match(await check(bound, "one:9092"), /an address of the original/);
+  base.network.connect = connect;
+
   machines.bucket.plan({ operation: "list", times: Infinity });
   await assert.rejects(check("two:9092", "one:9092"), REFUSED);
   base.disk.remove(MARK);

@@ -12,6 +12,8 @@ const LOOKUP_MS_MAX = 2000;
 export interface AdvertisedAddress extends BrokerAddress {
   /** Whether the node itself listens there. Otherwise the address belongs to a proxy, a port mapping or another node. */
   readonly isDirect: boolean;
+  /** The address at which the node listens. */
+  readonly bound: BrokerAddress;
 }
 
 export function isLoopback(host: string): boolean {
@@ -31,7 +33,7 @@ export function advertisedAddresses(
       const isDirect =
         port === bound.port &&
         (listener.host === bound.host || (await listensAt(platform, bound, host)));
-      return { host, port, isDirect };
+      return { host, port, isDirect, bound };
     }),
   );
 }

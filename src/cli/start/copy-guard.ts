@@ -10,6 +10,7 @@ import type { Logger } from "../../logging/logger.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { addressText, type BrokerAddress } from "../../wire/address.ts";
 import { Problem } from "../terminal/problem.ts";
+import { leadsHere } from "./address-probe.ts";
 import { advertisedAddresses, isSameAddress } from "./advertised-addresses.ts";
 
 const BUCKET_MS_MAX = 10_000;
@@ -21,7 +22,7 @@ interface CopyStart {
 }
 
 /**
- * Refuses a read-only copy that advertises an address of its original without listening there. Clients follow the
+ * Refuses a read-only copy that advertises an address of its original, unless it leads to the copy. Clients follow the
  * advertised address, so they would write and delete in the original. The original need not run during this check.
  */
 export async function checkCopyAddress(start: CopyStart): Promise<void> {
@@ -40,10 +41,10 @@ export async function checkCopyAddress(start: CopyStart): Promise<void> {
     const matches = original.map((other) => isSameAddress(platform, address, other));
     if (!(await Promise.all(matches)).includes(true)) continue;
     const fact = `this read-only copy advertises ${addressText(address)}, which is an address of the original cluster`;
-    if (!address.isDirect) {
+    if (!address.isDirect && !(await leadsHere(platform, address))) {
       throw new Problem("MLD1050", `${fact}, so its clients would change the original`, {
         remedy:
-          'give the copy its own address with --advertised HOST:PORT or advertised.listeners; if it is secured, run "moldau secure --data COPY --host HOST --port PORT" and start it without --secure-folder; if a proxy or a port mapping leads that address to the copy, add --own-address (MOLDAU_OWN_ADDRESS=true)',
+          'give the copy its own address with --advertised HOST:PORT or advertised.listeners; if it is secured, run "moldau secure --data COPY --change-address --host HOST --port PORT" and start it without --secure-folder; if a proxy or a port mapping leads that address to the copy, add --own-address (MOLDAU_OWN_ADDRESS=true)',
       });
     }
     logger.warn(`${fact}; if the original runs on this machine too, give the copy another port`);
