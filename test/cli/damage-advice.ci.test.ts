@@ -58,6 +58,11 @@ test("a deleted folder is listed as damage, and every client names the deletion 
   await machines.start(1, ...SINGLE);
   assert.match(await machines.ok("topic list -o table"), /orders .* 1 damaged\nsound .* ok\n/);
   assert.equal(await machines.ok("topic list --unhealthy -o id"), "orders\n");
+  for (const command of ["topic list", "topic describe orders"]) {
+    const csv = await machines.run(`${command} -o csv`);
+    assert.match(csv.stdout, /^.*,(leaderless|configsError)\r\n/);
+    assert.match(csv.stderr, /^warning: .*orders.* is damaged/);
+  }
   const described = await machines.run("topic describe orders -o table");
   assert.match(described.stdout, /DAMAGED ON\n.* 1\n/);
   const finite = await machines.run("consume orders sound -e -o raw --timeout 3s");

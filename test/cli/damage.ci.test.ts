@@ -98,7 +98,11 @@ test("a broker that ignores the tagged fields is unknown, and never sound", asyn
   await machines.start(1, ...ALONE);
   await fill(machines);
   assert.equal(await health(machines), "unknown: not reported by node 1");
-  assert.match(await machines.ok("topic list -o table"), /damage unknown/);
+  const listed = await machines.run("topic list -o table");
+  assert.match(listed.stdout, / ok\n$/);
+  assert.match(listed.stderr, /Damage to files is unknown for 1 topic/);
+  assert.doesNotMatch(await machines.ok("cluster health -o csv"), /strays/);
+  assert.match((await machines.run("cluster health --strict -o csv")).stdout, /strays,unknown/);
   assert.match(await machines.ok("cluster health -o table"), /\? strays +not reported by broker 1/);
   const { code, stdout } = await machines.run("cluster scrub");
   assert.equal(code, 1);

@@ -25,18 +25,17 @@ test("topic list has patterns, sizes and formats", async () => {
   });
   assert.ok(Number(sizeBytes) > 0);
   assert.match(String(topicId), /^\S{22}$/);
-  const health = onKafka ? "ok \\(damage unknown\\)" : "ok";
   const print = (...args: string[]): Promise<string> =>
     moldau.ok(["topic", "list", `${name}|nothing`, ...args]);
   assert.match(
     await print("-o", "table"),
-    new RegExp(`^TOPIC +PARTITIONS +REPLICAS +SIZE +HEALTH\n${name} +3 +1 +\\d+ B +${health}\n$`),
+    new RegExp(`^TOPIC +PARTITIONS +REPLICAS +SIZE +HEALTH\n${name} +3 +1 +\\d+ B +ok\n$`),
   );
   assert.match(await print("-o", "wide"), /INTERNAL +ID\n/);
   assert.match(
     await print("-o", "csv"),
     new RegExp(
-      `^topic,partitions,replicas,sizeBytes,internal,topicId,underReplicated,leaderless,damaged\r\n${name},3,1,`,
+      `^topic,partitions,replicas,sizeBytes,internal,topicId,underReplicated,leaderless\r\n${name},3,1,`,
     ),
   );
   assert.match(await print("-o", "yaml"), new RegExp(`^- topic: ${name}\n`));

@@ -21,8 +21,8 @@ test("topic describe shows where the records are, until tiering is switched off"
   assert.ok(table.includes(markedBlock("tiering-table")), table);
   assert.partialDeepStrictEqual(await field("topic describe orders", "partitions"), [[FILLED]]);
   const [head = "", row = ""] = (await ok("topic describe orders -o csv")).split(/\r?\n/);
-  assert.ok(head.endsWith(`configsError,${Object.keys(FILLED).join()},damagedReplicas`), head);
-  assert.ok(row.endsWith(`${Object.values(FILLED).join()},`), row);
+  assert.ok(head.endsWith(`configsError,${Object.keys(FILLED).join()}`), head);
+  assert.ok(row.endsWith(Object.values(FILLED).join()), row);
 
   const firstOffset = async (): Promise<number> =>
     Number(await ok("consume orders -p 0 -e -n 1 -t %o"));

@@ -60,7 +60,10 @@ export function run(
     }
     const items = [...findings.items, ...(await strayHealth(cluster, findings.nodes)).map(itemOf)];
     const listing = {
-      items,
+      // A script that expects only "ok" must keep passing with a broker that cannot report stray folders.
+      items: items.filter(
+        ({ check, status }) => options.strict || check !== "strays" || status !== "unknown",
+      ),
       id: ({ check }: HealthItem) => check,
       empty: "",
       columns: [

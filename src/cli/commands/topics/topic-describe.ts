@@ -88,9 +88,9 @@ function csvListing(items: readonly TopicDescriptionItem[]) {
       { title: "configsError", of: ({ configsError }) => configsError },
     ],
   });
+  if (!items.some(isTiered)) return listing;
   // These come last, so that the other columns have the same places for all topics.
-  const last = [...(items.some(isTiered) ? tieringColumns : []), damageColumn];
-  const more = last.map(({ title, field = title, of }) => ({
+  const more = tieringColumns.map(({ title, field = title, of }) => ({
     title: field,
     of: ({ row }: { readonly row: PartitionRow }) => of(row),
   }));
@@ -220,7 +220,6 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
 
 const damageColumn: Column<PartitionRow> = {
   title: "damaged on",
-  field: "damagedReplicas",
   of: ({ damagedReplicas }) => damagedReplicas?.join(",") ?? "unknown",
   color: () => "red",
 };

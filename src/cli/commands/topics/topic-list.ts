@@ -5,12 +5,19 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { topicList } from "../../specs/topic.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { outputFormat, printItems, type Listing } from "../../output/listing.ts";
-import { bytesText } from "../../../core/quantity-text.ts";
+import {
+  isForPeople,
+  outputFormat,
+  printItems,
+  type Listing,
+  type OutputFormat,
+} from "../../output/listing.ts";
+import { isCsvFormat } from "../../parsing/choices.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { matching, noMatch, wholeName } from "../../parsing/name-patterns.ts";
 import { optionalResponse } from "../../terminal/problem.ts";
 import type { TopicRow } from "../../shapes/topic.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
 import { isInternalTopic } from "../../../client/admin/names/internal-topics.ts";
 import {
   findTopicOwners,
@@ -56,8 +63,24 @@ export function run(
       )
       .sort(orders[sort]);
     await printItems(terminal, options, topicListing(rows, patterns));
+    for (const line of listDamageNotes(rows, outputFormat(terminal, options)))
+      await write(terminal.stderr, `${line}\n`);
     return ExitCode.ok;
   });
+}
+
+/** These lines go to stderr, because scripts rely on the columns of CSV and on the word `ok` in the table. */
+function listDamageNotes(rows: readonly TopicRow[], format: OutputFormat): string[] {
+  if (isCsvFormat(format))
+    return rows
+      .filter(isDamaged)
+      .map(({ topic }) => `warning: Topic ${topic} is damaged. Run \`moldau cluster health\`.`);
+  const unknown = rows.filter(({ damaged }) => damaged === null).length;
+  return unknown > 0 && isForPeople(format)
+    ? [
+        `Damage to files is unknown for ${countText(unknown, "topic")}, because a broker does not report it to this client.`,
+      ]
+    : [];
 }
 
 const orders: Readonly<Record<string, (a: TopicRow, b: TopicRow) => number>> = {
@@ -137,7 +160,6 @@ function topicListing(items: readonly TopicRow[], patterns: readonly string[]): 
         programsOnly: true,
       },
       { title: "leaderless", of: ({ leaderless }) => leaderless, programsOnly: true },
-      { title: "damaged", of: ({ damaged }) => damaged, programsOnly: true },
     ],
   };
 }
@@ -151,6 +173,5 @@ function healthText(row: TopicRow): string {
   const faults = isDamaged(row) ? [`${damaged} damaged`] : [];
   if (leaderless > 0) faults.push(`${leaderless} without a leader`);
   else if (underReplicated > 0) faults.push(`${underReplicated} out of sync`);
-  if (faults.length > 0) return faults.join(", ");
-  return damaged === null ? "ok (damage unknown)" : "ok";
+  return faults.join(", ") || "ok";
 }
