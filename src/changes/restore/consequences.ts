@@ -106,18 +106,24 @@ export function consequencesOf(later: LaterTopic): Consequence[] {
 }
 
 /** Warns of records that were both written and deleted after the restored time, as under a wrong retention. */
-export function deletedNewer({
-  name: topic,
-  logs,
-  shared,
-}: Pick<LaterTopic, "name" | "logs" | "shared">): Consequence[] {
+function deletedNewer(later: LaterTopic): Consequence[] {
+  const { name: topic, logs, shared, canKeep } = later;
   const ranges = logs
     .map((log, partition) => ({ topic, partition, first: shared[partition] ?? 0, end: log.first }))
     .filter((range) => lengthOf(range) > 0);
   if (ranges.length === 0) return [];
   const count = countOffsets(ranges);
-  const facts = `${topic} has already deleted up to ${countText(count, "other newer record")}, at the offsets ${rangesText(ranges)}. They do not return, and groups may have skipped them. Other recovery points may have them; see docs/operate/restore.md#newer-records-that-were-deleted.`;
-  return [consequence("records-newer", { subject: topic, count, facts }, undefined)];
+  const facts = `${topic} has already deleted up to ${countText(count, "other newer record")}, at the offsets ${rangesText(ranges)}. Groups may have skipped them, which counts as processed here.`;
+  const remedy = canKeep
+    ? {
+        ...keeping(later, "all"),
+        advice: "To keep all newer records that the backup has, run after the restore",
+      }
+    : {
+        advice:
+          "Other recovery points may have them; see docs/operate/restore.md#newer-records-that-were-deleted",
+      };
+  return [consequence("records-newer", { subject: topic, count, facts }, remedy)];
 }
 
 /** A line about newer records whose number is not known. */
@@ -137,7 +143,7 @@ export function reusedOffsets(ranges: readonly OffsetRange[]): Consequence[] {
   );
 }
 
-function rangesText(ranges: readonly OffsetRange[]): string {
+export function rangesText(ranges: readonly OffsetRange[]): string {
   const named = ranges.slice(0, NAMED_PARTITIONS_MAX).map(({ topic, partition, first, end }) => {
     const offsets =
       end < 0 ? `any from ${first} on` : end - first === 1 ? `${first}` : `${first} to ${end - 1}`;

@@ -61,7 +61,7 @@ export async function planKeepNewer(cluster: Cluster, choice: KeepChoice): Promi
   const kept = new KeptRecords(cluster, { topic, isCompacted }, removed);
   await kept.readCommitted();
   const job = { cluster, topic, logs: removed.logs, kept, groups };
-  const { counts, repeats } = await count(job);
+  const { counts, repeats, deleted } = await count(job);
   const records = countText(counts.missing, "record");
   return {
     changes: [
@@ -76,6 +76,7 @@ export async function planKeepNewer(cluster: Cluster, choice: KeepChoice): Promi
             ([group, repeated]) =>
               `Group ${JSON.stringify(group)} has processed ${repeated} of the ${records} before, and gets them again.`,
           ),
+          ...deletedWarnings(topic, deleted),
           ...orderWarnings(present, removed),
           ...warnings,
         ],
@@ -101,7 +102,8 @@ function checkNothingCleaned(
   const isCleaned =
     logs.some(({ first }, partition) => first > removed.restoredEnds[partition]!) ||
     (isCompacted && suspended.length === 0);
-  const point = removed.logs[0]?.saved.point;
+  const point = (removed.logs.find(({ wasDeleted }) => !wasDeleted) ?? removed.logs[0])?.saved
+    .point;
   if (!isCleaned || point === undefined) return;
   throw refusal(
     `${name} may have lost records since its restore, because its cleanup has resumed or records were deleted, so it is unknown which newer records it still needs`,
@@ -143,9 +145,10 @@ async function chooseGroups(
 
 async function count(
   job: Job,
-): Promise<{ counts: Record<RecordState, number>; repeats: Map<string, number> }> {
+): Promise<{ counts: Record<RecordState, number>; repeats: Map<string, number>; deleted: number }> {
   const counts = { missing: 0, kept: 0, duplicate: 0, outdated: 0, keyless: 0 };
   const repeats = new Map<string, number>();
+  let deleted = 0;
   for (const log of job.logs) {
     const readers = progressIn(log);
     for await (const records of wantedRecords(job, log)) {
@@ -153,13 +156,14 @@ async function count(
         const state = job.kept.stateOf(log, record);
         counts[state]++;
         if (state !== "missing") continue;
+        if (log.wasDeleted) deleted++;
         for (const [group, progress] of readers)
           if (hasProcessed(progress, record.offset))
             repeats.set(group, (repeats.get(group) ?? 0) + 1);
       }
     }
   }
-  return { counts, repeats };
+  return { counts, repeats, deleted };
 }
 
 async function append(job: Job): Promise<Outcome> {
@@ -229,6 +233,11 @@ function hasProcessed(progress: GroupProgress | undefined, offset: number): bool
     offset < progress.offset ||
     progress.finished.some(({ first, end }) => first <= offset && offset < end)
   );
+}
+
+function* deletedWarnings(topic: string, deleted: number): Generator<string> {
+  if (deleted > 0)
+    yield `This includes ${countText(deleted, "record")} that ${topic} had deleted. A group also repeats those that it has processed between their last recovery point and their deletion.`;
 }
 
 function* orderWarnings({ name, logs }: PresentTopic, removed: Removed): Generator<string> {

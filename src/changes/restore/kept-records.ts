@@ -13,6 +13,7 @@ import type { RawRecord } from "../../client/producer/records/producer-record.ts
 import type { TransactionalProducer } from "../../client/producer/transactional-producer.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import type { RecordView } from "../../records/record-cursor.ts";
+import type { SavedRange } from "./saved-records.ts";
 import { refusal, type Removed, type RemovedLog } from "./removed-logs.ts";
 import { epochAt } from "./shared-offsets.ts";
 
@@ -33,7 +34,8 @@ export interface Target {
 export class KeptRecords {
   readonly #cluster: Cluster;
   readonly #target: Target;
-  readonly #logs = new Map<string, RemovedLog>();
+  readonly #logs: ReadonlyMap<string, RemovedLog[]>;
+  readonly #retained: ReadonlyMap<string, SavedRange[]>;
   /** All removed offsets are numbered in their order. This is the number of each log's first offset. */
   readonly #bases = new Map<RemovedLog, number>();
   /** One bit for each number. */
@@ -43,13 +45,14 @@ export class KeptRecords {
   /** For each partition, the offset up to which the topic was read. */
   #positions: readonly number[];
 
-  constructor(cluster: Cluster, target: Target, { logs, restoredEnds }: Removed) {
+  constructor(cluster: Cluster, target: Target, { logs, retained, restoredEnds }: Removed) {
     this.#cluster = cluster;
     this.#target = target;
     this.#positions = restoredEnds;
+    this.#logs = Map.groupBy(logs, logName);
+    this.#retained = Map.groupBy(retained, logName);
     let count = 0;
     for (const log of logs) {
-      this.#logs.set(logName(log), log);
       this.#bases.set(log, count);
       count += log.end - log.first;
     }
@@ -84,6 +87,7 @@ export class KeptRecords {
     const { offset, key } = record;
     const isInherited = log.inherited.some(({ first, end }) => first <= offset && offset < end);
     if (isInherited || this.#originOf(record) !== undefined) return "duplicate";
+    if (findOrigin(record, this.#retained) !== undefined) return "duplicate";
     const number = this.#numberOf(log, offset);
     if (this.#kept[Math.floor(number / 8)]! & (1 << (number % 8))) return "kept";
     if (!this.#target.isCompacted) return "missing";
@@ -151,15 +155,9 @@ export class KeptRecords {
   }
 
   /** The number of the removed record of which this record is a copy. */
-  #originOf({ headers }: Pick<SourceRecord, "headers">): number | undefined {
-    for (const { key, value } of headers) {
-      if (key !== ORIGIN_HEADER || value === null) continue;
-      const [, name = "", digits, epoch] = ORIGIN.exec(Buffer.from(value).toString()) ?? [];
-      const [log, offset] = [this.#logs.get(name), Number(digits)];
-      if (log === undefined || offset < log.first || offset >= log.end) continue;
-      if (Number(epoch) === epochOf(log, offset)) return this.#numberOf(log, offset);
-    }
-    return undefined;
+  #originOf(record: Pick<SourceRecord, "headers">): number | undefined {
+    const origin = findOrigin(record, this.#logs);
+    return origin && this.#numberOf(origin.range, origin.offset);
   }
 
   #numberOf(log: RemovedLog, offset: number): number {
@@ -204,11 +202,26 @@ export class KeptRecords {
   }
 }
 
-function logName({ saved, partition }: RemovedLog): string {
+/** Finds the original of a kept record among ranges that are grouped by `logName`. */
+function findOrigin<Range extends SavedRange>(
+  { headers }: Pick<SourceRecord, "headers">,
+  ranges: ReadonlyMap<string, readonly Range[]>,
+): { range: Range; offset: number } | undefined {
+  for (const { key, value } of headers) {
+    if (key !== ORIGIN_HEADER || value === null) continue;
+    const [, name = "", digits, epoch] = ORIGIN.exec(Buffer.from(value).toString()) ?? [];
+    const offset = Number(digits);
+    const range = ranges.get(name)?.find(({ first, end }) => first <= offset && offset < end);
+    if (range !== undefined && Number(epoch) === epochOf(range, offset)) return { range, offset };
+  }
+  return undefined;
+}
+
+function logName({ saved, partition }: SavedRange): string {
   return `${saved.topicId}:${partition}`;
 }
 
-function epochOf({ saved, partition }: RemovedLog, offset: number): number {
+function epochOf({ saved, partition }: SavedRange, offset: number): number {
   return epochAt(saved.logs[partition]!, offset);
 }
 

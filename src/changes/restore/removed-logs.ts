@@ -4,17 +4,21 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { commandFor } from "../../core/shell-word.ts";
 import type { SavedTopic } from "../../protocol/saved-topic.ts";
-import { deletedNewer } from "./consequences.ts";
+import type { OffsetRange } from "../records/offset-ranges.ts";
+import { rangesText } from "./consequences.ts";
+import { describeIfKept, findRanges, gapsIn } from "./earlier-points.ts";
 import type { PresentTopic } from "./present-topic.ts";
-import { describeSavedTopic } from "./saved-records.ts";
+import { describeSavedTopic, type SavedRange } from "./saved-records.ts";
 import { sharedWithPresent, sharedWithSaved } from "./shared-offsets.ts";
 import { smallest } from "../../core/lists.ts";
 import { findTorn, type TornTransactions } from "./torn-transactions.ts";
 
 /** The offsets of a saved partition whose records the present topic lacks. */
-export interface RemovedLog extends LogBounds {
-  readonly saved: SavedTopic;
-  readonly partition: number;
+export interface RemovedLog extends SavedRange {
+  /** Whether the topic had deleted these offsets before it was replaced. */
+  readonly wasDeleted: boolean;
+  /** The later ranges of the same partition, in which its transactions may end. */
+  readonly following: readonly SavedRange[];
   /** Below this offset, the present topic lacks only the records of the torn transactions. */
   readonly sharedEnd: number;
   readonly torn: TornTransactions;
@@ -25,6 +29,8 @@ export interface RemovedLog extends LogBounds {
 export interface Removed {
   /** The oldest comes first. */
   readonly logs: readonly RemovedLog[];
+  /** The offsets of earlier versions that the present topic has, as after an undone restore. */
+  readonly retained: readonly SavedRange[];
   /** For each present partition, the first offset that was written after the restore. */
   readonly restoredEnds: readonly number[];
   readonly warnings: readonly string[];
@@ -50,39 +56,87 @@ export async function findRemoved(
       `Leave out --point for the topic that was replaced, or make a copy: ${commandFor("topic restore", topic, [`--point ${point}`, `--as=${topic}-newer`])}`,
     );
   const { versions, warnings } = isSameTopic
-    ? { versions: [last], warnings: [] }
+    ? { versions: [last], warnings: [] as string[] }
     : await withEarlierAttempts(cluster, present, last);
   const logs: RemovedLog[] = [];
-  const deleted: string[] = [];
+  const retained: SavedRange[] = [];
+  const gaps: OffsetRange[] = [];
   let shared: number[] = [];
-  for (const [index, saved] of versions.entries()) {
-    shared = await sharedWithPresent(cluster, saved, present);
-    for (const line of deletedNewer({ name: topic, logs: saved.logs, shared }))
-      deleted.push(line.message);
-    const earlier = versions
-      .slice(0, index)
-      .map((version) => ({ version, ends: sharedWithSaved(saved, version) }));
-    for (const [partition, { first, end }] of saved.logs.entries()) {
-      const inherited = earlier.map(({ version, ends }) => ({
-        first: version.logs[partition]?.first ?? 0,
-        end: ends[partition]!,
+  for (const saved of versions) {
+    const splits = await findSplits(cluster, saved, present);
+    shared = splits.map(({ sharedEnd }) => sharedEnd);
+    retained.push(...splits.map(({ common }) => common));
+    const found = await findRanges(
+      cluster,
+      topic,
+      saved,
+      splits.map(({ common }) => common.end),
+    );
+    const earlier = Map.groupBy(logs, ({ partition }) => partition);
+    const ends = new Map(versions.map((other) => [other.topicId, sharedWithSaved(saved, other)]));
+    for (const [partition, ranges] of found.entries()) {
+      const { sharedEnd, torn } = splits[partition]!;
+      const inherited = (earlier.get(partition) ?? []).map((log) => ({
+        first: log.first,
+        end: Math.min(log.end, ends.get(log.saved.topicId)![partition]!),
       }));
-      const [sharedEnd, now] = [shared[partition]!, present.logs[partition]];
-      const mayBeTorn =
-        now !== undefined && now.first < sharedEnd && sharedEnd < Math.min(end, now.end);
-      const torn = mayBeTorn
-        ? await findTorn(cluster, { topic, partition, offset: sharedEnd })
-        : new Map<number, number>();
-      const from = Math.max(first, smallest([sharedEnd, ...torn.values()]));
-      logs.push({ saved, partition, first: from, end, sharedEnd, torn, inherited });
+      for (const [index, range] of ranges.entries()) {
+        const [wasDeleted, following] = [range.saved !== saved, ranges.slice(index + 1)];
+        logs.push({ ...range, sharedEnd, torn, inherited, wasDeleted, following });
+      }
+      for (const gap of gapsIn(ranges, { first: sharedEnd, end: saved.logs[partition]!.end }))
+        gaps.push({ ...gap, topic, partition });
     }
   }
+  if (gaps.length > 0)
+    warnings.push(
+      `These deleted offsets were not found in the backup, so their records do not return: ${rangesText(gaps)}. Transactions that reach into them may be incomplete.`,
+    );
   const ends = isSameTopic ? shared : (sources[0]?.endOffsets ?? []);
   return {
-    logs: logs.filter(({ first, end }) => first < end),
+    logs,
+    retained: [...retained, ...(await retainedOfReplaced(cluster, versions[0]!, present))],
     restoredEnds: present.logs.map((_, partition) => ends[partition] ?? 0),
-    warnings: [...warnings, ...deleted],
+    warnings,
   };
+}
+
+/** Where a saved partition and the present one diverge. */
+interface Split extends Pick<RemovedLog, "sharedEnd" | "torn"> {
+  /** The offsets that both have, up to the first torn transaction. */
+  readonly common: SavedRange;
+}
+
+async function findSplits(
+  cluster: Cluster,
+  saved: SavedTopic,
+  present: PresentTopic,
+): Promise<Split[]> {
+  const shared = await sharedWithPresent(cluster, saved, present);
+  const splits: Split[] = [];
+  for (const [partition, log] of saved.logs.entries()) {
+    const [sharedEnd, now] = [shared[partition]!, present.logs[partition]];
+    const mayBeTorn =
+      now !== undefined && now.first < sharedEnd && sharedEnd < Math.min(log.end, now.end);
+    const torn = mayBeTorn
+      ? await findTorn(cluster, { topic: present.name, partition, offset: sharedEnd })
+      : new Map<number, number>();
+    const end = smallest([sharedEnd, ...torn.values()]);
+    splits.push({ sharedEnd, torn, common: { saved, partition, first: now?.first ?? 0, end } });
+  }
+  return splits;
+}
+
+/** A version may have kept records of the topic that it has replaced, and that topic may be back. */
+async function retainedOfReplaced(
+  cluster: Cluster,
+  { replacedPoint: point }: SavedTopic,
+  present: PresentTopic,
+): Promise<SavedRange[]> {
+  if (point === "") return [];
+  const saved = await describeIfKept(cluster, { topic: present.name, point });
+  if (saved === undefined) return [];
+  return (await findSplits(cluster, saved, present)).map(({ common }) => common);
 }
 
 export function refusal(message: string, remedy: string): MoldauError {

@@ -1,5 +1,6 @@
 /** Reads a topic of a recovery point through a broker, because clients have no access to the bucket. */
 import { requestBackup } from "../../client/admin/backup.ts";
+import type { LogBounds } from "../../client/admin/log-positions.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import { BackupAction } from "../../protocol/backup-request.ts";
@@ -11,6 +12,11 @@ import type { TornTransactions } from "./torn-transactions.ts";
 /** The key of a control record has a version and then its type. */
 const CONTROL_TYPE_AT = 2;
 const COMMIT = 1;
+
+export interface SavedRange extends LogBounds {
+  readonly saved: SavedTopic;
+  readonly partition: number;
+}
 
 export async function describeSavedTopic(
   cluster: Cluster,
@@ -28,7 +34,13 @@ export async function* committedRecords(
     end: endOffset,
     sharedEnd,
     torn,
-  }: { readonly end: number; readonly sharedEnd: number; readonly torn: TornTransactions },
+    following,
+  }: {
+    readonly end: number;
+    readonly sharedEnd: number;
+    readonly torn: TornTransactions;
+    readonly following: readonly SavedRange[];
+  },
 ): AsyncGenerator<RecordView[]> {
   let uncommitted: ReadonlySet<number> | undefined;
   for await (const batch of savedBatches(cluster, from, endOffset)) {
@@ -37,33 +49,57 @@ export async function* committedRecords(
     if (batch.isTransactional) {
       uncommitted ??= await findUncommitted(
         savedBatches(cluster, { ...from, offset: batch.baseOffset }, endOffset),
+        adjoiningBatches(cluster, { ...from, offset: endOffset }, following),
       );
       if (uncommitted.has(batch.baseOffset)) continue;
     }
     yield [...batch.records(READ_LARGE_BATCHES.decompressedMaxBytes)].filter(
-      ({ offset }) => offset >= from.offset,
+      ({ offset }) => offset >= from.offset && offset < endOffset,
     );
   }
 }
 
-/** The base offsets of the batches whose transactions are aborted or have no end. */
-async function findUncommitted(batches: AsyncIterable<RecordBatchView>): Promise<Set<number>> {
+/** The base offsets of the batches whose transactions are aborted or have no end. Only the markers of the later batches count. */
+async function findUncommitted(
+  batches: AsyncIterable<RecordBatchView>,
+  later: AsyncIterable<RecordBatchView>,
+): Promise<Set<number>> {
   const uncommitted = new Set<number>();
   const open = new Map<number, number[]>();
+  const endTransaction = (batch: RecordBatchView): void => {
+    const [marker] = batch.records();
+    if (marker?.key?.readInt16BE(CONTROL_TYPE_AT) === COMMIT)
+      for (const offset of open.get(batch.producerId) ?? []) uncommitted.delete(offset);
+    open.delete(batch.producerId);
+  };
   for await (const batch of batches) {
-    const offsets = open.get(batch.producerId) ?? [];
-    if (batch.isControl) {
-      const [marker] = batch.records();
-      if (marker?.key?.readInt16BE(CONTROL_TYPE_AT) === COMMIT)
-        for (const offset of offsets) uncommitted.delete(offset);
-      open.delete(batch.producerId);
-    } else if (batch.isTransactional) {
+    if (batch.isControl) endTransaction(batch);
+    else if (batch.isTransactional) {
+      const offsets = open.get(batch.producerId) ?? [];
       uncommitted.add(batch.baseOffset);
       offsets.push(batch.baseOffset);
       open.set(batch.producerId, offsets);
     }
   }
+  for await (const batch of open.size > 0 ? later : []) {
+    if (batch.isControl) endTransaction(batch);
+    if (open.size === 0) break;
+  }
   return uncommitted;
+}
+
+/** Stops at a gap, because a marker after it may belong to another transaction. */
+async function* adjoiningBatches(
+  cluster: Cluster,
+  from: TopicRead,
+  ranges: readonly SavedRange[],
+): AsyncGenerator<RecordBatchView> {
+  let { offset } = from;
+  for (const { saved, first, end } of ranges) {
+    if (first !== offset) return;
+    yield* savedBatches(cluster, { ...from, point: saved.point, offset }, end);
+    offset = end;
+  }
 }
 
 async function* savedBatches(
@@ -78,6 +114,7 @@ async function* savedBatches(
     });
     if (batches.length === 0) return;
     for (const batch of batchesIn(batches)) {
+      if (batch.baseOffset >= endOffset) return;
       offset = batch.nextOffset;
       yield batch;
     }
