@@ -65,7 +65,7 @@ export async function findRemoved(
   for (const saved of versions) {
     const splits = await findSplits(cluster, saved, present);
     shared = splits.map(({ sharedEnd }) => sharedEnd);
-    retained.push(...splits.map(({ common }) => common));
+    for (const { common } of splits) retained.push(common);
     const found = await findRanges(
       cluster,
       topic,
