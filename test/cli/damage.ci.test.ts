@@ -222,8 +222,8 @@ test("one command accepts the losses of a topic or of the node, and produce and 
     if (/^(many-|orders-[02])/.test(name)) disk.removeTree(`/data/${name}`);
   await machines.start(1, ...ALONE);
   assert.partialDeepStrictEqual(await machines.lines("topic list"), [
-    { damaged: 101 },
-    { damaged: 2 },
+    { damagedPartitions: Array.from({ length: 101 }, (_, partition) => partition) },
+    { damagedPartitions: [0, 2] },
   ]);
   for (const topic of ["many", "orders"])
     assert.match((await machines.run(`topic describe ${topic}`)).stderr, /is damaged/);

@@ -43,7 +43,7 @@ test("--strict fails for a user who may not see the backup", async () => {
   );
   await machines.ok(HEALTH);
   assert.equal((await machines.run(`${HEALTH} --strict`)).code, 1);
-  assert.partialDeepStrictEqual(await machines.lines("topic list"), [{ damaged: null }]);
+  assert.partialDeepStrictEqual(await machines.lines("topic list"), [{ damagedPartitions: null }]);
 });
 
 test("the folders of a topic that was deleted while a broker was down are counted until they are removed", async () => {

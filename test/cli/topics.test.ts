@@ -21,7 +21,7 @@ test("topic list has patterns, sizes and formats", async () => {
     internal: false,
     underReplicated: 0,
     leaderless: 0,
-    damaged: onKafka ? null : 0,
+    damagedPartitions: onKafka ? null : [],
   });
   assert.ok(Number(sizeBytes) > 0);
   assert.match(String(topicId), /^\S{22}$/);

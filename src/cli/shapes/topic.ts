@@ -20,7 +20,9 @@ export const topicShape = shape("Topic", "one topic of moldau topic list", {
   sizeBytes: nullable(integer("size of all replicas; null if unknown")),
   underReplicated: integer("partitions with replicas out of sync"),
   leaderless: integer("partitions without a leader"),
-  damaged: nullable(integer("partitions with a damaged replica; null if unknown")),
+  damagedPartitions: nullable(
+    list(integer(""), "partitions with a damaged replica; null if unknown"),
+  ),
 });
 
 export type TopicRow = ItemOf<typeof topicShape>;

@@ -75,7 +75,7 @@ function listDamageNotes(rows: readonly TopicRow[], format: OutputFormat): strin
     return rows
       .filter(isDamaged)
       .map(({ topic }) => `warning: Topic ${topic} is damaged. Run \`moldau cluster health\`.`);
-  const unknown = rows.filter(({ damaged }) => damaged === null).length;
+  const unknown = rows.filter(({ damagedPartitions }) => damagedPartitions === null).length;
   return unknown > 0 && isForPeople(format)
     ? [
         `Damage to files is unknown for ${countText(unknown, "topic")}, because a broker does not report it to this client.`,
@@ -105,7 +105,7 @@ function rowOf(
     sizeBytes: sizes?.get(name) ?? null,
     underReplicated: partitions.filter(({ isUnderReplicated }) => isUnderReplicated).length,
     leaderless: partitions.filter(({ leader }) => leader === null).length,
-    damaged: damage.countIn(topic),
+    damagedPartitions: damage.partitionsIn(topic),
   };
 }
 
@@ -164,13 +164,14 @@ function topicListing(items: readonly TopicRow[], patterns: readonly string[]): 
   };
 }
 
-function isDamaged({ damaged }: TopicRow): boolean {
-  return damaged !== null && damaged > 0;
+function isDamaged({ damagedPartitions }: TopicRow): boolean {
+  return damagedPartitions !== null && damagedPartitions.length > 0;
 }
 
 function healthText(row: TopicRow): string {
-  const { leaderless, underReplicated, damaged } = row;
-  const faults = isDamaged(row) ? [`${damaged} damaged`] : [];
+  const { leaderless, underReplicated } = row;
+  const damaged = row.damagedPartitions?.length ?? 0;
+  const faults = damaged > 0 ? [`${damaged} damaged`] : [];
   if (leaderless > 0) faults.push(`${leaderless} without a leader`);
   else if (underReplicated > 0) faults.push(`${underReplicated} out of sync`);
   return faults.join(", ") || "ok";

@@ -50,10 +50,16 @@ export class TopicDamage {
   }
 
   /** The number of partitions with a damaged replica; null if none is known, but a broker has not reported. */
-  countIn({ name, partitions }: PlacedTopic): number | null {
+  countIn(topic: PlacedTopic): number | null {
+    return this.partitionsIn(topic)?.length ?? null;
+  }
+
+  /** The partitions with a damaged replica, or `null` if none is known and a report is missing. */
+  partitionsIn({ name, partitions }: PlacedTopic): number[] | null {
     const found = partitions.map((partition) => this.replicasOf(name, partition));
-    const count = found.filter((ids) => ids !== null && ids.length > 0).length;
-    return count === 0 && found.includes(null) ? null : count;
+    const damaged = partitions.filter((_, index) => (found[index]?.length ?? 0) > 0);
+    if (damaged.length === 0 && found.includes(null)) return null;
+    return damaged.map(({ partition }) => partition);
   }
 
   /** Explains the first damaged replica of a topic on each broker, as far as the reports have its details. */
