@@ -1,7 +1,8 @@
-/** `npm run bench -- scrub`: the cost of verifying stored records, in the first read after a start and in the scrubber. */
+/** `npm run bench -- scrub`: the cost of verifying stored records, in a first read and in the scrubber. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { refuseUsage } from "../scripts/lib.ts";
 import { scrub } from "../test/chaos/operating.ts";
@@ -15,6 +16,10 @@ import { printConditions, printTable, saveTable, summary } from "./report.ts";
 
 const topic = "stored";
 const RECORD_BYTES = 1000;
+/** A gigabyte is only a thousand fetches, so V8 compiles during the first few. */
+const WARM_UP_BYTES = 6e9;
+/** The broker looks at the modification time of a segment at most every 100 ms. */
+const NOTICED_AFTER_MS = 150;
 /** The checks cost something for each batch, and something for each byte. */
 const SHAPES = [
   { label: "64 KB batches", records: 64, count: 16_000 },
@@ -53,6 +58,12 @@ function dropFromPageCache(paths: readonly string[]): void {
   }
 }
 
+/** A new modification time makes the broker verify the segments again, as a restart would. */
+async function endTrust(paths: readonly string[]): Promise<void> {
+  for (const path of paths) utimesSync(path, new Date(), new Date());
+  await sleep(NOTICED_AFTER_MS);
+}
+
 async function measureRound(subject: Subject, rows: Rows): Promise<void> {
   const folder = join(subject.dataDir, `${topic}-0`);
   const segments = readdirSync(folder)
@@ -64,20 +75,24 @@ async function measureRound(subject: Subject, rows: Rows): Promise<void> {
     const cost = { megabytesPerSecond: bytes / 1e6 / seconds, cpuPerGigabyte: cpu / (bytes / 1e9) };
     rows.set(name, [...(rows.get(name) ?? []), cost]);
   };
-  const read = async (broker: Broker, what: string): Promise<void> => {
+  const read = async (broker: Broker, what?: string): Promise<void> => {
     const { result, cpu } = await costOf(broker.process.pid, () =>
       load(broker, "consume", { topic, count: bytes }),
     );
     if (result.bytes! < bytes) throw new Error(`only ${result.bytes} of ${bytes} bytes were read`);
-    note(what, result.seconds!, cpu);
+    if (what !== undefined) note(what, result.seconds!, cpu);
   };
   await withBroker(subject, async (broker) => {
+    const { pid } = broker.process;
+    for (let pass = 0; pass * bytes < WARM_UP_BYTES; pass++) {
+      if (pass % 3 === 0) dropFromPageCache(segments);
+      if (pass % 3 === 2) await endTrust(segments);
+      await read(broker);
+    }
     dropFromPageCache(segments);
     await read(broker, "first read, from the disk");
     await read(broker, "second read, from memory");
-  });
-  await withBroker(subject, async (broker) => {
-    const { pid } = broker.process;
+    await endTrust(segments);
     await read(broker, "first read, from memory");
     if (subject.isBaseline) return;
     dropFromPageCache(segments);

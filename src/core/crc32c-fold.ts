@@ -27,9 +27,14 @@ export type Fold = (bytes: Uint8Array, start: number, end: number, seed: number)
 
 /** Returns `undefined` in a runtime that lacks WebAssembly with SIMD, or the address space for its memory. */
 export function loadFold(): Fold | undefined {
+  const exports = instantiate();
+  return exports && foldWith(exports);
+}
+
+function instantiate(): Exports | undefined {
   try {
     const module = new WebAssembly.Module(Buffer.from(CRC32C_FOLD_MODULE, "base64"));
-    return foldWith(new WebAssembly.Instance(module).exports);
+    return new WebAssembly.Instance(module).exports;
   } catch {
     return undefined;
   }
@@ -62,4 +67,52 @@ function foldWith({ memory, combine }: Exports): Fold {
     combine(rest, quotientEnd - HISTORY_BYTES, REST_BYTES);
     return heap.subarray(rest, rest + end - restStart);
   };
+}
+
+/** Folds a message that its caller reads straight into {@link bytes}, piece by piece. The CRC's initial state is 0. */
+export class FoldWindow {
+  /** The position of the first byte that is not folded yet. */
+  readonly start: number = REST_BYTES;
+  /** The most bytes to add at once. The memory has room for 4 KiB more, which the last piece may have left. */
+  readonly pieceBytes: number = 112 * 1024;
+  readonly bytes: Buffer;
+  readonly view: DataView;
+  readonly #combine: Exports["combine"];
+
+  private constructor({ memory, combine }: Exports) {
+    this.bytes = Buffer.from(memory.buffer);
+    this.view = new DataView(memory.buffer);
+    this.#combine = combine;
+  }
+
+  /** Returns `undefined` where {@link loadFold} does. Each window has its own memory. */
+  static load(): FoldWindow | undefined {
+    const exports = instantiate();
+    return exports && new FoldWindow(exports);
+  }
+
+  /** Begins a new message. */
+  reset(): void {
+    this.bytes.fill(0, 0, REST_BYTES);
+  }
+
+  /** Folds whole steps below `foldTo`, and moves the other bytes below `end` to {@link start}. Returns how far they have moved. */
+  advance(foldTo: number, end: number): number {
+    const foldedBytes = (foldTo - REST_BYTES) & -STEP_BYTES;
+    if (foldedBytes === 0) return 0;
+    this.#combine(REST_BYTES, REST_BYTES - HISTORY_BYTES, foldedBytes);
+    this.bytes.copyWithin(0, foldedBytes, end);
+    return foldedBytes;
+  }
+
+  /** Ends the message at `end`. The result leaves a CRC in the state 0 if and only if the message does. */
+  finish(end: number): Uint8Array {
+    // Zeros after a message do not change whether its state is 0.
+    const quotientEnd = (end + STEP_BYTES) & -STEP_BYTES;
+    const rest = quotientEnd + REST_BYTES;
+    this.bytes.fill(0, end, rest + REST_BYTES);
+    this.#combine(REST_BYTES, REST_BYTES - HISTORY_BYTES, quotientEnd - REST_BYTES);
+    this.#combine(rest, quotientEnd - HISTORY_BYTES, REST_BYTES);
+    return this.bytes.subarray(rest, rest + REST_BYTES);
+  }
 }

@@ -125,7 +125,7 @@ class Walk {
   /** Returns the position of the first batch that is not sound, if there is one. */
   *#passSoundBatches(): FileReads<number | undefined> {
     const { source, sizeBytes, offsetLimit, expected } = this.#segment;
-    const scan = new BatchScan(source, this.#position, sizeBytes, "whole");
+    const scan = new BatchScan(source, this.#position, sizeBytes, "joint");
     let gapPosition = -1;
     let gapOffset = -1;
     let positionBefore = -1;

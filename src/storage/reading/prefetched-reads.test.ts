@@ -101,7 +101,7 @@ test("only exactly the prefetched range is taken, and only once", async () => {
   assert.equal(prefetched.take(endlessFile(), 7, length), undefined);
   assert.equal(prefetched.take(file, 8, length), undefined);
   assert.equal(prefetched.take(file, 7, length + 1), undefined);
-  assert.equal(prefetched.take(file, 7, length)?.length, length);
+  assert.equal(prefetched.take(file, 7, length)?.buffer.length, length);
   assert.equal(prefetched.take(file, 7, length), undefined);
 });
 
@@ -115,7 +115,9 @@ test("a changed log drops its own prefetches, finished or not, and frees their b
   const underWay = prefetchAt(1);
   prefetched.drop(files[0]!);
   await underWay;
-  const kept = files.flatMap((file) => [0, 1].map((at) => prefetched.take(file, at, MIB)?.length));
+  const kept = files.flatMap((file) =>
+    [0, 1].map((at) => prefetched.take(file, at, MIB)?.buffer.length),
+  );
   assert.deepEqual(kept, [undefined, undefined, MIB, MIB]);
   assert.equal(buffers.freeBytes, 2 * MIB);
 });

@@ -1,20 +1,21 @@
 import type { Clock } from "../../platform/clock.ts";
+import { DiskError } from "../../platform/disk.ts";
 import {
   BATCH_HEADER_BYTES,
   BATCH_PEEK_BYTES,
-  baseOffsetAt,
   batchSizeAt,
-  lastOffsetAt,
   magicAt,
   verifyChecksumAt,
 } from "../../records/record-batch.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
-import { BatchScan, hasUsableOffsets, WHOLE_WINDOW_BYTES } from "../segments/batch-scan.ts";
-import { addHeader } from "../segments/header-digest.ts";
+import { BatchScan, WHOLE_WINDOW_BYTES } from "../segments/batch-scan.ts";
+import { addHeader, addSums } from "../segments/header-digest.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import { UNKNOWN } from "../segments/segment-summary.ts";
-import { noValidBatch } from "../storage-error.ts";
+import { DamagedFileError, noValidBatch } from "../storage-error.ts";
 import { readNow, type FileReads } from "./file-reads.ts";
+import { HeaderSequence, type ReadStart } from "./header-sequence.ts";
+import { verifyJointly, verifyJointlyIn } from "./joint-checksum.ts";
 import type { ReadBuffers } from "./read-buffers.ts";
 
 /** A client that asks for the same offset after this time may have refused the last response. */
@@ -26,11 +27,11 @@ const ALWAYS_VERIFIED_BYTES = 64 * 1024;
 /** The indexes bring a search by time close to its batch. */
 const SEARCH_WINDOW_BYTES = 128 * 1024;
 
-/** The first batch of a read, and the offset that was asked for. */
-export interface ReadStart {
-  readonly segment: LogSegment;
-  readonly position: number;
-  readonly offset: number;
+interface ChunkChecks {
+  /** Whether checksums must be verified even if the chunks are large. */
+  readonly isDue: boolean;
+  /** The length of the first batches, whose checksums were verified in this very memory. */
+  readonly verifiedBytes?: number;
 }
 
 /**
@@ -54,26 +55,55 @@ export class ReadVerifier {
   }
 
   /** Whether a read must verify its checksums. */
-  isDue({ segment, position, offset }: ReadStart, endPosition: number): boolean {
+  isDue(start: ReadStart, endPosition: number): boolean {
+    const isTrusted = this.isTrusted(start, endPosition);
+    return this.#isRepeated(start.offset, this.#clock.monotonicMs()) || !isTrusted;
+  }
+
+  /** Whether this process has lately written or verified these bytes. */
+  isTrusted({ segment, position }: ReadStart, endPosition: number): boolean {
     const monotonicMs = this.#clock.monotonicMs();
     const { verified } = segment;
     if (verified.isLookDue(monotonicMs))
       verified.look(segment.modifiedMs(), { wallMs: this.#clock.nowMs(), monotonicMs });
-    return (
-      this.#isRepeated(offset, monotonicMs) || !verified.has(position, endPosition, monotonicMs)
-    );
+    return verified.has(position, endPosition, monotonicMs);
   }
 
   /** Verifies the headers of batches that are in memory, and their checksums too if they are few or with `isDue`. */
-  *verifyChunks(start: ReadStart, chunks: readonly Buffer[], isDue: boolean): FileReads<void> {
-    const endPosition = this.#walk(start, chunks, isDue);
-    if (isDue) yield* this.#finish(start, endPosition);
+  *verifyChunks(start: ReadStart, chunks: readonly Buffer[], checks: ChunkChecks): FileReads<void> {
+    const endPosition = this.#walk(start, chunks, checks);
+    if (checks.isDue) yield* this.#finish(start, endPosition);
   }
 
   /** Verifies batches whose pages are cached. Handing those reads to another thread would cost more than the reads. */
-  *verifyCached(start: ReadStart, endPosition: number): FileReads<void> {
-    readNow(this.#scan(start, endPosition, Infinity));
-    yield* this.#finish(start, endPosition);
+  *verifyCached(start: ReadStart, limit: number): FileReads<void> {
+    const { segment, position } = start;
+    const headers = new HeaderSequence(start, this.#epochs);
+    const isVerified = verifyJointly(segment.file, { position, limit }, headers) === limit;
+    if (!isVerified) readNow(this.#scan(start, limit, Infinity));
+    yield* this.#finish(start, limit, isVerified ? headers.sum : undefined);
+  }
+
+  /**
+   * Verifies the whole batches up to `limit` before a fetch asks for them, unless their pages are not cached. It never waits, so
+   * the segment cannot change meanwhile. Bytes that fail stay untrusted, so the fetch meets the error and reports it.
+   */
+  verifyAhead(start: ReadStart, limit: number): "done" | "not cached" {
+    const { segment, position } = start;
+    try {
+      if (this.isTrusted(start, limit)) return "done";
+      const marks = segment.digest.marksAround(position, limit);
+      const from = Math.min(position, marks?.[0].position ?? position);
+      const to = limit > segment.digest.regularBytes ? (marks?.[1].position ?? limit) : limit;
+      if (!segment.isCached(from, to - from)) return "not cached";
+      segment.verified.beforeCachedRead(from, to, segment);
+      const headers = new HeaderSequence(start, this.#epochs);
+      const reached = verifyJointly(segment.file, { position, limit }, headers);
+      if (reached > position) readNow(this.#finish(start, reached, headers.sum));
+    } catch (error) {
+      if (!(error instanceof DiskError || error instanceof DamagedFileError)) throw error;
+    }
+    return "done";
   }
 
   /** Reads batches and verifies them. It stops after the first batch that reaches `timestamp`, and returns that. */
@@ -96,11 +126,11 @@ export class ReadVerifier {
     const windowBytes = timestamp === Infinity ? WHOLE_WINDOW_BYTES : SEARCH_WINDOW_BYTES;
     const buffer = this.#buffers.take(Math.min(windowBytes, endPosition - start.position));
     const scan = new BatchScan(segment.file, start.position, endPosition, "whole", buffer);
-    let { offset } = start;
+    const headers = new HeaderSequence(start, this.#epochs);
     let found: Buffer | undefined;
     while (found === undefined && (scan.isNextLoaded ? scan.next() : yield* scan.nextWhole())) {
       const { bytes, at, position, sizeBytes } = scan;
-      offset = this.#follow(start, bytes, at, position, offset);
+      headers.check(bytes, at, position);
       if (scan.maxTimestamp >= timestamp) found = Buffer.from(bytes.subarray(at, at + sizeBytes));
     }
     this.#buffers.give(buffer);
@@ -118,26 +148,35 @@ export class ReadVerifier {
   }
 
   /** Returns the position after the batches. A batch may continue in the next chunk. */
-  #walk(start: ReadStart, chunks: readonly Buffer[], isDue: boolean): number {
+  #walk(
+    start: ReadStart,
+    chunks: readonly Buffer[],
+    { isDue, verifiedBytes = 0 }: ChunkChecks,
+  ): number {
     const { path } = start.segment.file;
-    let { offset, position } = start;
+    const headers = new HeaderSequence(start, this.#epochs);
+    let { position } = start;
     let endPosition = position;
     for (const { length } of chunks) endPosition += length;
     const checksAll = isDue || endPosition - position < ALWAYS_VERIFIED_BYTES;
     for (let i = 0, next = 0; i < chunks.length; next -= chunks[i++]!.length) {
-      while (next < chunks[i]!.length) {
-        let bytes = chunks[i]!;
+      const chunk = chunks[i]!;
+      const skippedTo = checksAll
+        ? verifyJointlyIn(chunk, i === 0 ? verifiedBytes : next, chunk.length)
+        : Infinity;
+      while (next < chunk.length) {
+        const needsChecksum = next >= skippedTo;
+        let bytes = chunk;
         let at = next;
         if (at + BATCH_HEADER_BYTES > bytes.length)
           [bytes, at] = [join(chunks.slice(i), next, BATCH_HEADER_BYTES), 0];
         const size = batchSizeAt(bytes, at);
         const fits = size >= BATCH_PEEK_BYTES && position + size <= endPosition;
-        if (!fits || magicAt(bytes, at) > 2 || !hasUsableOffsets(bytes, at))
-          throw noValidBatch(path, position);
-        if (checksAll && at + size > bytes.length)
+        if (!fits || magicAt(bytes, at) > 2) throw noValidBatch(path, position);
+        if (needsChecksum && at + size > bytes.length)
           [bytes, at] = [join(chunks.slice(i), next, size), 0];
-        if (checksAll && !verifyChecksumAt(bytes, at)) throw noValidBatch(path, position);
-        offset = this.#follow(start, bytes, at, position, offset);
+        if (needsChecksum && !verifyChecksumAt(bytes, at)) throw noValidBatch(path, position);
+        headers.check(bytes, at, position);
         position += size;
         next += size;
       }
@@ -145,36 +184,38 @@ export class ReadVerifier {
     return endPosition;
   }
 
-  /** Checks that a batch continues at `offset`, and returns the offset after it. */
-  #follow(start: ReadStart, bytes: Buffer, at: number, position: number, offset: number): number {
-    const { digest, file } = start.segment;
-    const baseOffset = baseOffsetAt(bytes, at);
-    const nextOffset = lastOffsetAt(bytes, at) + 1;
-    const overlaps = position === start.position ? nextOffset <= offset : baseOffset < offset;
-    const mayBeIrregular = position >= digest.regularBytes && digest.sum !== UNKNOWN;
-    const isIrregular =
-      !mayBeIrregular && (baseOffset > offset || this.#epochs.contradicts(bytes, at));
-    const isBeyond = digest.endOffset !== UNKNOWN && nextOffset > digest.endOffset;
-    if (overlaps || isIrregular || isBeyond) throw noValidBatch(file.path, position);
-    return nextOffset;
-  }
-
-  /** Compares the headers of irregular batches with their sum, and remembers that the range is verified. */
-  *#finish({ segment, position }: ReadStart, endPosition: number): FileReads<void> {
+  /**
+   * Compares the headers of irregular batches with their sum, and remembers that the range is verified. With the sum of the
+   * headers within the range, it reads only those around it.
+   */
+  *#finish(
+    { segment, position }: ReadStart,
+    endPosition: number,
+    sumWithin?: number,
+  ): FileReads<void> {
     const { digest, file } = segment;
     if (endPosition > digest.regularBytes && digest.sum !== UNKNOWN) {
       const marks = digest.marksAround(position, endPosition);
       if (marks === undefined) throw noValidBatch(file.path, position);
       const [from, to] = marks;
-      const buffer = this.#buffers.take(Math.min(WHOLE_WINDOW_BYTES, to.position - from.position));
-      const scan = new BatchScan(file, from.position, to.position, "headers", buffer);
-      let { sum } = from;
-      while (scan.isNextLoaded ? scan.next() : yield* scan.nextHeader())
-        sum = addHeader(sum, scan.bytes, scan.at);
-      this.#buffers.give(buffer);
+      const skipFrom = sumWithin === undefined ? to.position : position;
+      let sum = addSums(from.sum, yield* this.#sumHeaders(segment, from.position, skipFrom));
+      if (sumWithin !== undefined)
+        sum = addSums(sum + sumWithin, yield* this.#sumHeaders(segment, endPosition, to.position));
       if (sum !== to.sum) throw noValidBatch(file.path, position);
     }
     segment.verified.add(position, endPosition, this.#clock.monotonicMs());
+  }
+
+  *#sumHeaders({ file }: LogSegment, position: number, endPosition: number): FileReads<number> {
+    if (position >= endPosition) return 0;
+    const buffer = this.#buffers.take(Math.min(WHOLE_WINDOW_BYTES, endPosition - position));
+    const scan = new BatchScan(file, position, endPosition, "headers", buffer);
+    let sum = 0;
+    while (scan.isNextLoaded ? scan.next() : yield* scan.nextHeader())
+      sum = addHeader(sum, scan.bytes, scan.at);
+    this.#buffers.give(buffer);
+    return sum;
   }
 }
 

@@ -31,7 +31,7 @@ export class RegionReader {
   /** The end and the size of the last load. */
   #loadedTo = 0;
   #loadBytes = 0;
-  #isLoadingAhead = false;
+  #loadingAhead: Promise<void> | undefined;
 
   constructor(segment: LogSegment) {
     this.#segment = segment;
@@ -71,27 +71,42 @@ export class RegionReader {
   /** Whether the reader waits for the disk, and will soon have used up what is loaded. */
   isLoadDue(position: number): boolean {
     const isBehind = this.#loadedTo > position && this.#loadedTo < this.#segment.sizeBytes;
-    return isBehind && !this.#isLoadingAhead && this.#loadedTo - position <= this.#loadBytes / 2;
+    return (
+      isBehind &&
+      this.#loadingAhead === undefined &&
+      this.#loadedTo - position <= this.#loadBytes / 2
+    );
   }
 
   /** Loads the next pages while the client processes a response, unless other reads wait for the disk. */
   loadAhead(coldReads: Semaphore): void {
-    if (this.#isLoadingAhead || !coldReads.hasRoomFor(LOAD_BYTES_MAX)) return;
-    const { file, sizeBytes } = this.#segment;
+    if (this.#loadingAhead !== undefined || !coldReads.hasRoomFor(LOAD_BYTES_MAX)) return;
+    this.#loadingAhead = coldReads
+      .run(() => this.#loadNext(), LOAD_BYTES_MAX)
+      .then(() => (this.#loadingAhead = undefined));
+  }
+
+  /** Resolves when the pages of {@link loadAhead} are loaded, if that is under way. */
+  get loadingAhead(): Promise<void> | undefined {
+    return this.#loadingAhead;
+  }
+
+  async #loadNext(): Promise<void> {
+    const segment = this.#segment;
     const position = this.#loadedTo;
-    this.#loadBytes = Math.min(2 * this.#loadBytes, LOAD_BYTES_MAX);
-    this.#isLoadingAhead = true;
-    const load = async (): Promise<void> => {
-      try {
-        const count = await file.load(position, Math.min(this.#loadBytes, sizeBytes - position));
-        this.#loadedTo = Math.max(this.#loadedTo, position + count);
-      } catch (error) {
-        // The next fetch gets the same error.
-        if (!(error instanceof DiskError)) throw error;
-      }
-      this.#isLoadingAhead = false;
-    };
-    void coldReads.run(load, LOAD_BYTES_MAX);
+    const loadBytes = Math.min(2 * this.#loadBytes, LOAD_BYTES_MAX);
+    const length = Math.min(loadBytes, segment.sizeBytes - position);
+    try {
+      // A load ends the trust in its bytes, so needless loads would have the rest of the segment verified again.
+      if (segment.verified.hasAnyFrom(position) && segment.isCached(position, length)) return;
+      segment.verified.beforeDiskRead(position, position + length, segment);
+      this.#loadBytes = loadBytes;
+      const count = await segment.file.load(position, length);
+      this.#loadedTo = Math.max(this.#loadedTo, position + count);
+    } catch (error) {
+      // The next fetch gets the same error.
+      if (!(error instanceof DiskError)) throw error;
+    }
   }
 
   /**
@@ -99,12 +114,15 @@ export class RegionReader {
    * one. If loaded pages were evicted before their use, memory is short, so the loads become small again.
    */
   *#load(from: number, to: number): FileReads<boolean> {
-    const { file, sizeBytes } = this.#segment;
-    if (file.regions?.isCached(from, to - from) === true) return true;
-    this.#segment.verified.forgetFrom(from);
+    const { file, sizeBytes, verified } = this.#segment;
+    if (this.#segment.isCached(from, to - from)) {
+      verified.beforeCachedRead(from, to, this.#segment);
+      return true;
+    }
     const isEvicted = to <= this.#loadedTo;
-    const aheadBytes = isEvicted || this.#isLoadingAhead ? 0 : 2 * this.#loadBytes;
+    const aheadBytes = isEvicted || this.#loadingAhead !== undefined ? 0 : 2 * this.#loadBytes;
     const length = Math.max(to - from, Math.min(aheadBytes, LOAD_BYTES_MAX, sizeBytes - from));
+    verified.beforeDiskRead(from, from + length, this.#segment);
     const loader = { read: () => 0, readAsync: () => file.load(from, length) };
     const count = yield { file: loader, target: NO_BYTES, length, position: from };
     if (isEvicted || length > this.#loadBytes) this.#loadBytes = length;

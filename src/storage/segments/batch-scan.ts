@@ -14,6 +14,7 @@ import {
 import { LegacyBatchView } from "../../records/legacy.ts";
 import { DamagedFileError } from "../storage-error.ts";
 import { readNow, type FileReads, type ReadableFile } from "../reading/file-reads.ts";
+import { verifyJointlyIn } from "../reading/joint-checksum.ts";
 
 /** The file that a scan reads. */
 export interface ScanSource extends ReadableFile {
@@ -38,14 +39,18 @@ export const WHOLE_WINDOW_BYTES = 1024 * 1024;
 /**
  * Iterates over the batches in a range of a file, of any format. In `headers` mode it keeps the
  * first bytes of a batch in memory. In `whole` mode it keeps the whole batch, and has verified its
- * checksum. The current batch begins at {@link at} in {@link bytes}.
+ * checksum. `joint` mode is the same, but faster for a long scan, because it first tries one checksum for all batches
+ * of a read. The current batch begins at {@link at} in {@link bytes}.
  */
 export class BatchScan {
   readonly #source: ScanSource;
   readonly #whole: boolean;
+  readonly #isJoint: boolean;
   readonly #end: number;
   #windowStart: number;
   #windowLength = 0;
+  /** The batches before this position in {@link bytes} have the right checksums. */
+  #verifiedTo = 0;
   #scanEnd: RowEnd | undefined;
   /** Contains the current batch, or its header. */
   bytes: Buffer;
@@ -59,11 +64,12 @@ export class BatchScan {
     source: ScanSource,
     start: number,
     end: number,
-    mode: "headers" | "whole",
+    mode: "headers" | "whole" | "joint",
     buffer?: Buffer,
   ) {
     this.#source = source;
-    this.#whole = mode === "whole";
+    this.#whole = mode !== "headers";
+    this.#isJoint = mode === "joint";
     this.#end = end;
     this.#windowStart = start;
     this.position = start;
@@ -92,7 +98,8 @@ export class BatchScan {
     if (size < smallestSize(magic) || magic > 2) return this.#stop("damaged");
     if (size > left) return this.#stop("cut");
     if (this.#whole && !this.#fill(size)) return this.#stop("cut");
-    if (this.#whole && !isSound(this.bytes, this.at, size)) return this.#stop("damaged");
+    if (this.#whole && this.at >= this.#verifiedTo && !isSound(this.bytes, this.at, size))
+      return this.#stop("damaged");
     if (!hasUsableOffsets(this.bytes, this.at)) return this.#stop("damaged");
     this.sizeBytes = size;
     return true;
@@ -192,6 +199,7 @@ export class BatchScan {
     );
     this.#windowStart = position;
     this.#windowLength = yield { file: this.#source, target: this.bytes, length, position };
+    if (this.#isJoint) this.#verifiedTo = verifyJointlyIn(this.bytes, 0, this.#windowLength);
   }
 }
 

@@ -96,6 +96,11 @@ export function addHeader(sum: number, bytes: Buffer, at: number): number {
   );
 }
 
+/** The sum of two disjoint sets of headers. */
+export function addSums(first: number, second: number): number {
+  return (first + second) & SUM_MASK;
+}
+
 /** Spreads each bit of a number over the others. */
 function mix(value: number): number {
   const product = Math.imul(value ^ (value >>> 16), 0x9e3779b1);

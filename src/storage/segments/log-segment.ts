@@ -422,7 +422,15 @@ export class LogSegment {
     if (bytes <= 0) return;
     const { regions } = this.file;
     if (isRecent && this.#sizeBytes < (regions?.bytesMin ?? Infinity)) return;
-    if (!(regions?.isCached(position, bytes) ?? isRecent)) this.verified.forgetFrom(position);
+    if (regions?.isCached(position, bytes) ?? isRecent)
+      this.verified.beforeCachedRead(position, position + bytes, this);
+    else this.verified.beforeDiskRead(position, position + bytes, this);
+  }
+
+  /** Whether these bytes, as far as the segment has them, are known to be in the page cache. */
+  isCached(position: number, length: number): boolean {
+    const bytes = Math.min(length, this.#sizeBytes - position);
+    return bytes <= 0 || this.file.regions?.isCached(position, bytes) === true;
   }
 
   /** The offset after the last batch that ends below `offset`. A log that ended in a gap would never fetch the records there. */

@@ -5,6 +5,10 @@ const GROWING_MS = 60_000;
 const RANGES_MAX = 32;
 /** The largest page size of the supported systems. */
 const PAGE_BYTES_MAX = 64 * 1024;
+/** Linux evicts up to this much as one large page. */
+export const LARGE_PAGE_BYTES = 2 * 1024 * 1024;
+/** The system reads at most so far ahead of a read. That is twice a `read_ahead_kb` of 16 MiB; its default is 128 KiB. */
+const READ_AHEAD_BYTES_MAX = 32 * 1024 * 1024;
 /** The pause between two looks at the modification time of a file. */
 const LOOK_PAUSE_MS = 100;
 /** The file system's clock may be this far ahead. */
@@ -16,9 +20,16 @@ interface VerifiedRange {
   readonly sinceMs: number;
 }
 
+export interface CachedPages {
+  /** Whether these bytes, as far as the segment has them, are known to be in the page cache. */
+  isCached(position: number, length: number): boolean;
+}
+
 /** The bytes of a segment that this process has lately written or verified, and so sends without a check. Times are monotonic. */
 export class VerifiedRanges {
   #ranges: VerifiedRange[] = [];
+  /** The ends of the gaps that evictions have left before trusted bytes, until they are verified again. */
+  #gapEnds: number[] | undefined;
   #writtenAtMs = -Infinity;
   #lookedAtMs = -Infinity;
   #modifiedMs: number | undefined;
@@ -30,6 +41,7 @@ export class VerifiedRanges {
 
   add(position: number, endPosition: number, nowMs: number): void {
     const ranges = this.#ranges;
+    if (this.#gapEnds !== undefined) this.#closeGaps(position, endPosition);
     for (let i = ranges.length - 1; i >= 0 && nowMs - ranges[i]!.sinceMs < GROWING_MS; i--) {
       const range = ranges[i]!;
       if (position < range.position || position > range.endPosition) continue;
@@ -51,13 +63,55 @@ export class VerifiedRanges {
 
   clear(): void {
     this.#ranges = [];
+    this.#gapEnds = undefined;
   }
 
-  /** The device will supply the page at `position` again, and any number of later pages because it reads ahead. */
-  forgetFrom(position: number): void {
-    const keptTo = position - (position % PAGE_BYTES_MAX);
-    this.#ranges = this.#ranges.filter((range) => range.position < keptTo);
-    for (const range of this.#ranges) range.endPosition = Math.min(range.endPosition, keptTo);
+  hasAnyFrom(position: number): boolean {
+    return this.#ranges.some((range) => range.endPosition > position);
+  }
+
+  /**
+   * The device will supply pages of this range again, and may return other bytes. The system also reads ahead, and reading those
+   * pages makes it read further, so that no later read need find a page missing. Later bytes therefore stay trusted only if the
+   * system has nothing to read ahead.
+   */
+  beforeDiskRead(position: number, endPosition: number, pages: CachedPages): void {
+    const pageStart = position - (position % PAGE_BYTES_MAX);
+    if (!this.hasAnyFrom(pageStart)) return;
+    const keepsPage = pages.isCached(pageStart, position - pageStart);
+    const gapEnd = endPosition + LARGE_PAGE_BYTES;
+    const keepsRest =
+      this.hasAnyFrom(gapEnd) &&
+      (this.#gapEnds?.length ?? 0) < RANGES_MAX &&
+      pages.isCached(gapEnd, READ_AHEAD_BYTES_MAX);
+    this.#forget(keepsPage ? position : pageStart, keepsRest ? gapEnd : Infinity);
+    if (keepsRest) (this.#gapEnds ??= []).push(gapEnd);
+  }
+
+  /** The last pages of a gap may have been read ahead. Reading them would bring back pages that were evicted since. */
+  beforeCachedRead(position: number, endPosition: number, pages: CachedPages): void {
+    if (this.#gapEnds === undefined) return;
+    for (const gapEnd of this.#gapEnds) {
+      const isWithin = position < gapEnd && endPosition > gapEnd - LARGE_PAGE_BYTES;
+      if (isWithin && !pages.isCached(gapEnd, READ_AHEAD_BYTES_MAX)) this.#forget(gapEnd, Infinity);
+    }
+  }
+
+  #forget(from: number, to: number): void {
+    this.#ranges = this.#ranges
+      .flatMap(({ position, endPosition, sinceMs }) =>
+        [
+          { position, endPosition: Math.min(endPosition, from), sinceMs },
+          { position: Math.max(position, to), endPosition, sinceMs },
+        ].filter((range) => range.position < range.endPosition),
+      )
+      .slice(-RANGES_MAX);
+    this.#closeGaps(from, to);
+  }
+
+  #closeGaps(from: number, to: number): void {
+    const open = this.#gapEnds?.filter((gapEnd) => gapEnd < from || gapEnd > to);
+    this.#gapEnds = open?.length === 0 ? undefined : open;
   }
 
   isLookDue(nowMs: number): boolean {

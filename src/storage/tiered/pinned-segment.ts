@@ -135,7 +135,7 @@ export class PinnedSegment {
   ): Promise<void> {
     const { segment } = this;
     return this.#run(() =>
-      this.#options.verifier.verifyChunks({ segment, ...start }, [batches], true),
+      this.#options.verifier.verifyChunks({ segment, ...start }, [batches], { isDue: true }),
     );
   }
 
