@@ -119,6 +119,11 @@ export interface Connection {
    * system or the connection has ended. The file of a region must stay open until then, and its pages should be cached.
    */
   write(chunks: readonly Chunk[], done?: () => void): void;
+  /**
+   * Hands as many bytes to the system as it takes at once, and returns their number. That is 0 while earlier bytes are pending.
+   * The caller passes the rest to {@link write}. No callback runs during the call.
+   */
+  tryWrite?(bytes: Uint8Array): number;
   /** Bytes of `write` that were not handed to the system yet. */
   readonly pendingWriteBytes: number;
   /** Stops receiving until `resume`, which slows the peer down. */

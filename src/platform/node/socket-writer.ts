@@ -64,6 +64,11 @@ export class SocketWriter {
     this.#sendAll();
   }
 
+  /** Returns how many of the bytes the kernel has taken at once. They never overtake an earlier write. */
+  tryWrite(bytes: Uint8Array): number {
+    return this.#queue.isEmpty && !this.#isEnding ? writeDirectly(this.#socket, bytes) : 0;
+  }
+
   /** Ends the socket after all writes. */
   end(): void {
     this.#isEnding = true;

@@ -98,6 +98,10 @@ export class TcpConnection implements Connection {
     this.#writer.write(chunks, done);
   }
 
+  tryWrite(bytes: Uint8Array): number {
+    return this.#writer.tryWrite(bytes);
+  }
+
   get pendingWriteBytes(): number {
     return this.#writer.pendingBytes;
   }

@@ -150,6 +150,17 @@ export class SimConnection implements Connection {
     this.#scheduleSend();
   }
 
+  tryWrite(bytes: Uint8Array): number {
+    const { peer } = this;
+    if (this.#isClosed || this.#isEnding || peer.#isClosed || !this.#writes.isEmpty) return 0;
+    const count = Math.min(
+      bytes.length,
+      this.#network.conditions.windowBytes - peer.#arrivingBytes,
+      this.#network.pieceBytesMax(this.localAddress, this.remoteAddress),
+    );
+    return count > 0 && this.#sendPart(bytes, 0, count) ? count : 0;
+  }
+
   get pendingWriteBytes(): number {
     return this.#writes.pendingBytes;
   }

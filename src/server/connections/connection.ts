@@ -575,19 +575,39 @@ export class ClientConnection implements FrameReceiver, MemoryHolder {
   #flush(nowMs: number): void {
     const out = this.#out;
     if (out === undefined) return;
-    const isSmall = out.length > 1 && this.#outBytes <= JOINED_BYTES_MAX;
-    const chunks = isSmall && hasNoRegion(out) ? [Buffer.concat(out, this.#outBytes)] : out;
+    const isSmall = this.#outBytes <= JOINED_BYTES_MAX;
+    const rest = isSmall && hasNoRegion(out) ? this.#sendSmall(out) : out;
     const sent = this.#outSent;
     this.#load?.responded(this.#outBytes, nowMs);
     this.#out = undefined;
     this.#outBytes = 0;
     this.#outSent = undefined;
-    const { answers, clock } = this.#host;
     const counted = this.#outCounted;
     this.#outCounted = 0;
+    if (rest !== undefined) {
+      if (this.#unsentWrites++ === 0) this.#unsentSinceMs = nowMs;
+      this.#write(rest, counted, sent);
+      return;
+    }
+    this.lastActiveMs = nowMs;
+    callAll(sent);
+    this.#moveIfBusy();
+  }
+
+  /** Joins small responses and tries to send them at once. Returns the rest, or `undefined` if all bytes have left. */
+  #sendSmall(out: readonly Uint8Array[]): Chunk[] | undefined {
+    const bytes = out.length === 1 ? out[0]! : Buffer.concat(out, this.#outBytes);
+    // A paused connection resumes in the callback of a write. Resuming here would nest the handling of its requests.
+    const count = this.#paused ? 0 : (this.#connection.tryWrite?.(bytes) ?? 0);
+    if (count === 0) return [bytes];
+    return count < bytes.length ? [bytes.subarray(count)] : undefined;
+  }
+
+  /** `counted` of the bytes count as unread until the chunks have left the process. */
+  #write(chunks: readonly Chunk[], counted: number, sent: (() => void)[] | undefined): void {
+    const { answers, clock } = this.#host;
     this.#unreadBytes += counted;
     answers.add(counted);
-    if (this.#unsentWrites++ === 0) this.#unsentSinceMs = nowMs;
     this.#connection.write(chunks, () => {
       this.lastActiveMs = clock.monotonicMs();
       this.#unsentWrites--;

@@ -4,6 +4,7 @@
  * - The peer gets bytes and regions unchanged and in order, however slowly it reads. If either side ends in order, it gets all of them.
  * - A region of a truncated file closes the connection with an error, and no later byte is sent.
  * - A write after the end sends nothing, and does not harm earlier writes.
+ * - Bytes that are sent at once overtake no earlier write.
  * - Each write is done once, and never within its call. Its memory may change from then on.
  */
 import assert from "node:assert/strict";
@@ -105,6 +106,9 @@ export async function checkWrites(path: Path, given: WriteCase): Promise<void> {
     const chunks = parts.map((part): Chunk =>
       part.isFile ? { ...part, descriptor: path.descriptor } : Buffer.from(bytesOf(part)),
     );
+    const [first] = chunks;
+    if (index % 2 === 1 && first !== undefined && !isRegion(first))
+      chunks[0] = first.subarray(connection.tryWrite?.(first) ?? 0);
     const pendingBytes = connection.pendingWriteBytes;
     connection.write(chunks, () => {
       done.push(index);
