@@ -24,7 +24,7 @@ import { LogFlusher } from "./flushing/log-flusher.ts";
 import type { WriteThrottle } from "./flushing/write-throttle.ts";
 import type { LogParts } from "./log-parts.ts";
 import { LogQueries } from "./reading/log-queries.ts";
-import type { ReadOptions, ReadResult } from "./reading/log-reader.ts";
+import type { CachedReadOptions, ReadOptions, ReadResult } from "./reading/log-reader.ts";
 import { LogSegment, rollJitter, type SegmentPlace } from "./segments/log-segment.ts";
 import type { LogSegments } from "./segments/log-segments.ts";
 import type { EpochEndOffset, LeaderEpochCache } from "./leader-epoch-cache.ts";
@@ -332,6 +332,14 @@ export class Log implements TopicPartition {
   /** Like {@link read}, but gives a promise instead of waiting for the disk. The result is that of the log when it resolves. */
   fetch(fromOffset: number, options: ReadOptions): ReadResult | Promise<ReadResult> {
     return this.#queries.fetch(fromOffset, options);
+  }
+
+  /**
+   * All records up to `upToOffset`, from the tail cache. With `withAborted`, none of them is aborted. Returns `undefined` if the
+   * caller has to use {@link fetch}.
+   */
+  readCached(fromOffset: number, options: CachedReadOptions): ReadResult | undefined {
+    return this.#queries.readCached(fromOffset, options);
   }
 
   /** Whether the records from `offset` on are taken to be in the page cache. */

@@ -1,6 +1,7 @@
 import type { LogDirectory } from "../../storage/directories/log-directory.ts";
 import type { RepeatedFetch } from "../partition/partition-watcher.ts";
 import type { Partition } from "../partition/partition.ts";
+import { SmallSet } from "../partition/small-set.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
 import type { FetchSource, PendingFetch } from "./wait.ts";
 
@@ -62,11 +63,12 @@ class Watch implements RepeatedFetch {
  * nothing has changed since. Partitions become idle only when a request begins.
  */
 export class ActivePartitions implements FetchSource {
-  readonly #active = new Set<FetchPartition>();
-  /** The idle partitions, and those that become idle with the next request. */
-  readonly #watches = new Map<FetchPartition, Watch>();
-  readonly #directories = new Set<LogDirectory>();
-  readonly #waiting = new Set<PendingFetch>();
+  readonly #active = new SmallSet<FetchPartition>();
+  /** The idle partitions, and those that become idle with the next request, have a watch. Keys stay, because deleting is slow. */
+  readonly #watches = new Map<FetchPartition, Watch | undefined>();
+  #watchCount = 0;
+  readonly #directories = new SmallSet<LogDirectory>();
+  readonly #waiting = new SmallSet<PendingFetch>();
   /** The newest request; `undefined` before the first incremental one, and after the end of the session. */
   #request: SessionRequest | undefined;
   #termsEpoch = -1;
@@ -76,7 +78,7 @@ export class ActivePartitions implements FetchSource {
   }
 
   get hasIdle(): boolean {
-    return this.#watches.size > 0;
+    return this.#watchCount > 0;
   }
 
   get requestedMs(): number {
@@ -85,7 +87,7 @@ export class ActivePartitions implements FetchSource {
 
   /** In the order in which they are read. */
   list(): FetchPartition[] {
-    const list = [...this.#active];
+    const list = this.#active.list();
     if (list.length > SHORT_LIST) return list.sort((a, b) => a.order - b.order);
     for (let i = 1; i < list.length; i++) {
       const wanted = list[i]!;
@@ -97,7 +99,8 @@ export class ActivePartitions implements FetchSource {
   }
 
   *idle(): IterableIterator<FetchPartition> {
-    for (const wanted of this.#watches.keys()) if (!this.#active.has(wanted)) yield wanted;
+    for (const [wanted, watch] of this.#watches)
+      if (watch !== undefined && !this.#active.has(wanted)) yield wanted;
   }
 
   /**
@@ -106,7 +109,8 @@ export class ActivePartitions implements FetchSource {
    */
   begin(request: SessionRequest): void {
     this.checkIdle(request);
-    for (const wanted of this.#active) if (this.#watches.has(wanted)) this.#active.delete(wanted);
+    for (const wanted of this.#active.list())
+      if (this.#isWatched(wanted)) this.#active.delete(wanted);
     this.#request = request;
   }
 
@@ -115,7 +119,7 @@ export class ActivePartitions implements FetchSource {
     const epoch = request.termsEpoch();
     if (epoch !== this.#termsEpoch || !hasSameTerms(request, this.#request)) this.#activateAll();
     this.#termsEpoch = epoch;
-    for (const { isOffline } of this.#directories) if (isOffline) this.#activateAll();
+    for (const { isOffline } of this.#directories.list()) if (isOffline) this.#activateAll();
   }
 
   /** `request` has just read a partition without an error. If it had nothing to tell, later requests leave it out. */
@@ -130,8 +134,9 @@ export class ActivePartitions implements FetchSource {
       wanted.fetchOffset === log.logEndOffset &&
       wanted.sentHighWatermark === log.highWatermark &&
       wanted.sentLogStartOffset === log.logStartOffset;
-    if (!isUpToDate || request !== this.#request || this.#watches.has(wanted)) return;
+    if (!isUpToDate || request !== this.#request || this.#isWatched(wanted)) return;
     if (followerId !== undefined && !partition.isSettledFor(followerId)) return;
+    this.#watchCount++;
     const watch = new Watch(this, wanted, partition, followerId);
     this.#watches.set(wanted, watch);
     this.#directories.add(log.directory);
@@ -144,16 +149,18 @@ export class ActivePartitions implements FetchSource {
     const watch = this.#watches.get(wanted);
     if (watch === undefined) return;
     const { partition, followerId } = watch;
-    this.#watches.delete(wanted);
+    this.#watches.set(wanted, undefined);
+    this.#watchCount--;
     partition.unwatch(watch);
     if (followerId !== undefined) partition.setRepeatedFetch(followerId, undefined);
     const source = followerId === undefined ? partition : partition.followerFetches;
-    for (const fetch of this.#waiting) fetch.waitAlsoFor(source);
+    for (const fetch of this.#waiting.list()) fetch.waitAlsoFor(source);
   }
 
   remove(wanted: FetchPartition): void {
     this.activate(wanted);
     this.#active.delete(wanted);
+    this.#watches.delete(wanted);
   }
 
   /** The session has ended. A fetch that still waits is woken by its partitions. */
@@ -168,6 +175,10 @@ export class ActivePartitions implements FetchSource {
 
   removeWaiting(fetch: PendingFetch): void {
     this.#waiting.delete(fetch);
+  }
+
+  #isWatched(wanted: FetchPartition): boolean {
+    return this.#watches.get(wanted) !== undefined;
   }
 
   #activateAll(): void {

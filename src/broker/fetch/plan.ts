@@ -69,11 +69,45 @@ interface Parts {
 export function* planFetch(
   request: FetchRequest,
   context: RequestContext,
-  { clock, config, metadata, fetchSessions, fetchRegions }: Parts,
+  broker: Parts,
 ): Steps<FetchPlan | ErrorCode> {
+  const wanted = new Map<string, FetchPartition>();
+  for (const topic of request.topics) {
+    for (const partition of topic.partitions) {
+      const one = toFetchPartition(topic, partition, context, broker);
+      if (wanted.set(one.key, one).size % STEP_PARTITIONS === 0) yield;
+    }
+  }
+  return planFor(wanted, request, context, broker);
+}
+
+/** Like {@link planFetch}, but returns `undefined` if the request names too many partitions for one step. */
+export function planSmallFetch(
+  request: FetchRequest,
+  context: RequestContext,
+  broker: Parts,
+): FetchPlan | ErrorCode | undefined {
+  const wanted = new Map<string, FetchPartition>();
+  let count = 0;
+  for (const topic of request.topics) {
+    count += topic.partitions.length;
+    if (count > STEP_PARTITIONS) return undefined;
+    for (const partition of topic.partitions) {
+      const one = toFetchPartition(topic, partition, context, broker);
+      wanted.set(one.key, one);
+    }
+  }
+  return planFor(wanted, request, context, broker);
+}
+
+function planFor(
+  wanted: Map<string, FetchPartition>,
+  request: FetchRequest,
+  context: RequestContext,
+  { clock, config, metadata, fetchSessions, fetchRegions }: Parts,
+): FetchPlan | ErrorCode {
   const { apiVersion, access } = context;
   const usesTopicIds = apiVersion >= TOPIC_ID_VERSION;
-  const wanted = yield* requestedPartitions(request, usesTopicIds, metadata);
   const { sessionId, sessionEpoch } = request;
   const nowMs = clock.monotonicMs();
   const follower = followerOf(request);
@@ -152,34 +186,29 @@ function followerOf({ replicaId, replicaState }: FetchRequest): Follower | undef
   return brokerId < 0 ? undefined : { brokerId, brokerEpoch: replicaState.replicaEpoch };
 }
 
-function* requestedPartitions(
-  request: FetchRequest,
-  usesTopicIds: boolean,
-  metadata: MetadataView,
-): Steps<Map<string, FetchPartition>> {
-  const partitions = new Map<string, FetchPartition>();
-  for (const topic of request.topics) {
-    const name = usesTopicIds ? (metadata.topicName(topic.topicId) ?? "") : topic.topic;
-    for (const wanted of topic.partitions) {
-      const key = fetchPartitionKey(usesTopicIds ? topic.topicId : name, wanted.partition);
-      partitions.set(key, {
-        key,
-        order: 0,
-        topic: name,
-        topicId: topic.topicId,
-        partition: wanted.partition,
-        fetchOffset: wanted.fetchOffset,
-        currentLeaderEpoch: Math.max(UNDEFINED_EPOCH, wanted.currentLeaderEpoch),
-        lastFetchedEpoch: wanted.lastFetchedEpoch,
-        logStartOffset: wanted.logStartOffset,
-        partitionMaxBytes: wanted.partitionMaxBytes,
-        sentHighWatermark: -1,
-        sentLogStartOffset: -1,
-      });
-      if (partitions.size % STEP_PARTITIONS === 0) yield;
-    }
-  }
-  return partitions;
+type RequestedTopic = FetchRequest["topics"][number];
+
+function toFetchPartition(
+  topic: RequestedTopic,
+  wanted: RequestedTopic["partitions"][number],
+  { apiVersion }: RequestContext,
+  { metadata }: Parts,
+): FetchPartition {
+  const usesTopicIds = apiVersion >= TOPIC_ID_VERSION;
+  return {
+    key: fetchPartitionKey(usesTopicIds ? topic.topicId : topic.topic, wanted.partition),
+    order: 0,
+    topic: usesTopicIds ? (metadata.topicName(topic.topicId) ?? "") : topic.topic,
+    topicId: topic.topicId,
+    partition: wanted.partition,
+    fetchOffset: wanted.fetchOffset,
+    currentLeaderEpoch: Math.max(UNDEFINED_EPOCH, wanted.currentLeaderEpoch),
+    lastFetchedEpoch: wanted.lastFetchedEpoch,
+    logStartOffset: wanted.logStartOffset,
+    partitionMaxBytes: wanted.partitionMaxBytes,
+    sentHighWatermark: -1,
+    sentLogStartOffset: -1,
+  };
 }
 
 /** Keys of the partitions that the client removes from its session. */

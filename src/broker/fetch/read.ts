@@ -5,12 +5,13 @@ import { UNDEFINED_EPOCH } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { FetchResponseInput } from "../../protocol/messages/fetch.ts";
 import { regionAsRecords } from "../../protocol/writer.ts";
+import type { Log } from "../../storage/log.ts";
 import { emptyRead, type ReadOptions, type ReadResult } from "../../storage/reading/log-reader.ts";
 import { PendingRead } from "../../tiering/reading/pending-read.ts";
 import { hasMovedToBucket, isOnlyInBucket } from "../../tiering/reading/tiered-partition.ts";
 import type { TieredReader } from "../../tiering/reading/tiered-reader.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
-import type { Partition } from "../partition/partition.ts";
+import { Partition } from "../partition/partition.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
 import { awaited, type Steps } from "../turns/turns.ts";
@@ -72,7 +73,7 @@ export interface Reading {
   bucket: BucketReads<FetchPartition> | undefined;
   /** Set if a follower gets compacted records. */
   bases?: ReportedBasis[] | undefined;
-  /** The fetch has waited: its offsets are no news of the follower. */
+  /** The partitions have the offsets of this request already. */
   readonly isRepeated: boolean;
 }
 
@@ -83,7 +84,7 @@ interface DiskRead extends SeenPartition {
   readonly answerWith: (result: ReadResult) => PartitionAnswer;
 }
 
-interface Parts {
+export interface ReadParts {
   readonly clock: Clock;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
@@ -96,7 +97,7 @@ interface Parts {
 export function* readAll(
   plan: FetchPlan,
   apiVersion: number,
-  broker: Parts,
+  broker: ReadParts,
   options: { readonly isRepeated: boolean } = { isRepeated: false },
 ): Steps<Reading> {
   const reading: Reading = {
@@ -162,7 +163,7 @@ function* waitForDisk(
   plan: FetchPlan,
   read: DiskRead,
   reading: Reading,
-  { clock, fetchMemory, replicas }: Parts,
+  { clock, fetchMemory, replicas }: ReadParts,
 ): Steps<PartitionAnswer | undefined> {
   const { partition } = read;
   const { log, isLeader } = partition;
@@ -225,9 +226,22 @@ function readPartition(
   apiVersion: number,
   wanted: FetchPartition,
   reading: Reading,
-  broker: Parts,
+  broker: ReadParts,
 ): PartitionAnswer | DiskRead {
-  const { metadata, replicas } = broker;
+  const checked = checkPartition(plan, apiVersion, wanted, broker);
+  if (checked instanceof Partition) return readRecords(plan, checked, wanted, reading, broker);
+  // The client goes to the other replica at once.
+  if (checked.preferredReadReplica !== undefined) reading.isFull = true;
+  return checked;
+}
+
+/** The replica from which a fetch may read a partition at its offset, or the answer that it gets instead. */
+export function checkPartition(
+  plan: FetchPlan,
+  apiVersion: number,
+  wanted: FetchPartition,
+  { metadata, replicas }: ReadParts,
+): Partition | PartitionAnswer {
   const { usesTopicIds, mayRead } = plan;
   if (usesTopicIds && wanted.topic === "") {
     wanted.topic = metadata.topicName(wanted.topicId) ?? "";
@@ -269,15 +283,17 @@ function readPartition(
     const { fetchOffset } = wanted;
     const preferred = preferredReadReplica(metadata.image, partition, fetchOffset, plan.rack);
     if (preferred !== undefined) {
-      // The client goes there at once.
-      reading.isFull = true;
       return { ...offsetsOf(partition), preferredReadReplica: preferred };
     }
   }
   if (plan.follower !== undefined && isOnlyInBucket(partition.log, wanted.fetchOffset)) {
     return { ...offsetsOf(partition), errorCode: ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE };
   }
-  return readRecords(plan, partition, wanted, reading, broker);
+  const { log } = partition;
+  if (wanted.fetchOffset < log.logStartOffset || wanted.fetchOffset > log.logEndOffset) {
+    return refuse(wanted, ErrorCode.OFFSET_OUT_OF_RANGE);
+  }
+  return partition;
 }
 
 /** Why a broker may not replicate the partition: it has no replica, or has been registered again since (KIP-903). */
@@ -320,20 +336,13 @@ function readRecords(
   partition: Partition,
   wanted: FetchPartition,
   reading: Reading,
-  { leaderQuota: quota, tiering }: Parts,
+  { leaderQuota: quota, tiering }: ReadParts,
 ): PartitionAnswer | DiskRead {
   const { log } = partition;
   const { follower } = plan;
-  const committed = follower === undefined && plan.isolationLevel === READ_COMMITTED;
-  if (wanted.fetchOffset < log.logStartOffset || wanted.fetchOffset > log.logEndOffset) {
-    return refuse(wanted, ErrorCode.OFFSET_OUT_OF_RANGE);
-  }
-  reading.waitFor.push(follower === undefined ? partition : partition.followerFetches);
-  if (follower !== undefined && !reading.isRepeated) {
-    const { brokerId, brokerEpoch } = follower;
-    partition.followerFetched(brokerId, wanted.fetchOffset, brokerEpoch, wanted.logStartOffset);
-  }
-  if (!reading.isRepeated) noteRead(plan, wanted, partition);
+  const committed = readsCommitted(plan);
+  reading.waitFor.push(sourceFor(plan, partition));
+  if (!reading.isRepeated) noteFetch(plan, wanted, partition);
   const upToOffset = endFor(plan, partition);
   const seen = { partition, leaderEpoch: partition.leaderEpoch, endOffset: upToOffset };
   reading.seen.push(seen);
@@ -383,9 +392,14 @@ function readRecords(
     : answerWith(read);
 }
 
+/** Whether a follower must get the compaction basis with the records from this offset on. */
+export function needsBasis({ listing: { basis } }: Log, fetchOffset: number): boolean {
+  return fetchOffset < basis.endOffset || basis.incompleteSince >= 0;
+}
+
 function reportBasis(reading: Reading, { log, topicId }: Partition, fetchOffset: number): void {
   const { basis } = log.listing;
-  if (fetchOffset < basis.endOffset || basis.incompleteSince >= 0)
+  if (needsBasis(log, fetchOffset))
     (reading.bases ??= []).push({ topicId, partitionIndex: log.partition, basis });
 }
 
@@ -420,21 +434,35 @@ function readTiered(
   return read;
 }
 
-function noteRead(plan: FetchPlan, wanted: FetchPartition, partition: Partition): void {
+/** Reports the offset of a fetch to its partition and its session. This happens once for each request. */
+export function noteFetch(plan: FetchPlan, wanted: FetchPartition, partition: Partition): void {
   const { session, sessionRequest, follower, rack = "" } = plan;
+  if (follower !== undefined) {
+    const { brokerId, brokerEpoch } = follower;
+    partition.followerFetched(brokerId, wanted.fetchOffset, brokerEpoch, wanted.logStartOffset);
+  }
   // The preferred replica depends on the progress of the followers and on the state of their brokers.
   if (sessionRequest === undefined || (rack !== "" && partition.isLeader)) return;
   session?.active.noteRead(sessionRequest, wanted, partition, follower?.brokerId);
 }
 
+export function readsCommitted({ follower, isolationLevel }: FetchPlan): boolean {
+  return follower === undefined && isolationLevel === READ_COMMITTED;
+}
+
+/** The source that wakes a fetch when the partition has more records for it. */
+export function sourceFor({ follower }: FetchPlan, partition: Partition): FetchSource {
+  return follower === undefined ? partition : partition.followerFetches;
+}
+
 /** The offset up to which the records can be read. */
-function endFor({ follower, isolationLevel }: FetchPlan, partition: Partition): number {
+export function endFor({ follower, isolationLevel }: FetchPlan, partition: Partition): number {
   if (follower !== undefined) return partition.log.logEndOffset;
   return isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.highWatermark;
 }
 
 /** An answer without records. */
-function offsetsOf(partition: Partition): {
+export function offsetsOf(partition: Partition): {
   -readonly [Key in keyof PartitionAnswer]: PartitionAnswer[Key];
 } {
   return {

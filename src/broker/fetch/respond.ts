@@ -101,8 +101,6 @@ function observe(
   plan: FetchPlan,
   { answers }: Reading,
 ): void {
-  const sessionId = plan.session?.id ?? NO_SESSION;
-  const isFollower = plan.follower !== undefined;
   for (const [key, { errorCode, records }] of answers) {
     const wanted = plan.partitions.get(key);
     if (wanted === undefined) continue;
@@ -110,39 +108,53 @@ function observe(
       observer.topics?.refusedFetch(wanted.topic, errorCode);
       continue;
     }
-    const { topic, partition, fetchOffset: offset } = wanted;
     let bytes = 0;
     if (Array.isArray(records)) for (const chunk of records) bytes += chunk.length;
     else bytes = records?.length ?? 0;
-    observer.answered(context, sessionId, { topic, partition, offset }, bytes, isFollower);
+    observePartition(observer, context, plan, wanted, bytes);
   }
+  observeIdle(observer, context, plan);
+}
+
+export function observePartition(
+  observer: Observer,
+  context: RequestContext,
+  { session, follower }: FetchPlan,
+  { topic, partition, fetchOffset: offset }: FetchPartition,
+  bytes: number,
+): void {
+  const sessionId = session?.id ?? NO_SESSION;
+  observer.answered(
+    context,
+    sessionId,
+    { topic, partition, offset },
+    bytes,
+    follower !== undefined,
+  );
+}
+
+export function observeIdle(observer: Observer, context: RequestContext, plan: FetchPlan): void {
   const { session } = plan;
   if (session === undefined || session.lastUsedMs - session.observedMs < OBSERVE_IDLE_MS) return;
   session.observedMs = session.lastUsedMs;
-  for (const { topic, partition, fetchOffset: offset } of session.active.idle()) {
-    observer.answered(context, sessionId, { topic, partition, offset }, 0, isFollower);
-  }
+  for (const wanted of session.active.idle()) observePartition(observer, context, plan, wanted, 0);
+}
+
+export interface AnsweredTopic {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partitions: PartitionAnswer[];
 }
 
 /** Groups the answers by topic. An incremental fetch gets only the partitions that have changed. */
 function* collect(plan: FetchPlan, reading: Reading): Steps<TopicAnswer[]> {
-  const topics = new Map<
-    string,
-    { topic: string; topicId: string; partitions: PartitionAnswer[] }
-  >();
+  const topics = new Map<string, AnsweredTopic>();
   let seen = 0;
   for (const [key, answer] of reading.answers) {
     if (++seen % STEP_PARTITIONS === 0) yield;
     const wanted = plan.partitions.get(key);
     if (wanted === undefined) continue;
-    if (plan.incremental && !hasChanged(wanted, answer)) continue;
-    // The next fetch compares the partition with what this response tells.
-    plan.session?.active.activate(wanted);
-    // A client ignores the offsets beside an error or a divergence, so the next answer repeats them.
-    const isIgnored = answer.errorCode !== ErrorCode.NONE || answer.divergingEpoch !== undefined;
-    wanted.sentHighWatermark = isIgnored ? -1 : (answer.highWatermark ?? -1);
-    wanted.sentLogStartOffset = answer.logStartOffset ?? -1;
-    if (plan.session !== undefined && hasRecords(answer)) plan.session.moveToEnd(wanted);
+    if (!noteAnswer(plan, wanted, answer)) continue;
     const topicKey = plan.usesTopicIds ? wanted.topicId : wanted.topic;
     let topic = topics.get(topicKey);
     if (topic === undefined) {
@@ -152,6 +164,23 @@ function* collect(plan: FetchPlan, reading: Reading): Steps<TopicAnswer[]> {
     topic.partitions.push(answer);
   }
   return [...topics.values()];
+}
+
+/** Notes in the session what the client learns from an answer. Returns false if the response leaves the answer out. */
+export function noteAnswer(
+  plan: FetchPlan,
+  wanted: FetchPartition,
+  answer: PartitionAnswer,
+): boolean {
+  if (plan.incremental && !hasChanged(wanted, answer)) return false;
+  // The next fetch compares the partition with what this response tells.
+  plan.session?.active.activate(wanted);
+  // A client ignores the offsets beside an error or a divergence, so the next answer repeats them.
+  const isIgnored = answer.errorCode !== ErrorCode.NONE || answer.divergingEpoch !== undefined;
+  wanted.sentHighWatermark = isIgnored ? -1 : (answer.highWatermark ?? -1);
+  wanted.sentLogStartOffset = answer.logStartOffset ?? -1;
+  if (plan.session !== undefined && hasRecords(answer)) plan.session.moveToEnd(wanted);
+  return true;
 }
 
 function hasChanged(wanted: FetchPartition, answer: PartitionAnswer): boolean {

@@ -5,10 +5,11 @@ import { ZERO_UUID } from "../../core/uuid.ts";
 import { registerBroker } from "../../metadata/image-writer.ts";
 import { METADATA_VERSION_LATEST } from "../../metadata/features.ts";
 import type { FetchRequest, FetchResponseInput } from "../../protocol/messages/fetch.ts";
+import { batchesIn } from "../../records/record-batch.ts";
 import type { Access } from "../../security/authorizer/access.ts";
 import { SimRandom } from "../../platform/simulated/random.ts";
 import { TOPIC_ID } from "../../storage/storage.fixture.ts";
-import { fetch } from "../handlers/fetch.ts";
+import { fetch, handleInSteps } from "../handlers/fetch.ts";
 import type { BrokerParts } from "../handlers/route.ts";
 import { MetadataView } from "../metadata/metadata-view.ts";
 import { Observer } from "../observer/observer.ts";
@@ -18,10 +19,10 @@ import { ManagedReplicas, topicRecords } from "../partition/replica-manager.fixt
 import { ReplicationQuota } from "../partition/replication-quota.ts";
 import { ClientQuotas } from "../quotas/client-quotas.ts";
 import { settled } from "../request/answer.ts";
-import type { RequestContext } from "../request/request-context.ts";
+import { ANONYMOUS, type RequestContext } from "../request/request-context.ts";
 import { FetchMemory } from "./memory.ts";
 import { FetchRegions } from "./regions.ts";
-import { FetchSessions } from "./session.ts";
+import { FetchSessions, FINAL_EPOCH } from "./session.ts";
 import { ReadyFetches } from "./wait.ts";
 import { BlockedClients } from "../stalls/blocked-clients.ts";
 
@@ -37,6 +38,7 @@ export class SessionLeader extends ManagedReplicas {
   readonly observer = new Observer(this.clock);
   partitions: Partition[] = [];
   isAllowed = true;
+  usesShortPath = true;
   readonly parts = this.#makeParts() as BrokerParts;
 
   static async start(partitions: number): Promise<SessionLeader> {
@@ -95,9 +97,12 @@ export class SessionLeader extends ManagedReplicas {
       apiVersion: VERSION,
       clientId: "client",
       clientAddress: "host",
+      principal: ANONYMOUS,
       access,
     } as RequestContext;
-    const answer = fetch.handle(request, context, this.parts);
+    const answer = this.usesShortPath
+      ? fetch.handle(request, context, this.parts)
+      : handleInSteps(request as FetchRequest, context, this.parts);
     return { context, response: Promise.resolve(settled(answer) as FetchResponseInput) };
   }
 }
@@ -107,7 +112,17 @@ export class SessionClient {
   /** Each with its time. */
   readonly responses: string[] = [];
   readonly leftOut = new Set<number>();
-  readonly settings = { minBytes: 1, maxBytes: 10_000, isolationLevel: 0, rackId: "" };
+  readonly settings = {
+    minBytes: 1,
+    maxBytes: 10_000,
+    isolationLevel: 0,
+    rackId: "",
+    maxWaitMs: WAIT_MS,
+  };
+  readonly partitionSettings = { lastFetchedEpoch: -1, partitionMaxBytes: 1000 };
+  /** Whether the next fetch begins behind the records of a response. */
+  advances = false;
+  usesSession = true;
   brokerEpoch: number;
   sessionId = 0;
   sessionEpoch = 0;
@@ -139,10 +154,18 @@ export class SessionClient {
     }
   }
 
+  #advance({ responses }: FetchResponseInput): void {
+    for (const { partitionIndex = 0, records } of responses?.[0]?.partitions ?? []) {
+      for (const { lastOffset } of batchesIn(Buffer.concat([records ?? []].flat())))
+        this.#positions[partitionIndex]!.fetchOffset = lastOffset + 1;
+    }
+  }
+
   fetch(): void {
     if (this.waiting !== undefined) return;
-    const { sessionId, sessionEpoch, leftOut } = this;
-    if (sessionEpoch === 0 || this.#namesAll) this.#sent.clear();
+    const { sessionId, leftOut } = this;
+    const sessionEpoch = this.usesSession ? this.sessionEpoch : FINAL_EPOCH;
+    if (sessionEpoch <= 0 || this.#namesAll) this.#sent.clear();
     for (const partition of leftOut) this.#sent.delete(partition);
     const partitions = this.#positions.flatMap((position, partition) => {
       const text = JSON.stringify(position);
@@ -151,8 +174,7 @@ export class SessionClient {
       return {
         ...position,
         partition,
-        lastFetchedEpoch: -1,
-        partitionMaxBytes: 1000,
+        ...this.partitionSettings,
         replicaDirectoryId: ZERO_UUID,
         highWatermark: -1n,
       };
@@ -161,7 +183,6 @@ export class SessionClient {
       ...this.settings,
       sessionId,
       sessionEpoch,
-      maxWaitMs: WAIT_MS,
       replicaId: CONSUMER,
       replicaState: { replicaId: this.#id, replicaEpoch: this.brokerEpoch },
       topics: [{ topic: "", topicId: TOPIC_ID, partitions }],
@@ -170,6 +191,7 @@ export class SessionClient {
     this.waiting = context;
     void response.then((value) => {
       this.responses.push(`${this.#leader.clock.monotonicMs()} ${JSON.stringify(value)}`);
+      if (this.advances) this.#advance(value);
       context.onSent?.();
       this.sessionId = value.sessionId ?? 0;
       this.sessionEpoch = this.sessionId === 0 ? 0 : sessionEpoch + 1;

@@ -7,11 +7,12 @@ import {
   type FetchResponseInput,
 } from "../../protocol/messages/fetch.ts";
 import { bucketDeadlineMs, type FetchTimes } from "../fetch/bucket-reads.ts";
-import { planFetch, type FetchPlan } from "../fetch/plan.ts";
+import { planFetch, planSmallFetch, type FetchPlan } from "../fetch/plan.ts";
 import { grownBytes, readAll, releaseRecords, type Reading } from "../fetch/read.ts";
 import { respond } from "../fetch/respond.ts";
 import { STEP_BYTES_MAX } from "../fetch/response-size.ts";
-import { PendingFetch } from "../fetch/wait.ts";
+import { arriveAtTails, findTails, respondFromTails } from "../fetch/tail-fetch.ts";
+import { PendingFetch, type FetchSource } from "../fetch/wait.ts";
 import { PendingResponse, settled, type Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
@@ -49,45 +50,100 @@ function handle(
   context: RequestContext,
   broker: Parts,
 ): Answer<FetchResponseInput> {
-  const answer = inTurns(broker.clock, fetchInSteps(request, context, broker), () => {
+  const startMs = broker.clock.monotonicMs();
+  const planned = planSmallFetch(request, context, broker);
+  if (planned === undefined) return handleInSteps(request, context, broker);
+  if (typeof planned === "number") return { errorCode: planned };
+  const job = jobOf(planned, request, startMs, context, broker);
+  const { plan, minBytes, untilMs } = job;
+  const tails = findTails(plan, context.apiVersion, broker);
+  if (tails === undefined) return runSteps(readFirst(job), context, broker);
+  const sources = arriveAtTails(plan, tails);
+  if (sources !== undefined && minBytes > 0 && untilMs > startMs) {
+    const pending = new PendingResponse<FetchResponseInput>();
+    park(job, pending, {
+      sources,
+      bytesMissing: minBytes,
+      waitMs: untilMs - startMs,
+      isAtTails: true,
+    });
+    return pending;
+  }
+  return (
+    respondFromTails(plan, minBytes, context, broker) ??
+    runSteps(readFirst(job, { isRepeated: true }), context, broker)
+  );
+}
+
+/** Serves any fetch, without the short path of `tail-fetch.ts`. */
+export function handleInSteps(
+  request: FetchRequest,
+  context: RequestContext,
+  broker: Parts,
+): Answer<FetchResponseInput> {
+  return runSteps(planAndRead(request, context, broker), context, broker);
+}
+
+type Pending = PendingResponse<FetchResponseInput>;
+type FetchSteps = Steps<FetchResponseInput | Pending>;
+
+/** A fetch from its plan to its response. */
+interface FetchJob extends FetchTimes {
+  readonly plan: FetchPlan;
+  readonly minBytes: number;
+  readonly context: RequestContext;
+  readonly broker: Parts;
+}
+
+function jobOf(
+  planned: FetchPlan,
+  request: FetchRequest,
+  startMs: number,
+  context: RequestContext,
+  broker: Parts,
+): FetchJob {
+  const plan = withinQuota(planned, context, broker);
+  const minBytes = Math.min(request.minBytes, plan.maxBytes, STEP_BYTES_MAX);
+  const untilMs = startMs + allowedWaitMs(request.maxWaitMs, context);
+  return { plan, minBytes, startMs, untilMs, context, broker };
+}
+
+function runSteps(
+  steps: FetchSteps,
+  context: RequestContext,
+  { clock }: Parts,
+): Answer<FetchResponseInput> {
+  const answer = inTurns(clock, steps, () => {
     context.holdsNext = true;
   });
   return answer instanceof Promise ? answer.then(settled) : answer;
 }
 
-function* fetchInSteps(
-  request: FetchRequest,
-  context: RequestContext,
-  broker: Parts,
-): Steps<FetchResponseInput | PendingResponse<FetchResponseInput>> {
+function* planAndRead(request: FetchRequest, context: RequestContext, broker: Parts): FetchSteps {
   const startMs = broker.clock.monotonicMs();
-  const untilMs = startMs + allowedWaitMs(request.maxWaitMs, context);
   const planned = yield* planFetch(request, context, broker);
   if (typeof planned === "number") return { errorCode: planned };
-  const plan = withinQuota(planned, context, broker);
-  const minBytes = Math.min(request.minBytes, plan.maxBytes, STEP_BYTES_MAX);
-  const first = yield* readAll(plan, context.apiVersion, broker);
-  const terms = { minBytes, startMs, untilMs };
-  if (!mustWait(first, terms, broker)) return yield* respond(plan, first, context, broker);
-  releaseRecords(first);
+  return yield* readFirst(jobOf(planned, request, startMs, context, broker));
+}
+
+function* readFirst(job: FetchJob, options = { isRepeated: false }): FetchSteps {
+  const { plan, context, broker } = job;
+  const first = yield* readAll(plan, context.apiVersion, broker, options);
+  if (!mustWait(first, job)) return yield* respond(plan, first, context, broker);
   const pending = new PendingResponse<FetchResponseInput>();
-  park(plan, { first, terms, pending }, context, broker);
+  parkAfter(first, job, pending);
   return pending;
 }
 
-interface WaitTerms extends FetchTimes {
-  readonly minBytes: number;
-}
-
-function mustWait(reading: Reading, terms: WaitTerms, broker: Parts): boolean {
+function mustWait(reading: Reading, job: FetchJob): boolean {
   const { bytes, isFull, failed, lacksMemory, waitFor } = reading;
-  const isEnough = !needsBucket(reading) && (bytes >= terms.minBytes || isFull);
+  const isEnough = !needsBucket(reading) && (bytes >= job.minBytes || isFull);
   if (failed || (isEnough && !lacksMemory) || waitFor.length === 0) return false;
-  return broker.clock.monotonicMs() < deadlineMs(reading, terms, broker);
+  return job.broker.clock.monotonicMs() < deadlineMs(reading, job);
 }
 
-function deadlineMs(reading: Reading, terms: WaitTerms, { config }: Parts): number {
-  return needsBucket(reading) ? bucketDeadlineMs(terms, config) : terms.untilMs;
+function deadlineMs(reading: Reading, job: FetchJob): number {
+  return needsBucket(reading) ? bucketDeadlineMs(job, job.broker.config) : job.untilMs;
 }
 
 /** Whether the fetch has nothing to answer with until a download ends. */
@@ -102,30 +158,35 @@ function withinQuota(plan: FetchPlan, context: RequestContext, { quotas }: Parts
   return { ...plan, maxBytes: Math.min(plan.maxBytes, quotas.fetchBytesMax(context)) };
 }
 
+/** Lets a fetch wait that has read too little. */
+function parkAfter(reading: Reading, job: FetchJob, pending: Pending): void {
+  releaseRecords(reading);
+  const waiting = park(job, pending, {
+    sources: reading.waitFor,
+    bytesMissing: needsBucket(reading) ? 1 : Math.max(1, job.minBytes - reading.bytes),
+    waitMs: deadlineMs(reading, job) - job.broker.clock.monotonicMs(),
+    isAtTails: false,
+  });
+  // Nothing has woken the fetch for what happened while it read its partitions.
+  waiting.grown(grownBytes(job.plan, reading));
+}
+
 interface Wait {
-  readonly first: Reading;
-  readonly terms: WaitTerms;
-  readonly pending: PendingResponse<FetchResponseInput>;
+  readonly sources: readonly FetchSource[];
+  readonly bytesMissing: number;
+  readonly waitMs: number;
+  /** Whether the client has all records so far, so that the next ones are probably cached. */
+  readonly isAtTails: boolean;
 }
 
 /** Waits for more records, for the deadline, or until the client closes its connection. */
-function park(plan: FetchPlan, wait: Wait, context: RequestContext, broker: Parts): void {
-  const { first, terms, pending } = wait;
-  const untilMs = deadlineMs(first, terms, broker);
-  const { clock } = broker;
+function park(job: FetchJob, pending: Pending, wait: Wait): PendingFetch {
+  const { plan, context, broker } = job;
   const waiting = new PendingFetch({
-    partitions: first.waitFor,
+    partitions: wait.sources,
     queue: broker.readyFetches,
-    bytesMissing: needsBucket(first) ? 1 : Math.max(1, terms.minBytes - first.bytes),
-    finish: () => {
-      // An error belongs to this fetch, and not to the others that are answered with it.
-      try {
-        const done = inTurns(clock, readAgain(plan, wait, context, broker));
-        if (done instanceof Promise) done.catch((error: unknown) => pending.fail(error));
-      } catch (error) {
-        pending.fail(error);
-      }
-    },
+    bytesMissing: wait.bytesMissing,
+    finish: () => wake(job, pending, wait),
   });
   context.onClosed = shortLived(() => {
     waiting.cancel();
@@ -135,26 +196,30 @@ function park(plan: FetchPlan, wait: Wait, context: RequestContext, broker: Part
       broker.fetchSessions.remove(session.id);
     }
   });
-  waiting.park(setDeadline(clock, untilMs - clock.monotonicMs(), () => waiting.expire()));
-  // Nothing has woken the fetch for what happened while it read its partitions.
-  waiting.grown(grownBytes(plan, first));
+  waiting.park(setDeadline(broker.clock, wait.waitMs, () => waiting.expire()));
+  return waiting;
+}
+
+function wake(job: FetchJob, pending: Pending, { isAtTails }: Wait): void {
+  const { plan, context, broker } = job;
+  // An error belongs to this fetch, and not to the others that are answered with it.
+  try {
+    const response = isAtTails ? respondFromTails(plan, 0, context, broker) : undefined;
+    if (response !== undefined) return pending.complete(response);
+    const done = inTurns(broker.clock, readAgain(job, pending));
+    if (done instanceof Promise) done.catch((error: unknown) => pending.fail(error));
+  } catch (error) {
+    pending.fail(error);
+  }
 }
 
 /** Answers a fetch that has waited, or lets it wait on for memory or for the bucket. */
-function* readAgain(
-  plan: FetchPlan,
-  wait: Wait,
-  context: RequestContext,
-  broker: Parts,
-): Steps<void> {
+function* readAgain(job: FetchJob, pending: Pending): Steps<void> {
+  const { plan, context, broker } = job;
   const again = yield* readAll(plan, context.apiVersion, broker, { isRepeated: true });
   const mayWait = (again.lacksMemory || again.bucket !== undefined) && !broker.fetchMemory.isClosed;
-  if (mayWait && mustWait(again, wait.terms, broker)) {
-    releaseRecords(again);
-    park(plan, { ...wait, first: again }, context, broker);
-    return;
-  }
-  wait.pending.complete(yield* respond(plan, again, context, broker));
+  if (mayWait && mustWait(again, job)) parkAfter(again, job, pending);
+  else pending.complete(yield* respond(plan, again, context, broker));
 }
 
 export const fetch = route(fetchRequest, fetchWithAdviceResponse, handle);

@@ -1,3 +1,5 @@
+import { SmallSet } from "./small-set.ts";
+
 /** A fetch that waits for records of a partition, and perhaps of others. */
 export interface WaitingFetch {
   /** `bytes` more can be read; infinitely many end the wait. */
@@ -6,14 +8,14 @@ export interface WaitingFetch {
 
 /** The fetches that wait for records of one partition. */
 export class WaitingFetches {
-  #fetches: Set<WaitingFetch> | undefined;
+  #fetches: SmallSet<WaitingFetch> | undefined;
 
   get isEmpty(): boolean {
     return this.#fetches === undefined || this.#fetches.size === 0;
   }
 
   addWaiting(fetch: WaitingFetch): void {
-    this.#fetches ??= new Set();
+    this.#fetches ??= new SmallSet();
     this.#fetches.add(fetch);
   }
 
@@ -23,7 +25,7 @@ export class WaitingFetches {
 
   grown(bytes: number): void {
     if (this.#fetches === undefined) return;
-    for (const fetch of this.#fetches) fetch.grown(bytes);
+    for (const fetch of this.#fetches.list()) fetch.grown(bytes);
   }
 
   /** Lets all fetches read again at once. */

@@ -13,6 +13,7 @@ import { readCold, readNow, type FileReads } from "./file-reads.ts";
 import {
   emptyRead,
   LogReader,
+  type CachedReadOptions,
   type FoundRegion,
   type ReadOptions,
   type ReadResult,
@@ -118,6 +119,15 @@ export class LogQueries {
         isChecked ? this.fetch(fromOffset, options, checks + 1) : failed(),
       ) ?? failed()
     );
+  }
+
+  readCached(fromOffset: number, options: CachedReadOptions): ReadResult | undefined {
+    const { isOffline, damage, localStartOffset } = this.#log;
+    if (isOffline || damage.isDamaged || fromOffset < localStartOffset) return undefined;
+    // The records are in the active segment, so the markers that abort them are too.
+    if (options.withAborted === true && this.#segments.active.transactionIndex.count > 0)
+      return undefined;
+    return this.#reader.readCached(fromOffset, options);
   }
 
   /** Gives the size of the log instead of reading records that are not recent. */
