@@ -18,10 +18,12 @@ import type { Authentication, ConnectionSecurity, LoginChannel } from "./authent
 import { BrokerVersions } from "./broker-versions.ts";
 import {
   ExchangeQueue,
+  ListenedExchange,
   RawExchange,
   TypedExchange,
   type Exchange,
   type ExchangeTimes,
+  type ResponseListener,
 } from "./exchange.ts";
 import { FrameReceiver, RESPONSE_BYTES_MAX } from "./frame-receiver.ts";
 import {
@@ -259,6 +261,24 @@ export class BrokerConnection {
       if (thrown instanceof WireError) return Promise.reject(this.#asError(thrown));
       return Promise.reject(thrown instanceof Error ? thrown : new Error(String(thrown)));
     }
+  }
+
+  /**
+   * Like {@link request}, but without a promise or a tick, for a caller with one request at a time. Throws {@link WireError} if the
+   * request cannot be sent.
+   */
+  requestNow<Req extends Fields, Res extends Fields>(
+    call: ApiCall<Req, Res>,
+    body: InputOf<Message<Req>>,
+    timeoutMs: number,
+    listener: ResponseListener<ValueOf<Message<Res>>>,
+  ): void {
+    if (this.#closedBy !== undefined) throw this.#errorOf(this.#closedBy, call);
+    const version = this.#versions.of(call);
+    if (version === undefined) throw this.#unsupported(call.api);
+    const id = this.#nextCorrelationId();
+    const exchange = new ListenedExchange(call, version, id, this.#timesOf(timeoutMs), listener);
+    this.#send(exchange, this.#encode(call, version, body, id));
   }
 
   /** Sends a request that has no response, such as Produce with acks 0. See {@link posted}. */
@@ -515,7 +535,9 @@ export class BrokerConnection {
     this.#options.observer?.sent(this, exchange, chunks);
     this.#waiting.push(exchange);
     if (exchange.deadlineMs < this.#timerAtMs) this.#watchUntil(exchange.deadlineMs);
-    this.#write(chunks);
+    const isNext = exchange instanceof ListenedExchange && this.#outgoing.length === 0;
+    if (isNext) this.#connection.write(chunks);
+    else this.#write(chunks);
   }
 
   /** Chunks of one tick are sent in one write. */
@@ -588,7 +610,7 @@ export class BrokerConnection {
     this.#options.observer?.answered(this, exchange, { durationMs, bytes: end - start });
     const isDone = this.#waiting.size === 0 && this.#held === undefined;
     if (this.#isRetired && isDone) this.#endUnused();
-    return keepsViews;
+    return exchange instanceof ListenedExchange ? exchange.deliver() : keepsViews;
   }
 
   /** The error for a response that cannot be decoded. Throws what is no decoding error: a defect of this program. */

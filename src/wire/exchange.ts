@@ -106,13 +106,11 @@ export class TypedExchange<Req extends Fields, Res extends Fields> extends Excha
   }
 
   protected override read(reader: Reader): boolean {
-    const { api, response, responseHoldsViews } = this.#call;
-    codecOf(responseHeader, responseHeaderVersion(api, this.version)).decode(reader);
-    const value = codecOf(response, this.version).decode(reader);
+    const value = decodeResponseOf(this.#call, this.version, reader);
     this.throttleTimeMs = throttleTimeMsOf(value);
     this.#waiter?.resolve(value);
     this.#waiter = undefined;
-    return responseHoldsViews;
+    return this.#call.responseHoldsViews;
   }
 
   protected override refuse(error: WireError): void {
@@ -130,6 +128,58 @@ export class TypedExchange<Req extends Fields, Res extends Fields> extends Excha
   handleEvent(): void {
     this.fail(new WireError("CANCELLED", "cancelled", { cause: this.#signal?.reason }));
   }
+}
+
+/** Gets the outcome of a request in the socket's callback. Neither method may throw. */
+export interface ResponseListener<T> {
+  /** Returns whether views of the response stay in use. It may send the next request. */
+  answered(response: T): boolean;
+  failed(error: WireError): void;
+}
+
+/** A request whose outcome goes to a listener instead of a promise. */
+export class ListenedExchange<Req extends Fields, Res extends Fields> extends Exchange {
+  readonly #call: ApiCall<Req, Res>;
+  readonly #listener: ResponseListener<ValueOf<Message<Res>>>;
+  #response: ValueOf<Message<Res>> | undefined;
+
+  constructor(
+    call: ApiCall<Req, Res>,
+    version: number,
+    correlationId: number,
+    times: ExchangeTimes,
+    listener: ResponseListener<ValueOf<Message<Res>>>,
+  ) {
+    super(call.api, version, correlationId, times);
+    this.#call = call;
+    this.#listener = listener;
+  }
+
+  /** Passes the response on, once the connection is ready for the next request. Returns whether its views stay in use. */
+  deliver(): boolean {
+    const response = this.#response;
+    this.#response = undefined;
+    return response !== undefined && this.#listener.answered(response);
+  }
+
+  protected override read(reader: Reader): boolean {
+    this.#response = decodeResponseOf(this.#call, this.version, reader);
+    this.throttleTimeMs = throttleTimeMsOf(this.#response);
+    return this.#call.responseHoldsViews;
+  }
+
+  protected override refuse(error: WireError): void {
+    this.#listener.failed(error);
+  }
+}
+
+function decodeResponseOf<Req extends Fields, Res extends Fields>(
+  { api, response }: ApiCall<Req, Res>,
+  version: number,
+  reader: Reader,
+): ValueOf<Message<Res>> {
+  codecOf(responseHeader, responseHeaderVersion(api, version)).decode(reader);
+  return codecOf(response, version).decode(reader);
 }
 
 function throttleTimeMsOf(value: unknown): number {

@@ -12,8 +12,8 @@ import { FetcherSession, keyOf } from "./fetcher-session.ts";
 
 const MAX_BYTES = 1000;
 
-function byKey(...partitions: Partition[]): Map<string, { partition: Partition }> {
-  return new Map(partitions.map((partition) => [keyOf(partition), { partition }]));
+function withKeys(...partitions: Partition[]): { key: string; partition: Partition }[] {
+  return partitions.map((partition) => ({ key: keyOf(partition), partition }));
 }
 
 test("the first fetch asks for a session, and names the ends of all logs by topic", async () => {
@@ -26,7 +26,7 @@ test("the first fetch asks for a session, and names the ends of all logs by topi
   const common = { currentLeaderEpoch: 5, partitionMaxBytes: MAX_BYTES };
   const fromStart = { ...common, fetchOffset: 0, lastFetchedEpoch: -1, logStartOffset: 0 };
   const fromEnd = { ...common, fetchOffset: 3, lastFetchedEpoch: 4, logStartOffset: 1 };
-  assert.deepEqual(new FetcherSession(MAX_BYTES).next(byKey(filled, other, empty)), {
+  assert.deepEqual(new FetcherSession(MAX_BYTES).next(withKeys(filled, other, empty)), {
     sessionId: 0,
     sessionEpoch: 0,
     topics: [
@@ -62,10 +62,10 @@ for (const [changed, change, isNamed] of changes) {
   test(`a later fetch ${isNamed ? "names" : "leaves out"} a partition if ${changed} has changed`, () => {
     const partition = new ReplicaHost().replica(following, { records: [4, 4] });
     const session = new FetcherSession(MAX_BYTES);
-    session.next(byKey(partition));
+    session.next(withKeys(partition));
     session.answered(9);
     change(partition);
-    const { topics, ...rest } = session.next(byKey(partition));
+    const { topics, ...rest } = session.next(withKeys(partition));
     assert.equal(topics?.length, isNamed ? 1 : 0);
     assert.deepEqual(rest, { sessionId: 9, sessionEpoch: 1, forgottenTopicsData: [] });
   });
@@ -74,12 +74,14 @@ for (const [changed, change, isNamed] of changes) {
 test("a partition that is left out is forgotten once, and named when it returns", () => {
   const partition = new ReplicaHost().replica(following, { partition: 4 });
   const session = new FetcherSession(MAX_BYTES);
-  const fetches = [byKey(partition), byKey(), byKey(), byKey(partition)].map((partitions) => {
-    const leftOut = partitions.size === 0 ? [keyOf(partition)] : [];
-    const { sessionEpoch, topics, forgottenTopicsData } = session.next(partitions, leftOut);
-    session.answered(9);
-    return [sessionEpoch, topics?.length, forgottenTopicsData];
-  });
+  const fetches = [withKeys(partition), withKeys(), withKeys(), withKeys(partition)].map(
+    (partitions) => {
+      const leftOut = partitions.length === 0 ? [keyOf(partition)] : [];
+      const { sessionEpoch, topics, forgottenTopicsData } = session.next(partitions, leftOut);
+      session.answered(9);
+      return [sessionEpoch, topics?.length, forgottenTopicsData];
+    },
+  );
   assert.deepEqual(fetches, [
     [0, 1, []],
     [1, 0, [{ topicId: TOPIC_ID, partitions: [4] }]],
@@ -89,7 +91,7 @@ test("a partition that is left out is forgotten once, and named when it returns"
 });
 
 test("a leader that keeps no session gets full fetches", () => {
-  const partitions = byKey(new ReplicaHost().replica(following));
+  const partitions = withKeys(new ReplicaHost().replica(following));
   const session = new FetcherSession(MAX_BYTES);
   const first = session.next(partitions);
   session.answered(9);

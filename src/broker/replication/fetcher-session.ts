@@ -40,14 +40,15 @@ export class FetcherSession {
    * the session, unless their keys are in `leftOut`.
    */
   next(
-    partitions: ReadonlyMap<
-      string,
-      { readonly partition: Partition; readonly isUnconfirmed?: boolean }
-    >,
+    partitions: readonly {
+      readonly key: string;
+      readonly partition: Partition;
+      readonly isUnconfirmed?: boolean;
+    }[],
     leftOut: readonly string[] = [],
   ): SessionFields {
     const topics = new ByTopic<RequestedPartition>();
-    for (const [key, { partition, isUnconfirmed = false }] of partitions) {
+    for (const { key, partition, isUnconfirmed = false } of partitions) {
       const request = this.#requestFor(partition, isUnconfirmed);
       const before = this.#sent.get(key)?.request;
       if (before !== undefined && isSame(before, request)) continue;

@@ -1,6 +1,7 @@
 import type { LogDirectory } from "../../storage/directories/log-directory.ts";
 import type { PartitionWatcher } from "../partition/partition-watcher.ts";
 import type { Partition } from "../partition/partition.ts";
+import { SmallSet } from "../partition/small-set.ts";
 import { keyOf } from "./fetcher-session.ts";
 
 /** A partition in one leader epoch. */
@@ -22,9 +23,9 @@ export class Followed implements PartitionWatcher {
   isBasisChecked = false;
   /** How far this leader had compacted its log at that check. */
   leaderCompactedTo = -1;
-  readonly #active: Map<string, Followed>;
+  readonly #active: SmallSet<Followed>;
 
-  constructor(partition: Partition, active: Map<string, Followed>) {
+  constructor(partition: Partition, active: SmallSet<Followed>) {
     this.key = keyOf(partition);
     this.partition = partition;
     this.leaderEpoch = partition.leaderEpoch;
@@ -34,7 +35,7 @@ export class Followed implements PartitionWatcher {
 
   changed(): void {
     this.partition.unwatch(this);
-    this.#active.set(this.key, this);
+    this.#active.add(this);
   }
 }
 
@@ -44,11 +45,11 @@ export class Followed implements PartitionWatcher {
  */
 export class FollowedPartitions {
   readonly #all = new Map<string, Followed>();
-  readonly #active = new Map<string, Followed>();
+  readonly #active = new SmallSet<Followed>();
   /** Keys that were removed since the last fetch. */
   readonly #removed = new Set<string>();
   /** The directories of the idle partitions. */
-  readonly #directories = new Set<LogDirectory>();
+  readonly #directories = new SmallSet<LogDirectory>();
 
   get size(): number {
     return this.#all.size;
@@ -66,21 +67,24 @@ export class FollowedPartitions {
    * The partitions to fetch. They include all replicas in directories that are full or offline, because those must
    * leave the session.
    */
-  active(): ReadonlyMap<string, Followed> {
-    for (const { isFull, isOffline } of this.#directories) {
+  active(): Followed[] {
+    for (const { isFull, isOffline } of this.#directories.list()) {
       if (isFull || isOffline) this.activateAll();
     }
-    return this.#active;
+    return this.#active.list();
   }
 
   /** Returns false if the partition is followed in its present leader epoch already. */
   add(partition: Partition): boolean {
     const known = this.#all.get(keyOf(partition));
     if (known?.partition === partition && known.leaderEpoch === partition.leaderEpoch) return false;
-    known?.partition.unwatch(known);
+    if (known !== undefined) {
+      known.partition.unwatch(known);
+      this.#active.delete(known);
+    }
     const followed = new Followed(partition, this.#active);
     this.#all.set(followed.key, followed);
-    this.#active.set(followed.key, followed);
+    this.#active.add(followed);
     return true;
   }
 
@@ -90,7 +94,7 @@ export class FollowedPartitions {
     if (known?.partition !== partition) return;
     partition.unwatch(known);
     this.#all.delete(key);
-    this.#active.delete(key);
+    this.#active.delete(known);
     this.#removed.add(key);
   }
 
@@ -102,19 +106,19 @@ export class FollowedPartitions {
    * A fetch reads `due` and the idle partitions. Those of `due` become idle, unless they have to stay active. Returns the keys
    * that the session must not have any more.
    */
-  ask(
-    due: ReadonlyMap<string, Followed>,
-    staysActive: (partition: Partition) => boolean,
-  ): string[] {
+  ask(due: SmallSet<Followed>, staysActive: (partition: Partition) => boolean): string[] {
     const leftOut: string[] = [];
-    for (const key of this.#removed) if (!due.has(key)) leftOut.push(key);
-    if (this.#removed.size > 0) this.#removed.clear();
-    for (const followed of this.#active.values()) {
+    if (this.#removed.size > 0) {
+      // A partition that was added again is active.
+      for (const key of this.#removed) if (!this.#all.has(key)) leftOut.push(key);
+      this.#removed.clear();
+    }
+    for (const followed of this.#active.list()) {
       const { key, partition } = followed;
-      followed.isAsked = due.has(key);
+      followed.isAsked = due.has(followed);
       if (!followed.isAsked) leftOut.push(key);
       else if (!staysActive(partition)) {
-        this.#active.delete(key);
+        this.#active.delete(followed);
         this.#directories.add(partition.log.directory);
         partition.watch(followed);
       }

@@ -9,7 +9,11 @@ import {
   type ReportedBasis,
 } from "../../protocol/compaction-report.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { fetchRequest, type FetchResponse } from "../../protocol/messages/fetch.ts";
+import {
+  fetchRequest,
+  type FetchRequestInput,
+  type FetchResponse,
+} from "../../protocol/messages/fetch.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { SummedLines } from "../../logging/summed-lines.ts";
 import type { BrokerAddress } from "../../wire/address.ts";
@@ -17,12 +21,15 @@ import { apiCall } from "../../wire/api-call.ts";
 import type { ConnectionSecurity } from "../../wire/authentication.ts";
 import { backoffMs } from "../../wire/backoff.ts";
 import { BrokerConnection } from "../../wire/connection.ts";
+import type { ResponseListener } from "../../wire/exchange.ts";
 import { WireError } from "../../wire/wire-error.ts";
 import { FINAL_EPOCH, NO_SESSION, fetchPartitionKey } from "../fetch/session.ts";
 import type { Partition } from "../partition/partition.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
+import { SmallSet } from "../partition/small-set.ts";
 import { findMismatch, needsBasisCheck, type Mismatch } from "./basis-check.ts";
+import { hasOffsetOutside, isPlain, outsideLocalLog } from "./fetch-responses.ts";
 import { FetcherSession, type SessionFields } from "./fetcher-session.ts";
 import { FollowedPartitions, type Followed } from "./followed-partitions.ts";
 import {
@@ -69,23 +76,8 @@ const passing: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ]);
 
-/** The leader's disk does not have the offset of the fetch. */
-const outsideLocalLog: ReadonlySet<number> = new Set([
-  ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE,
-  ErrorCode.OFFSET_OUT_OF_RANGE,
-]);
-
-function hasOffsetOutside({ responses }: FetchResponse): boolean {
-  for (const { partitions } of responses) {
-    for (const { errorCode } of partitions) if (outsideLocalLog.has(errorCode)) return true;
-  }
-  return false;
-}
-
-function hasUncheckedBasis(due: ReadonlyMap<string, Followed>): boolean {
-  for (const followed of due.values()) if (needsBasisCheck(followed)) return true;
-  return false;
-}
+/** The active partitions that a fetch reads. */
+type Due = SmallSet<Followed>;
 
 export interface FetcherOptions {
   /** This broker. */
@@ -128,7 +120,7 @@ export class LeaderFetcher {
   #isClosed = false;
   #wake: (() => void) | undefined;
   /** The active partitions of the fetch that the leader has not answered yet. */
-  #asked: ReadonlyMap<string, Followed> | undefined;
+  #asked: Due | undefined;
   /** That fetch is given up, because it keeps new partitions waiting. */
   #isInterrupted = false;
   #interruptedMs = -Infinity;
@@ -217,7 +209,9 @@ export class LeaderFetcher {
     if (fields === undefined || this.#connection?.isOpen !== true) return;
     this.#resetSession();
     try {
-      await this.#request(this.#connection, fields, 0);
+      await this.#connection.request(fetchCall, this.#requestOf(fields, 0), {
+        timeoutMs: this.#timeoutMs,
+      });
       this.#session.answered(NO_SESSION);
     } catch (thrown) {
       if (!(thrown instanceof WireError)) throw thrown;
@@ -227,22 +221,22 @@ export class LeaderFetcher {
 
   /** Usually no replica has to wait for its disk, and the steps for those that do would slow each fetch. */
   #hasUnflushedOrFull(): boolean {
-    for (const { partition } of this.#followed.active().values()) {
+    for (const { partition } of this.#followed.active()) {
       if (partition.isOffline) continue;
       if (partition.log.space.isFull || mustFlush(partition)) return true;
     }
     return false;
   }
 
-  #due({ areFull } = { areFull: false }): Map<string, Followed> {
+  #due({ areFull } = { areFull: false }): Due {
     const nowMs = this.#options.clock.monotonicMs();
-    const due = new Map<string, Followed>();
-    for (const [key, followed] of this.#followed.active()) {
+    const due = new SmallSet<Followed>();
+    for (const followed of this.#followed.active()) {
       if (followed.retryAtMs > nowMs || followed.partition.isOffline) continue;
       const { truncation, space } = followed.partition.log;
       // The fetcher of a former leader may have begun it.
       if (truncation.isUnderWay) followed.retryAtMs = nowMs + TRUNCATING_PAUSE_MS;
-      else if (space.isFull === areFull) due.set(key, followed);
+      else if (space.isFull === areFull) due.add(followed);
     }
     return due;
   }
@@ -252,17 +246,17 @@ export class LeaderFetcher {
    * only follow the start of the leader's log, so that deleted records free space here too.
    */
   async #pauseFull(): Promise<void> {
-    const full = this.#due({ areFull: true });
-    if (full.size === 0) return;
+    const full = this.#due({ areFull: true }).list();
+    if (full.length === 0) return;
     const retryAtMs = this.#options.clock.monotonicMs() + FULL_PAUSE_MS;
-    for (const followed of full.values()) followed.retryAtMs = retryAtMs;
+    for (const followed of full) followed.retryAtMs = retryAtMs;
     try {
       const leader = new LeaderOffsets(await this.#connect(), this.#options);
-      const starts = await leader.list(full.values(), EARLIEST);
-      for (const [key, followed] of full) {
+      const starts = await leader.list(full, EARLIEST);
+      for (const followed of full) {
         const { log } = followed.partition;
         const start = starts.get(log.name);
-        if (start === undefined || this.#followed.get(key) !== followed) continue;
+        if (start === undefined || this.#followed.get(followed.key) !== followed) continue;
         log.advanceLogStartOffset(Math.min(start, log.highWatermark));
       }
     } catch (thrown) {
@@ -275,16 +269,16 @@ export class LeaderFetcher {
    * Leaves out replicas that became due during the flush of the others, and still need their own. The leader would commit
    * the records that a fetch reports, and a loss of power could take them from this replica.
    */
-  #removeUnflushed(due: Map<string, Followed>): void {
-    for (const [key, { partition }] of due) if (mustFlush(partition)) due.delete(key);
+  #removeUnflushed(due: Due): void {
+    for (const followed of due.list()) if (mustFlush(followed.partition)) due.delete(followed);
   }
 
   /** Leaves out replicas that have used up the quota, unless they are in sync. Returns whether there are any. */
-  #removeThrottled(due: Map<string, Followed>): boolean {
+  #removeThrottled(due: Due): boolean {
     if (!this.#options.quota.isExceeded) return false;
     const { size } = due;
-    for (const [key, { partition }] of due) {
-      if (this.#obeysQuota(partition)) due.delete(key);
+    for (const followed of due.list()) {
+      if (this.#obeysQuota(followed.partition)) due.delete(followed);
     }
     return due.size < size;
   }
@@ -295,7 +289,9 @@ export class LeaderFetcher {
   }
 
   async #flushAppended(): Promise<void> {
-    const unflushed = [...this.#due().values()].filter(({ partition }) => mustFlush(partition));
+    const unflushed = this.#due()
+      .list()
+      .filter(({ partition }) => mustFlush(partition));
     if (unflushed.length === 0) return;
     const flushing = unflushed.map((followed) =>
       // The disk is full, or the directory has failed, which its log handles.
@@ -305,14 +301,15 @@ export class LeaderFetcher {
   }
 
   /** A fetch waits at most until the next partition is due that it does not name. This also begins to save new log starts. */
-  #maxWaitMs(due: ReadonlyMap<string, Followed>): number {
+  #maxWaitMs(due: Due): number {
     const { clock, config } = this.#options;
-    const nowMs = clock.monotonicMs();
     let waitMs = config.get("replica.fetch.wait.max.ms");
-    for (const [key, { retryAtMs, partition }] of this.#followed.active()) {
+    for (const followed of this.#followed.active()) {
+      const { retryAtMs, partition } = followed;
       if (partition.isOffline) continue;
       if (partition.log.savedStart.catchUp()) waitMs = Math.min(waitMs, SAVING_START_MS);
-      if (due.has(key)) continue;
+      if (due.has(followed)) continue;
+      const nowMs = clock.monotonicMs();
       // One that is due already is throttled.
       waitMs = Math.min(waitMs, retryAtMs <= nowMs ? THROTTLED_PAUSE_MS : retryAtMs - nowMs);
     }
@@ -321,7 +318,7 @@ export class LeaderFetcher {
 
   #nextRetryMs(): number {
     let next = Infinity;
-    for (const { retryAtMs, partition } of this.#followed.active().values()) {
+    for (const { retryAtMs, partition } of this.#followed.active()) {
       if (!partition.isOffline) next = Math.min(next, retryAtMs);
     }
     return Math.max(0, next - this.#options.clock.monotonicMs());
@@ -338,25 +335,17 @@ export class LeaderFetcher {
     timer?.cancel();
   }
 
-  async #fetch(due: Map<string, Followed>): Promise<void> {
+  async #fetch(due: Due): Promise<void> {
     try {
       const connection =
         this.#connection?.isOpen === true ? this.#connection : await this.#connect();
-      if (hasUncheckedBasis(due)) await this.#checkBases(connection, due);
+      if (due.list().some(needsBasisCheck)) await this.#checkBases(connection, due);
       // Another fetcher may have had a partition meanwhile, and may have appended records that are not flushed.
-      for (const [key, followed] of due) if (this.#followed.get(key) !== followed) due.delete(key);
+      for (const followed of due.list())
+        if (this.#followed.get(followed.key) !== followed) due.delete(followed);
       if (due.size === 0 && !this.#followed.hasIdle) return;
-      const maxWaitMs = this.#maxWaitMs(due);
-      // The settings may have changed while the connection was made.
-      const leftOut = this.#followed.ask(
-        due,
-        (partition) =>
-          this.#obeysQuota(partition) || mustFlush(partition) || partition.log.savedStart.catchUp(),
-      );
-      this.#asked = due;
-      const response = await this.#request(connection, this.#session.next(due, leftOut), maxWaitMs);
-      this.#asked = undefined;
-      this.#failures = 0;
+      const response = await this.#fetchWhilePlain(connection, due);
+      if (response === undefined) return;
       if (response.errorCode !== ErrorCode.NONE) {
         // The leader has forgotten the session, or was restarted.
         if (response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND) {
@@ -391,9 +380,75 @@ export class LeaderFetcher {
     }
   }
 
+  /**
+   * Appends each plain response and sends the next fetch in the socket's callback. Resolves with the first other response, or with
+   * `undefined` when the next fetch needs the preparation of {@link #run}.
+   */
+  #fetchWhilePlain(
+    connection: BrokerConnection,
+    first: Due,
+  ): Promise<FetchWithBasesResponse | undefined> {
+    const { promise, resolve, reject } = Promise.withResolvers<
+      FetchWithBasesResponse | undefined
+    >();
+    const listener: ResponseListener<FetchWithBasesResponse> = {
+      failed: reject,
+      answered: (response) => {
+        this.#asked = undefined;
+        this.#failures = 0;
+        if (!isPlain(response)) {
+          resolve(response);
+          return true;
+        }
+        try {
+          this.#takePlain(response);
+          const due = this.#dueAtOnce();
+          if (due === undefined) resolve(undefined);
+          else this.#ask(connection, due, listener);
+        } catch (thrown) {
+          reject(thrown);
+        }
+        return false;
+      },
+    };
+    this.#ask(connection, first, listener);
+    return promise;
+  }
+
+  /** The partitions of the next fetch, unless a replica has to wait for its disk, the quota or a check of its basis. */
+  #dueAtOnce(): Due | undefined {
+    if (this.#hasUnflushedOrFull() || this.#options.quota.isExceeded) return undefined;
+    const due = this.#due();
+    const isEmpty = due.size === 0 && !this.#followed.hasIdle;
+    return isEmpty || due.list().some(needsBasisCheck) ? undefined : due;
+  }
+
+  #ask(
+    connection: BrokerConnection,
+    due: Due,
+    listener: ResponseListener<FetchWithBasesResponse>,
+  ): void {
+    const maxWaitMs = this.#maxWaitMs(due);
+    // The settings may have changed while the connection was made.
+    const leftOut = this.#followed.ask(
+      due,
+      (partition) =>
+        this.#obeysQuota(partition) || mustFlush(partition) || partition.log.savedStart.catchUp(),
+    );
+    this.#asked = due;
+    const request = this.#requestOf(this.#session.next(due.list(), leftOut), maxWaitMs);
+    // The records of the last fetch are written.
+    connection.releaseResponses();
+    connection.requestNow(fetchCall, request, this.#timeoutMs, listener);
+  }
+
+  get #timeoutMs(): number {
+    return this.#options.config.get("replica.socket.timeout.ms");
+  }
+
   /** Leaves out the compacted replicas that may not fetch yet, and empties those that have to be copied again. */
-  async #checkBases(connection: BrokerConnection, due: Map<string, Followed>): Promise<void> {
-    const unchecked = [...due.values()].filter(needsBasisCheck);
+  async #checkBases(connection: BrokerConnection, due: Due): Promise<void> {
+    const unchecked = due.list().filter(needsBasisCheck);
     const answers = await new LeaderOffsets(connection, this.#options).compareBases(unchecked);
     for (const followed of unchecked) {
       const {
@@ -411,7 +466,7 @@ export class LeaderFetcher {
         if (mismatch === undefined) followed.isBasisChecked = true;
         else this.#truncate(followed, mismatch);
       } else this.#takeError(followed, answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
-      if (!followed.isBasisChecked) due.delete(key);
+      if (!followed.isBasisChecked) due.delete(followed);
     }
   }
 
@@ -429,8 +484,7 @@ export class LeaderFetcher {
     await Promise.all(saving);
   }
 
-  #request(
-    connection: BrokerConnection,
+  #requestOf(
     {
       sessionId = NO_SESSION,
       sessionEpoch = FINAL_EPOCH,
@@ -438,30 +492,24 @@ export class LeaderFetcher {
       forgottenTopicsData = [],
     }: SessionFields,
     maxWaitMs: number,
-  ): Promise<FetchWithBasesResponse> {
+  ): FetchRequestInput {
     const { config, nodeId, brokerEpochOf } = this.#options;
-    // The records of the last fetch are written.
-    connection.releaseResponses();
-    return connection.request(
-      fetchCall,
-      {
-        replicaState: { replicaId: nodeId, replicaEpoch: brokerEpochOf(nodeId) },
-        maxWaitMs,
-        minBytes: config.get("replica.fetch.min.bytes"),
-        maxBytes: config.get("replica.fetch.response.max.bytes"),
-        sessionId,
-        sessionEpoch,
-        topics,
-        forgottenTopicsData,
-      },
-      { timeoutMs: config.get("replica.socket.timeout.ms") },
-    );
+    return {
+      replicaState: { replicaId: nodeId, replicaEpoch: brokerEpochOf(nodeId) },
+      maxWaitMs,
+      minBytes: config.get("replica.fetch.min.bytes"),
+      maxBytes: config.get("replica.fetch.response.max.bytes"),
+      sessionId,
+      sessionEpoch,
+      topics,
+      forgottenTopicsData,
+    };
   }
 
   async #connect(): Promise<BrokerConnection> {
     if (this.#connection?.isOpen === true) return this.#connection;
     this.#resetSession();
-    const { network, clock, nodeId, config, addressOf, security } = this.#options;
+    const { network, clock, nodeId, addressOf, security } = this.#options;
     const address = addressOf(this.#leader);
     if (address === undefined) {
       throw new WireError("CONNECTION_FAILED", `broker ${this.#leader} has no address for brokers`);
@@ -472,7 +520,7 @@ export class LeaderFetcher {
       security,
       clientId: `broker-${nodeId}-fetcher-0`,
       isNode: true,
-      timeoutMs: config.get("replica.socket.timeout.ms"),
+      timeoutMs: this.#timeoutMs,
     });
     if (this.#isClosed) this.#connection.close();
     return this.#connection;
@@ -501,6 +549,18 @@ export class LeaderFetcher {
         yield;
       }
     }
+  }
+
+  /** Like {@link #take}, in one step. */
+  #takePlain({ sessionId, responses }: FetchResponse): void {
+    this.#session.answered(sessionId);
+    for (const { topicId, partitions } of responses) {
+      for (const answer of partitions) {
+        const followed = this.#current(topicId, answer);
+        if (followed !== undefined) this.#takePartition(followed, answer);
+      }
+    }
+    if (this.#truncations === 0) this.#lines.end();
   }
 
   #leavesOutRecords({ responses }: FetchResponse): boolean {
