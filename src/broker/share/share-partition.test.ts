@@ -340,6 +340,17 @@ test("fetches that wait are woken by a stored change and by the end of the parti
   assert.deepEqual(woken, ["stays", "leaves", "stays"]);
 });
 
+test("accepted records wake the waiting fetches only if that makes room for more locks", async (t) => {
+  const scene = new Scene(t, { locksMax: 5 });
+  const grown = t.mock.fn();
+  scene.shared.addWaiting({ grown });
+  for (const range of ["0-4", "5-9"]) {
+    assert.equal(scene.acquire("a"), range);
+    await scene.acknowledge("a", `${range} accept`);
+    assert.equal(grown.mock.callCount(), 1);
+  }
+});
+
 test("a closed partition has no locks, also after a write that fails", async (t) => {
   const scene = new Scene(t);
   scene.acquire("a");

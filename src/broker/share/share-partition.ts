@@ -192,6 +192,7 @@ export class SharePartition {
     const { mayDownload = true } = wanted;
     const reading =
       tieredReader?.fetch(this.partition, fromOffset, { ...options, mayDownload }) ??
+      this.partition.log.readCached(fromOffset, options) ??
       this.partition.log.fetch(fromOffset, options);
     if (reading instanceof PendingRead) return { ...NOTHING, pending: reading };
     if (!(reading instanceof Promise)) return take(reading);
@@ -404,7 +405,8 @@ export class SharePartition {
         this.#beginDeadLetters(givenUp.map(({ offset }) => offset));
       }
       for (const { done } of stored) done(errorCode);
-      this.#waiting.end();
+      // Most changes accept records, which gives the waiting members nothing.
+      if (errorCode !== ErrorCode.NONE || this.hasRecords) this.#waiting.end();
     }
     this.#isStoring = false;
   }

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../../platform/clock.ts";
+import { setDeadline, type Clock, type Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { CoordinatorBatch } from "./coordinator-batch.ts";
 import { coordinatorErrorOf } from "./coordinator-error.ts";
@@ -256,7 +256,7 @@ export class ShardWriter<M extends CoordinatorMachine<R>, R> {
     const last = this.#appended.at(-1);
     if (last === undefined) return;
     const { clock, settings, run } = this.#options;
-    last.timer = clock.setTimer(settings.writeTimeoutMs, () =>
+    last.timer = setDeadline(clock, settings.writeTimeoutMs, () =>
       run(() => {
         if (!this.#appended.includes(last)) return;
         const error = coordinatorErrorOf(ErrorCode.REQUEST_TIMED_OUT);
