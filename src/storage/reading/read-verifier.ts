@@ -96,7 +96,7 @@ export class ReadVerifier {
       const from = Math.min(position, marks?.[0].position ?? position);
       const to = limit > segment.digest.regularBytes ? (marks?.[1].position ?? limit) : limit;
       if (!segment.isCached(from, to - from)) return "not cached";
-      segment.verified.beforeCachedRead(from, to, segment);
+      segment.verified.beforeRead(from, to, segment);
       const headers = new HeaderSequence(start, this.#epochs);
       const reached = verifyJointly(segment.file, { position, limit }, headers);
       if (reached > position) readNow(this.#finish(start, reached, headers.sum));

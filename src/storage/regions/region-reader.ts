@@ -116,7 +116,7 @@ export class RegionReader {
   *#load(from: number, to: number): FileReads<boolean> {
     const { file, sizeBytes, verified } = this.#segment;
     if (this.#segment.isCached(from, to - from)) {
-      verified.beforeCachedRead(from, to, this.#segment);
+      verified.beforeRead(from, to, this.#segment);
       return true;
     }
     const isEvicted = to <= this.#loadedTo;

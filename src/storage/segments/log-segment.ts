@@ -423,7 +423,7 @@ export class LogSegment {
     const { regions } = this.file;
     if (isRecent && this.#sizeBytes < (regions?.bytesMin ?? Infinity)) return;
     if (regions?.isCached(position, bytes) ?? isRecent)
-      this.verified.beforeCachedRead(position, position + bytes, this);
+      this.verified.beforeRead(position, position + bytes, this);
     else this.verified.beforeDiskRead(position, position + bytes, this);
   }
 

@@ -5,7 +5,7 @@ import { VerifiedRanges, type CachedPages } from "./verified-ranges.ts";
 
 const PAGE = 64 * 1024;
 
-test("a read of an evicted file ends the trust in its page and all later pages, but not in earlier ones", () => {
+test("a read of an evicted file ends the trust in its page and the following ones, but not in earlier ones", () => {
   for (let evicted = 0; evicted < 6 * PAGE; evicted += PAGE / 2) {
     const ranges = new VerifiedRanges();
     for (const page of [4, 5, 0, 1, 2, 3]) ranges.add(page * PAGE, (page + 1) * PAGE, 0);
@@ -47,12 +47,12 @@ function readThrough(
 ): number {
   const ranges = new VerifiedRanges();
   ranges.add(0, PAGES * PAGE, 0);
-  const [step, aheadPages] = [random.pick([3, 10, 15]), random.pick([2, 40, 512])];
+  const [step, aheadPages] = [random.pick([2, 10, 15]), random.pick([2, 40, 512])];
   let verifiedPages = 0;
   for (let page = 0; page < PAGES; page += step) {
     beforeRead?.(page);
     const [from, to] = [page * PAGE, (page + step) * PAGE];
-    if (cache.isCached(from, to - from)) ranges.beforeCachedRead(from, to, cache);
+    if (cache.isCached(from, to - from)) ranges.beforeRead(from, to, cache);
     else ranges.beforeDiskRead(from, to, cache);
     const isFromDisk = cache.read(page, page + step, aheadPages);
     if (ranges.has(from, to, 0)) {
@@ -77,11 +77,21 @@ test("no page that the system reads again is trusted, also if it is evicted whil
   }
 });
 
-test("after the eviction of distant pages, small or large, only their surroundings are verified again", () => {
-  for (let seed = 0; seed < 20; seed++) {
+test("after the eviction of one page or of scattered ones, only their surroundings are verified again", () => {
+  for (let seed = 0; seed < 40; seed++) {
     const [cache, random] = [new ReadingAhead(), new SimRandom(seed)];
-    for (const first of [random.below(100), 800 + random.below(100)])
-      cache.pages.fill("evicted", first, first + random.pick([1, 32]));
-    assert.ok(readThrough(cache, random) <= 2 * 100);
+    const [first, span] = [random.below(100), random.pick([1, 32, 300, 700])];
+    for (let i = 0; i < 50; i++) cache.pages[first + random.below(span)] = "evicted";
+    assert.ok(readThrough(cache, random) <= span + 100);
+  }
+});
+
+test("very many reads within a gap, or very many gaps, end the trust in the rest", () => {
+  for (const step of [1, 100 * PAGE]) {
+    const ranges = new VerifiedRanges();
+    ranges.add(0, 1e12, 0);
+    for (let i = 0; i < 1000; i++)
+      ranges.beforeDiskRead(i * step, i * step + 1, { isCached: () => true });
+    assert.ok(!ranges.hasAnyFrom(1000 * step));
   }
 });

@@ -9,6 +9,8 @@ const PAGE_BYTES_MAX = 64 * 1024;
 export const LARGE_PAGE_BYTES = 2 * 1024 * 1024;
 /** The system reads at most so far ahead of a read. That is twice a `read_ahead_kb` of 16 MiB; its default is 128 KiB. */
 const READ_AHEAD_BYTES_MAX = 32 * 1024 * 1024;
+/** After so many reads within one gap, verifying the rest of the segment is cheaper than asking for its pages again. */
+const GAP_READS_MAX = 512;
 /** The pause between two looks at the modification time of a file. */
 const LOOK_PAUSE_MS = 100;
 /** The file system's clock may be this far ahead. */
@@ -20,6 +22,13 @@ interface VerifiedRange {
   readonly sinceMs: number;
 }
 
+/** Untrusted bytes before trusted ones. They contain all pages that the system may have read since a page was missing. */
+interface Gap {
+  readonly position: number;
+  endPosition: number;
+  reads: number;
+}
+
 export interface CachedPages {
   /** Whether these bytes, as far as the segment has them, are known to be in the page cache. */
   isCached(position: number, length: number): boolean;
@@ -28,8 +37,8 @@ export interface CachedPages {
 /** The bytes of a segment that this process has lately written or verified, and so sends without a check. Times are monotonic. */
 export class VerifiedRanges {
   #ranges: VerifiedRange[] = [];
-  /** The ends of the gaps that evictions have left before trusted bytes, until they are verified again. */
-  #gapEnds: number[] | undefined;
+  /** A gap stays until its end is verified again. */
+  #gaps: Gap[] | undefined;
   #writtenAtMs = -Infinity;
   #lookedAtMs = -Infinity;
   #modifiedMs: number | undefined;
@@ -41,7 +50,7 @@ export class VerifiedRanges {
 
   add(position: number, endPosition: number, nowMs: number): void {
     const ranges = this.#ranges;
-    if (this.#gapEnds !== undefined) this.#closeGaps(position, endPosition);
+    if (this.#gaps !== undefined) this.#closeGaps(position, endPosition);
     for (let i = ranges.length - 1; i >= 0 && nowMs - ranges[i]!.sinceMs < GROWING_MS; i--) {
       const range = ranges[i]!;
       if (position < range.position || position > range.endPosition) continue;
@@ -63,38 +72,41 @@ export class VerifiedRanges {
 
   clear(): void {
     this.#ranges = [];
-    this.#gapEnds = undefined;
+    this.#gaps = undefined;
   }
 
   hasAnyFrom(position: number): boolean {
     return this.#ranges.some((range) => range.endPosition > position);
   }
 
-  /**
-   * The device will supply pages of this range again, and may return other bytes. The system also reads ahead, and reading those
-   * pages makes it read further, so that no later read need find a page missing. Later bytes therefore stay trusted only if the
-   * system has nothing to read ahead.
-   */
+  /** The device will supply pages of this range again, and may return other bytes. */
   beforeDiskRead(position: number, endPosition: number, pages: CachedPages): void {
     const pageStart = position - (position % PAGE_BYTES_MAX);
     if (!this.hasAnyFrom(pageStart)) return;
-    const keepsPage = pages.isCached(pageStart, position - pageStart);
-    const gapEnd = endPosition + LARGE_PAGE_BYTES;
-    const keepsRest =
-      this.hasAnyFrom(gapEnd) &&
-      (this.#gapEnds?.length ?? 0) < RANGES_MAX &&
-      pages.isCached(gapEnd, READ_AHEAD_BYTES_MAX);
-    this.#forget(keepsPage ? position : pageStart, keepsRest ? gapEnd : Infinity);
-    if (keepsRest) (this.#gapEnds ??= []).push(gapEnd);
+    const from = pages.isCached(pageStart, position - pageStart) ? position : pageStart;
+    const gaps = (this.#gaps ??= []);
+    const to = gaps.length < RANGES_MAX ? endPosition + LARGE_PAGE_BYTES : Infinity;
+    const known = gaps.find((gap) => gap.position <= position && position <= gap.endPosition);
+    if (known === undefined) gaps.push({ position: from, endPosition: to, reads: 0 });
+    else known.endPosition = Math.max(known.endPosition, to);
+    this.#forget(from, to);
+    this.beforeRead(position, endPosition, pages);
   }
 
-  /** The last pages of a gap may have been read ahead. Reading them would bring back pages that were evicted since. */
-  beforeCachedRead(position: number, endPosition: number, pages: CachedPages): void {
-    if (this.#gapEnds === undefined) return;
-    for (const gapEnd of this.#gapEnds) {
-      const isWithin = position < gapEnd && endPosition > gapEnd - LARGE_PAGE_BYTES;
-      if (isWithin && !pages.isCached(gapEnd, READ_AHEAD_BYTES_MAX)) this.#forget(gapEnd, Infinity);
+  /**
+   * The system reads ahead of a missing page, and reading those pages makes it read further, so that no later read need find a
+   * page missing. Each read within a gap therefore extends the gap over the missing pages that it could bring back.
+   */
+  beforeRead(position: number, endPosition: number, pages: CachedPages): void {
+    if (this.#gaps === undefined) return;
+    for (const gap of this.#gaps) {
+      const from = gap.endPosition;
+      if (position >= from || endPosition <= gap.position || !this.hasAnyFrom(from)) continue;
+      const reach = endPosition + READ_AHEAD_BYTES_MAX;
+      gap.endPosition = ++gap.reads > GAP_READS_MAX ? Infinity : endOfMissing(pages, from, reach);
+      if (gap.endPosition > from) this.#forget(from, gap.endPosition);
     }
+    this.#keepGaps((gap) => this.hasAnyFrom(gap.endPosition));
   }
 
   #forget(from: number, to: number): void {
@@ -106,12 +118,15 @@ export class VerifiedRanges {
         ].filter((range) => range.position < range.endPosition),
       )
       .slice(-RANGES_MAX);
-    this.#closeGaps(from, to);
+  }
+
+  #keepGaps(isKept: (gap: Gap) => boolean): void {
+    const kept = this.#gaps?.filter(isKept);
+    this.#gaps = kept?.length === 0 ? undefined : kept;
   }
 
   #closeGaps(from: number, to: number): void {
-    const open = this.#gapEnds?.filter((gapEnd) => gapEnd < from || gapEnd > to);
-    this.#gapEnds = open?.length === 0 ? undefined : open;
+    this.#keepGaps((gap) => gap.endPosition <= from || gap.endPosition > to);
   }
 
   isLookDue(nowMs: number): boolean {
@@ -125,4 +140,12 @@ export class VerifiedRanges {
     this.#modifiedMs = modifiedMs;
     this.#lookedAtMs = now.monotonicMs;
   }
+}
+
+/** Divides a range into large pages, and returns the end of the last one that is not wholly cached, or else `from`. */
+function endOfMissing(pages: CachedPages, from: number, to: number): number {
+  let end = from + Math.max(0, Math.ceil((to - from) / LARGE_PAGE_BYTES)) * LARGE_PAGE_BYTES;
+  while (end > from && pages.isCached(end - LARGE_PAGE_BYTES, LARGE_PAGE_BYTES))
+    end -= LARGE_PAGE_BYTES;
+  return end;
 }
