@@ -42,6 +42,19 @@ const sendMail = ({ id, total }) => {
 await kafka.admin.alterConfigs({ type: "group", name: "mail" }, { "share.auto.offset.reset": "earliest" });
 broker.platform().clock.setTimer(60_000, () => void kafka.close());`;
 
+/** The second order always fails. The consumer `billing` closes after ten virtual minutes. */
+const BILLING = `
+class InvalidOrder extends Error {}
+const attempts = {};
+const bill = ({ id, total }) => {
+  attempts[id] = (attempts[id] ?? 0) + 1;
+  if (total === 2) throw new Error("no answer");
+  return id;
+};
+const invoice = bill;
+broker.platform().clock.setTimer(600_000, () => void billing.close());`;
+const BILLED = `console.log(attempts); await print("billing-dead"); await printOffsets("billing");`;
+
 /** Sends the same records to each source of a stream program, and prints the results after each record. */
 function withInput(sources: string, sink: string, after = ""): Completion {
   return (code) => `
@@ -85,6 +98,13 @@ const billing = kafka.consume(orders, { group: "billing", commit: "manual" });`,
   ),
   share: inShop(WORKER, "console.log(attempts);"),
   jobs: inShop(WORKER, `console.log(attempts); await print("mail-dead");`),
+  retries: inShop(BILLING, BILLED),
+  rerun: (code, other) =>
+    inShop(BILLING + other("retries"), "console.log(causes.map(({ name }) => name));")(code, other),
+  "retried-transaction": inShop(
+    `${BILLING} await write("invoices"); await write("billing-dead");`,
+    `${BILLED} await print("invoices");`,
+  ),
   shutdown: inShop(
     `const process = new EventEmitter();
 const bill = ({ total }) => total === 2 && process.emit("SIGTERM");`,

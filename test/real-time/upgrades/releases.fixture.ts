@@ -22,6 +22,7 @@ export const RELEASES: readonly Release[] = [
   { commit: "b1bedb6b", lacks: [] },
   { commit: "24059469", lacks: [] },
   { commit: "fdd3a4c1", lacks: [] },
+  { commit: "d3a2dba6", lacks: [] },
 ];
 
 const INSTALLED = join(root, ".cache", "releases");
