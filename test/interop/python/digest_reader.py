@@ -5,6 +5,7 @@ Arguments: librdkafka|aiokafka BOOTSTRAP TOPIC,TOPIC... FETCH_WAIT_MS RECEIVE_BU
 
 import asyncio
 import hashlib
+import logging
 import sys
 
 FETCH_BYTES = 4_000_000
@@ -19,8 +20,12 @@ def show(topic: str, offset: int, key: bytes, value: bytes) -> None:
 def read_with_librdkafka(bootstrap: str, topics: list[str], wait_ms: int, buffer_bytes: int) -> None:
     from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
 
+    # If the reader stalls, its log shows whether it waits for a response or has stopped asking.
+    logging.basicConfig(stream=sys.stdout, level=logging.DEBUG, format="%(created).3f %(message)s")
     consumer = Consumer(
         {
+            "debug": "broker,topic,protocol",
+            "logger": logging.getLogger("librdkafka"),
             "bootstrap.servers": bootstrap,
             "group.id": "unused",
             "enable.auto.commit": False,
