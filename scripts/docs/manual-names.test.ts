@@ -39,12 +39,16 @@ const EXAMPLE_NAME = /^(?:record|value|headers|shop|config\.providers|moldau\.de
 /** These pages are generated from the declarations. */
 const GENERATED_PAGE = /^docs\/(?:reference\/api\/|internals\/formats)/;
 
+/** These pages name the flags of the repository's scripts, and not those of the product. */
+const CONTRIBUTOR_PAGE = /^docs\/internals\/(?:tests|releasing)/;
+
 /** These pages are about the library. The pages about schemas also name fields of the registry, and the list of
  * public names lacks the options of kafkajs. */
 const LIBRARY_PAGE = /^(?:README|docs\/(?:start|develop)\/(?!schema|kafkajs-drop-in))/;
 
 const pages = ["README.md", "CHANGELOG.md", "SECURITY.md", "docker/README.md"]
   .concat(filesBelow("docs", ".md").filter((path) => !GENERATED_PAGE.test(path)))
+  .filter((path) => !CONTRIBUTOR_PAGE.test(path))
   .map((path) => {
     const text = readFileSync(join(root, path), "utf8");
     // On this page, the first column of each table has the names of kafkajs.

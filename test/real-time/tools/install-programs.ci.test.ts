@@ -18,6 +18,6 @@ test("without a package manager, install-programs fails and names the packages o
   assert.equal(code, 1);
   assert.match(
     output,
-    /missing: one two three\n.*apt-get install one second\n.*micromamba is missing.*conda-forge: third\n.*CONTRIBUTING/,
+    /missing: one two three\n.*apt-get install one second\n.*micromamba is missing.*conda-forge: third\n.*tests\.md/,
   );
 });
