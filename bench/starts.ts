@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- starts`: the time from the command to the first acknowledged record, with the CPU time and the memory
- * of all processes of the command.
+ * of all processes of the command. `npm run bench -- starts kit` measures the first test broker of a process.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
@@ -88,6 +88,27 @@ async function start(way: Way, folder: string): Promise<Start> {
   }
 }
 
+const KIT_PROGRAM = `const before = process.cpuUsage();
+const broker = await (await import("moldau/testing")).testBroker();
+const { user, system } = process.cpuUsage(before);
+await broker.close();
+process.stdout.write(String((user + system) / 1000));`;
+
+/** Prints the CPU time of the first `testBroker()` with its import. */
+function measureTestKit(runs: number, folder: string): void {
+  const rounds = Array.from({ length: runs }, () => {
+    const env = { TMPDIR: mkdtempSync(join(folder, "kit-")) };
+    const args = ["--input-type=module", "-e", KIT_PROGRAM];
+    const cpuMs = (): number => Number(execFileSync(process.execPath, args, { cwd: root, env }));
+    return { empty: cpuMs(), filled: cpuMs() };
+  });
+  printTable([
+    ["first `testBroker()` with its import", "CPU, ms"],
+    ["empty code cache", summary(rounds.map(({ empty }) => empty))],
+    ["filled code cache", summary(rounds.map(({ filled }) => filled))],
+  ]);
+}
+
 export async function measureStarts(argv: readonly string[]): Promise<void> {
   const { values, positionals } = parseArgs({
     args: [...argv],
@@ -97,10 +118,10 @@ export async function measureStarts(argv: readonly string[]): Promise<void> {
     },
   });
   const isWay = (name: string): name is Way => Object.hasOwn(ways, name);
-  const unknown = positionals.find((name) => !isWay(name));
+  const unknown = positionals.find((name) => !isWay(name) && name !== "kit");
   const runs = Number(values.runs);
   if (unknown !== undefined || !Number.isInteger(runs) || runs < 1) {
-    console.error(`usage: npm run bench -- starts [--runs N] [${Object.keys(ways).join("|")}]`);
+    console.error(`usage: npm run bench -- starts [--runs N] [${Object.keys(ways).join("|")}|kit]`);
     process.exit(2);
   }
   const chosen = Object.keys(ways)
@@ -114,6 +135,7 @@ export async function measureStarts(argv: readonly string[]): Promise<void> {
   const folder = mkdtempSync(join(base, "starts-"));
   const all = new Map(chosen.map((way) => [way, [] as Start[]]));
   try {
+    if (positionals.includes("kit")) measureTestKit(runs, folder);
     // The first start of each fills the caches of the machine and the compiler, and is not counted.
     for (let run = 0; run <= runs; run++) {
       for (const [way, starts] of all) {
@@ -132,5 +154,5 @@ export async function measureStarts(argv: readonly string[]): Promise<void> {
     summary(starts.map(({ megabytes }) => megabytes)),
   ]);
   const titles = ["command", "first record after, ms", "CPU, ms", "processes", "memory, MB"];
-  printTable([titles, ...rows]);
+  if (rows.length > 0) printTable([titles, ...rows]);
 }

@@ -6,6 +6,8 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { rolldown, type Plugin } from "rolldown";
 import { asciiOnly, isDependency, TARGET } from "./bundle.ts";
+import { testKitScripts } from "./cached-scripts.ts";
+import { loadedWith, reachableFrom, readGraphInto, type Graph } from "./import-graph.ts";
 import { root } from "../lib.ts";
 
 const dist = join(root, "dist");
@@ -17,6 +19,7 @@ const entries = [
   "protocol/index",
   "kafkajs/index",
 ];
+const SCRIPT_RUNNER = "modules/library-script";
 
 /**
  * An older Node refuses to link a module that imports a missing name, before the module can say which Node it
@@ -31,6 +34,22 @@ const linkOnOldNode: Plugin = {
     }),
 };
 
+/** An import of `node:process` reads all its properties, which opens the three standard streams. */
+const useGlobalProcess: Plugin = {
+  name: "use-global-process",
+  renderChunk: (code) =>
+    code.replace(/^import ([\w$]+) from "node:process";$/m, "const $1 = globalThis.process;"),
+};
+
+/** With groups of modules, the bundler may add internal exports to an entry point. Their names have one or two letters. */
+const onlyPublicExports: Plugin = {
+  name: "only-public-exports",
+  renderChunk(_code, { isEntry, name, exports }) {
+    const added = isEntry ? exports.find(({ length }) => length <= 2) : undefined;
+    if (added !== undefined) throw new Error(`${name} must not export the internal name ${added}`);
+  },
+};
+
 /** A bundler accepts a package that is not installed only in an `import()` whose failure is handled. */
 export const importOptionalPeers: Plugin = {
   name: "import-optional-peers",
@@ -41,22 +60,70 @@ export const importOptionalPeers: Plugin = {
     ),
 };
 
+const sourceOf = (name: string): string => join(root, "src", `${name}.ts`);
+
+/**
+ * The file of each module that the test kit or the client loads at once, because a few large files load faster than many small
+ * ones. Modules share a file if the same entry points need them, so that a client does not load the broker.
+ */
+function groupedFiles(graph: Graph, inputs: readonly string[]): Map<string, string> {
+  const kit = sourceOf("testing/index");
+  const kinds = inputs.map((id) => loadedWith([id], graph));
+  const shared = reachableFrom(
+    inputs.filter((id) => id !== kit),
+    graph,
+  );
+  const fileOf = (id: string): string =>
+    shared.has(id) ? `part-${kinds.map((kind) => Number(kind.has(id))).join("")}` : "test-kit";
+  const modules = [...loadedWith([kit, sourceOf("client/index")], graph)].filter(
+    (id) => !inputs.includes(id),
+  );
+  return new Map(modules.map((id) => [id, fileOf(id)]));
+}
+
 export async function bundleLibrary(): Promise<void> {
+  const graph: Graph = new Map();
+  let files: Map<string, string> | undefined;
+  const input = {
+    ...Object.fromEntries(entries.map((name) => [name, sourceOf(name)])),
+    [SCRIPT_RUNNER]: sourceOf("platform/node/code-cache/library-script"),
+  };
+  const fileOf = (id: string): string | undefined =>
+    (files ??= groupedFiles(graph, Object.values(input))).get(id);
   const bundle = await rolldown({
-    input: Object.fromEntries(entries.map((name) => [name, join(root, "src", `${name}.ts`)])),
+    input,
     platform: "node",
+    preserveEntrySignatures: "allow-extension",
     external: isDependency,
     transform: { target: TARGET },
     checks: { ineffectiveDynamicImport: false },
-    plugins: [asciiOnly],
+    plugins: [
+      asciiOnly,
+      readGraphInto(graph),
+      testKitScripts({ entry: "testing/index.js", runner: `${SCRIPT_RUNNER}.js` }),
+    ],
   });
-  const names = { entryFileNames: "[name].js", chunkFileNames: "modules/[name]-[hash].js" };
+  const common = {
+    entryFileNames: "[name].js",
+    chunkFileNames: "modules/[name]-[hash].js",
+    // Editors take the doc comments from the declarations.
+    comments: { jsdoc: false },
+    codeSplitting: {
+      includeDependenciesRecursively: false,
+      groups: [{ debugName: "test kit", name: fileOf }],
+    },
+  };
   try {
-    await bundle.write({ ...names, dir: dist, format: "esm", plugins: [linkOnOldNode] });
+    await bundle.write({
+      ...common,
+      dir: dist,
+      format: "esm",
+      plugins: [linkOnOldNode, useGlobalProcess, onlyPublicExports],
+    });
     // Jest refuses import() in CommonJS, so libraries that are loaded on first use are required.
     const cjs = { format: "cjs", dynamicImportInCjs: false, exports: "named" } as const;
     await bundle.write({
-      ...names,
+      ...common,
       ...cjs,
       dir: join(dist, "cjs"),
       plugins: [importOptionalPeers],

@@ -4,6 +4,8 @@
  */
 import { isAbsolute, join } from "node:path";
 import { rolldown, type InputOptions, type Plugin } from "rolldown";
+import { commandLineScripts } from "./cached-scripts.ts";
+import { loadedWith, readGraphInto, type Graph } from "./import-graph.ts";
 import { root } from "../lib.ts";
 
 const cli = join(root, "src", "cli");
@@ -35,6 +37,7 @@ const threadPrograms = [
   join(root, "src", "platform", "node", "buckets", "small-file-thread.ts"),
   join(cli, "console", "process", "watchdog-thread.ts"),
 ];
+const scriptLoader = join(cli, "script-loader.ts");
 /** The oldest Node that runs the package. */
 export const TARGET = "node22.15";
 
@@ -45,23 +48,6 @@ export interface BundleOptions {
   readonly folder: string;
   /** Makes the files smaller; names stay, for stack traces and profiles. */
   readonly isMinified: boolean;
-}
-
-interface Imports {
-  readonly atOnce: readonly string[];
-  readonly later: readonly string[];
-}
-
-/** Imports of each module, by its path. */
-type Graph = ReadonlyMap<string, Imports>;
-
-/** Modules that are loaded as soon as one of `ids` is. */
-function loadedWith(ids: Iterable<string>, graph: Graph): Set<string> {
-  const loaded = new Set(ids);
-  for (const id of loaded) {
-    for (const imported of graph.get(id)?.atOnce ?? []) loaded.add(imported);
-  }
-  return loaded;
 }
 
 /**
@@ -103,17 +89,8 @@ export const asciiOnly: Plugin = {
 
 /** Writes the bundle; resolves with the paths of its sources. */
 export async function bundleCommandLine({ folder, isMinified }: BundleOptions): Promise<string[]> {
-  const graph = new Map<string, Imports>();
+  const graph: Graph = new Map();
   let files: ReturnType<typeof filesOfStart> | undefined;
-  const readGraph: Plugin = {
-    name: "graph",
-    buildEnd() {
-      for (const id of this.getModuleIds()) {
-        const { importedIds = [], dynamicallyImportedIds = [] } = this.getModuleInfo(id) ?? {};
-        graph.set(id, { atOnce: [...importedIds], later: [...dynamicallyImportedIds] });
-      }
-    },
-  };
   const common = {
     platform: "node",
     // Dependencies stay as npm installs them; only our own modules are bundled.
@@ -121,29 +98,36 @@ export async function bundleCommandLine({ folder, isMinified }: BundleOptions): 
     transform: { target: TARGET },
     preserveEntrySignatures: false,
     checks: { ineffectiveDynamicImport: false },
-    plugins: [readGraph, asciiOnly],
+    plugins: [readGraphInto(graph), asciiOnly],
   } satisfies InputOptions;
   const bundle = await rolldown({
     ...common,
     input: { bin: entry, "console-main": consoleProgram },
   });
   const threads = await Promise.all(threadPrograms.map((input) => rolldown({ ...common, input })));
+  const loader = await rolldown({
+    ...common,
+    input: scriptLoader,
+    preserveEntrySignatures: "strict",
+  });
+  const singleFiles = [...threads, loader];
   const minify = isMinified ? { compress: true, mangle: false, codegen: true } : false;
   try {
     await bundle.write({
       dir: folder,
       format: "esm",
       minify,
+      plugins: [commandLineScripts],
       codeSplitting: {
         includeDependenciesRecursively: false,
         groups: [{ debugName: "start", name: (id) => (files ??= filesOfStart(graph)).get(id) }],
       },
     });
-    for (const thread of threads) {
-      await thread.write({ dir: folder, format: "esm", minify, codeSplitting: false });
+    for (const file of singleFiles) {
+      await file.write({ dir: folder, format: "esm", minify, codeSplitting: false });
     }
   } finally {
-    await Promise.all([bundle, ...threads].map((one) => one.close()));
+    await Promise.all([bundle, ...singleFiles].map((one) => one.close()));
   }
   return [...graph.keys()].filter((id) => id.startsWith(root));
 }

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { smallPackages } from "../build/small-packages/small-packages.ts";
 import { applicationSteps } from "./applications.ts";
+import { runCachedTestKit } from "./cached-test-kit.ts";
 import { runFrozenFunctions } from "./frozen-function.ts";
 import { programPackages, runDocumentedPrograms } from "./documented-programs.ts";
 import {
@@ -252,6 +253,10 @@ const allSteps: readonly Step[] = [
   ...versions.map((version) => ({
     name: `documents on node ${version}`,
     run: () => documentedPrograms(version),
+  })),
+  ...versions.map((version) => ({
+    name: `cached test kit on node ${version}`,
+    run: async () => runCachedTestKit(programs, await fetchNode(version)),
   })),
   { name: `node ${oldNodeVersion}`, run: () => tooOld(installation) },
   { name: "bun, deno and bundles", run: otherRuntimes },

@@ -10,9 +10,6 @@ if (major < 22 || (major === 22 && minor < 15)) {
   );
   process.exit(1);
 }
-const { enableCompileCache } = await import("node:module");
-// Deno lacks this function, and must get as far as the broker's refusal.
-enableCompileCache?.();
 const [{ main }, { nodeHostPlatform }] = await Promise.all([
   import("./main.ts"),
   import("../platform/node/host-platform.ts"),

@@ -11,6 +11,7 @@ import { MoldauError } from "../core/errors.ts";
 import type { Timer } from "../platform/clock.ts";
 import type { Network } from "../platform/network.ts";
 import { nodeClock } from "../platform/node/clock.ts";
+import { saveCompiledCode } from "../platform/node/code-cache/save-code.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
 import { nodeRandom } from "../platform/node/random.ts";
 import { randomUuid } from "../platform/random.ts";
@@ -176,6 +177,7 @@ export async function testBroker(options?: TestBrokerOptions): Promise<TestBroke
     await Promise.all([parts.controller?.start(), broker.faults.start()]);
     await prepare(broker, given, registries?.TestRegistryHost);
     if (declared !== undefined) await apply(broker, declared);
+    saveCompiledCode();
     return broker;
   } catch (thrown) {
     await parts.close();

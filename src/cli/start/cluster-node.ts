@@ -1,5 +1,6 @@
 import { parseCommandLine } from "../command-line/parse.ts";
 import { FiguresSource } from "../../host/console/insight/figures-source.ts";
+import { saveCompiledCode } from "../../platform/node/code-cache/save-code.ts";
 import { hasOwnAddress, namedFolder, protectionOverrideOf } from "../secure/secured-start.ts";
 import { readOptions } from "../specs/option.ts";
 import { start } from "../specs/start.ts";
@@ -58,6 +59,7 @@ export async function runClusterNode(
   if (started !== undefined) {
     const { hosted, facts } = started;
     answers = new FiguresSource(hosted.node, terminal.platform.processMeter, logger);
+    saveCompiledCode();
     tell({ kind: "ready", facts: { ...factsOf(hosted, false), ...facts } });
     await hosted.serveUntil(ending.signal);
   }

@@ -1,5 +1,6 @@
 /** Options of V8 for a process that runs only a node or a command. The library never sets them, because its process is the user's. */
 import type { Clock } from "../../platform/clock.ts";
+import { saveCompiledCode } from "../../platform/node/code-cache/save-code.ts";
 
 /**
  * A gigabyte takes only a few thousand requests, and V8's defaults (400 and 3,000 calls) would leave their code
@@ -29,7 +30,7 @@ const thisProcess: V8Process = {
 
 /**
  * Makes V8 optimize code earlier, from the first second in which the node is busy. Until then the defaults stay, because
- * compiling costs an idle node memory, and because other options invalidate the compile cache of the start. An option
+ * compiling costs an idle node memory, and because other options invalidate the code cache of the start. An option
  * that the user has given to Node is left alone.
  */
 export function compileEarlierWhenBusy(
@@ -54,6 +55,8 @@ export function compileEarlierWhenBusy(
 /** Trades speed for memory. By default, V8 lets garbage grow to several times the size of the live objects. */
 export function collectGarbageEarly(): void {
   if ("bun" in process.versions || "deno" in process.versions) return;
+  // Code that was compiled with other options cannot be saved later.
+  saveCompiledCode();
   thisProcess.setFlag("--semi-space-growth-factor=1");
   thisProcess.setFlag("--heap-growing-percent=15");
 }

@@ -9,6 +9,7 @@ import { FiguresSource } from "../../../host/console/insight/figures-source.ts";
 import { addressesOfNode } from "../../../host/console/node-addresses.ts";
 import type { HostedNode } from "../../../host/hosted-node.ts";
 import type { Disk } from "../../../platform/disk.ts";
+import { saveCompiledCode } from "../../../platform/node/code-cache/save-code.ts";
 import { withoutSyncs } from "../../../platform/unsynced-disk.ts";
 import type { Logger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -126,6 +127,7 @@ async function startAndServe(
   const { hosted } = own;
   const nodeFacts = { ...factsOf(hosted, temporary !== undefined), ...own.facts, ...clientConfig };
   const servers = await hosted.open(() => serversOf(terminal, options, hosted, logger));
+  saveCompiledCode();
   announceAll(terminal, options, { ...nodeFacts, ...servers.facts }, logger);
   await hosted.serveUntil(ending.signal.then((name) => logger.info("stopping", { signal: name })));
   logger.info("stopped");

@@ -1,6 +1,5 @@
 /** The program of the process that serves the console and the schema registry of `moldau start`. */
 import { writeFile } from "node:fs/promises";
-import { enableCompileCache } from "node:module";
 import type { Socket } from "node:net";
 import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
@@ -62,7 +61,6 @@ async function receive(message: ToConsole, socket: Socket | undefined): Promise<
 // V8 would let garbage grow to several times the live data. A limit of the heap cannot be used against that, because it
 // would replace the limits of the registry's threads.
 setFlagsFromString("--heap-growing-percent=50");
-enableCompileCache();
 // If the machine runs out of memory, Linux ends this process rather than the broker.
 if (process.platform === "linux")
   writeFile("/proc/self/oom_score_adj", "1000").catch(() => undefined);
