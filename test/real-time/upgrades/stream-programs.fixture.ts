@@ -63,6 +63,8 @@ export function drawPrograms(seed: number): StreamProgram[] {
     const rounds = Array.from({ length: INPUT_ROUNDS }, () => [
       { topic: random.pick(topics), key: `${random.below(2)}`, value: random.below(1000) },
     ]);
+    // `distinct` gives a result after the upgrade only for a new key.
+    rounds.push([{ topic: "in0", key: "2", value: 1 }]);
     return {
       name: `${labelsOf(steps)} with ${JSON.stringify(options)}`,
       options,
