@@ -68,6 +68,42 @@ node.test("a fetch waits for its least number of bytes, but no longer than its l
   assert.ok(clock.monotonicMs() - startMs < 2000);
 });
 
+for (const [event, expected] of [
+  ["append", "4"],
+  ["close", "0"],
+  ["withdraw", ""],
+] as const) {
+  node.test(
+    `a member that has lost a record to another one waits on, and notices: ${event}`,
+    async () => {
+      const groupId = `late-${event}`;
+      const fetch = await memberOf(groupId);
+      const { clock } = node.world;
+      const partition = node.broker.replicas.partitionOf(groupId, 0)!;
+      const append = (): unknown =>
+        partition.appendAsLeader(batchOf(1), { origin: "client", nowMs: clock.nowMs(), acks: 1 });
+      await fetch({ maxRecords: 3 });
+      const shared = await node.broker.shareGroups.find(groupId, partition);
+      assert.ok(typeof shared !== "number");
+      const startMs = clock.monotonicMs();
+      const waiting = fetch({ maxWaitMs: 10_000 });
+      await sleep(clock, 100);
+      append();
+      acquiredNow(shared.acquire(wanted));
+      await sleep(clock, 100);
+      if (event === "append") append();
+      else {
+        partition.isWithdrawn = true;
+        if (event === "close") node.broker.shareGroups.onMetadata(node.broker.metadata.image);
+        partition.isWithdrawn = event === "withdraw";
+        partition.endWaits();
+      }
+      assert.equal(await waiting, expected);
+      assert.ok(clock.monotonicMs() - startMs < 1000);
+    },
+  );
+}
+
 node.test("a fetch that renews locks must not ask for records", async () => {
   const fetch = await memberOf("renewing");
   await fetch({});

@@ -93,9 +93,12 @@ async function handle(
   if (wait.bytes > 1 && !(await untilAvailable(session, finder, wait, context, broker))) {
     return respond(broker, context, member, answers);
   }
+  let pass: Pass | undefined;
   // After a change of the ACLs the member must ask again, so that its permissions are checked again.
   while (context.access?.aclVersion === aclVersion) {
-    const { shared, idle, bucket } = await fetchAll(request, session, finder, broker, answers);
+    if (pass === undefined || mayDiffer(pass, session))
+      pass = await fetchAll(request, session, finder, broker, answers);
+    const { shared, idle, bucket } = pass;
     const deadlineMs =
       bucket.waitFor.size > 0 ? bucketDeadlineMs({ startMs, untilMs }, broker.config) : untilMs;
     if (answers.size > 0 || !broker.shareGroups.sessions.isOpen(session)) break;
@@ -173,6 +176,19 @@ interface Pass {
   /** The partitions in `shared` that do not wait for the bucket. */
   readonly idle: readonly SharePartition[];
   readonly bucket: BucketReads<SessionPartition>;
+  /** The epoch of the session when the pass began. */
+  readonly epoch: number;
+}
+
+/** Whether another pass may find more than an empty one. A record wakes all members of its group, and most come too late for it. */
+function mayDiffer({ idle, epoch }: Pass, session: ShareSession): boolean {
+  if (epoch !== session.epoch || idle.length < session.partitions.size) return true;
+  return idle.some(
+    (one) =>
+      one.isClosed ||
+      one.partition.checkLeader(one.leaderEpoch) !== ErrorCode.NONE ||
+      one.hasRecords,
+  );
 }
 
 /** Locks records of the partitions in turn. */
@@ -186,6 +202,7 @@ async function fetchAll(
   const shared: SharePartition[] = [];
   const idle: SharePartition[] = [];
   const bucket = new BucketReads<SessionPartition>();
+  const { epoch } = session;
   let recordsLeft = request.maxRecords;
   let bytesLeft = request.maxBytes;
   // All states are loaded before the first lock. If the client timed out while its locked records
@@ -235,7 +252,7 @@ async function fetchAll(
       recordsLeft -= lastOffset - firstOffset + 1;
     }
   }
-  return { shared, idle, bucket };
+  return { shared, idle, bucket, epoch };
 }
 
 function recordsOf({ records, ranges }: AcquiredRecords): Partial<PartitionAnswer> {
