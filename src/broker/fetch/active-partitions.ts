@@ -119,7 +119,7 @@ export class ActivePartitions implements FetchSource {
     const epoch = request.termsEpoch();
     if (epoch !== this.#termsEpoch || !hasSameTerms(request, this.#request)) this.#activateAll();
     this.#termsEpoch = epoch;
-    for (const { isOffline } of this.#directories.list()) if (isOffline) this.#activateAll();
+    if (this.#directories.some(({ isOffline }) => isOffline)) this.#activateAll();
   }
 
   /** `request` has just read a partition without an error. If it had nothing to tell, later requests leave it out. */

@@ -16,6 +16,8 @@ export const EVICTION_MS = 120_000;
 export const ABANDONED_MS = 3_600_000;
 /** Partitions of all sessions together. Sessions are evicted to stay within it. */
 export const SESSION_PARTITIONS_MAX = 250_000;
+/** A session moves to the end of the order of use once in each period of this length, because moving it is slow. */
+const ORDER_PERIOD_MS = 1000;
 const SESSION_ID_BOUND = 2 ** 31 - 1;
 
 /** The partitions of one client's incremental fetches (KIP-227). */
@@ -91,7 +93,7 @@ export type SessionLookup =
 
 /** All fetch sessions of a broker, `max.incremental.fetch.session.cache.slots` at most. */
 export class FetchSessions {
-  /** In the order of their last use. */
+  /** In the order of their last use, to within {@link ORDER_PERIOD_MS}. */
   readonly #sessions = new Map<number, FetchSession>();
   readonly #slots: number;
   readonly #random: Random;
@@ -162,18 +164,24 @@ export class FetchSessions {
     forgotten: Iterable<string>,
     nowMs: number,
   ): boolean {
-    this.#takeOut(session);
+    const sizeBefore = session.partitions.size;
     for (const partition of wanted.values()) session.put(partition);
     for (const key of forgotten) session.forget(key);
     const { size } = session.partitions;
-    if (size === 0 || !this.#makeSpace(size, session.isFollower, nowMs)) {
-      session.active.close();
-      return false;
+    this.#partitionCount += size - sizeBefore;
+    const isInOrder =
+      Math.floor(nowMs / ORDER_PERIOD_MS) === Math.floor(session.lastUsedMs / ORDER_PERIOD_MS);
+    if (size === 0 || size > sizeBefore || !isInOrder) {
+      this.#takeOut(session);
+      if (size === 0 || !this.#makeSpace(size, session.isFollower, nowMs)) {
+        session.active.close();
+        return false;
+      }
+      this.#sessions.set(session.id, session);
+      this.#partitionCount += size;
     }
     session.epoch = nextSessionEpoch(session.epoch);
     session.lastUsedMs = nowMs;
-    this.#sessions.set(session.id, session);
-    this.#partitionCount += size;
     return true;
   }
 

@@ -22,6 +22,11 @@ export class SmallSet<T extends object> {
     return this.#many === undefined ? this.#few.slice() : [...this.#many];
   }
 
+  /** `matches` must not change the set. */
+  some(matches: (item: T) => boolean): boolean {
+    return (this.#many === undefined ? this.#few : this.list()).some(matches);
+  }
+
   add(item: T): void {
     if (this.#many !== undefined) this.#many.add(item);
     else if (!this.#few.includes(item) && this.#few.push(item) > ARRAY_ITEMS_MAX) {

@@ -45,10 +45,9 @@ export class WaitingAppends {
   /** Acknowledges what the leader has flushed or, with `acks=all`, what is below the high watermark. */
   acknowledge(flushedTo: number, highWatermark: number): void {
     if (this.#appends.length === 0) return;
-    this.#end(
-      ({ endOffset, acks }) => endOffset <= (acks === ACKS_ALL ? highWatermark : flushedTo),
-      ErrorCode.NONE,
-    );
+    const isDone = ({ endOffset, acks }: WaitingAppend): boolean =>
+      endOffset <= (acks === ACKS_ALL ? highWatermark : flushedTo);
+    if (this.#appends.some(isDone)) this.#end(isDone, ErrorCode.NONE);
   }
 
   /** Refuses the appends below `toOffset`. */

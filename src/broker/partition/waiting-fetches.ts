@@ -24,7 +24,7 @@ export class WaitingFetches {
   }
 
   grown(bytes: number): void {
-    if (this.#fetches === undefined) return;
+    if (this.#fetches === undefined || this.isEmpty) return;
     for (const fetch of this.#fetches.list()) fetch.grown(bytes);
   }
 

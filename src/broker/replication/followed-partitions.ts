@@ -68,9 +68,7 @@ export class FollowedPartitions {
    * leave the session.
    */
   active(): Followed[] {
-    for (const { isFull, isOffline } of this.#directories.list()) {
-      if (isFull || isOffline) this.activateAll();
-    }
+    if (this.#directories.some(({ isFull, isOffline }) => isFull || isOffline)) this.activateAll();
     return this.#active.list();
   }
 

@@ -339,7 +339,7 @@ export class LeaderFetcher {
     try {
       const connection =
         this.#connection?.isOpen === true ? this.#connection : await this.#connect();
-      if (due.list().some(needsBasisCheck)) await this.#checkBases(connection, due);
+      if (due.some(needsBasisCheck)) await this.#checkBases(connection, due);
       // Another fetcher may have had a partition meanwhile, and may have appended records that are not flushed.
       for (const followed of due.list())
         if (this.#followed.get(followed.key) !== followed) due.delete(followed);
@@ -420,7 +420,7 @@ export class LeaderFetcher {
     if (this.#hasUnflushedOrFull() || this.#options.quota.isExceeded) return undefined;
     const due = this.#due();
     const isEmpty = due.size === 0 && !this.#followed.hasIdle;
-    return isEmpty || due.list().some(needsBasisCheck) ? undefined : due;
+    return isEmpty || due.some(needsBasisCheck) ? undefined : due;
   }
 
   #ask(
