@@ -130,6 +130,45 @@ test("a connection that has sent large frames gets the memory for the next one a
   assert.equal(buffers.usedBytes, 0);
 });
 
+/** Receives frames that are all in the socket already. Returns the number of reads, and of bytes that were moved after their read. */
+function receiveAll(
+  frames: IncomingFrames,
+  sizes: readonly number[],
+): { reads: number; movedBytes: number } {
+  const sent = Buffer.concat(sizes.map((size) => frameOf(Buffer.alloc(size))));
+  const cost = { reads: 0, movedBytes: 0 };
+  for (let position = 0; position < sent.length; cost.reads++) {
+    const { buffer, byteOffset } = frames.place(false);
+    const count = receive(frames, sent.subarray(position));
+    position += count;
+    while (frames.next() !== undefined);
+    frames.settle();
+    const held = frames.peek();
+    const isInPlace =
+      held.buffer === buffer && held.byteOffset + held.length === byteOffset + count;
+    if (!isInPlace) cost.movedBytes += held.length;
+  }
+  return cost;
+}
+
+test("large frames are received almost without a copy, also between small ones", () => {
+  for (const size of [300_000, 520_000, 800_000]) {
+    for (const sizes of [[size], [size, size, size], [100, size, 20_000, size]]) {
+      const frames = new IncomingFrames(makeBuffers(), FRAME_BYTES_MAX);
+      receiveAll(frames, [size]);
+      const { reads, movedBytes } = receiveAll(frames, sizes);
+      assert.ok(movedBytes <= 8192 * sizes.length, `${movedBytes} bytes of ${sizes.join()}`);
+      assert.ok(reads <= 2 * sizes.length, `${reads} reads for ${sizes.join()}`);
+    }
+  }
+});
+
+test("small frames share one read again soon after a large frame", () => {
+  const frames = new IncomingFrames(makeBuffers(), FRAME_BYTES_MAX);
+  receiveAll(frames, [800_000, 100, 100, 100]);
+  assert.deepEqual(receiveAll(frames, [80_000, 80_000, 80_000]), { reads: 1, movedBytes: 0 });
+});
+
 test("negative lengths and lengths above the bound are refused", () => {
   const buffers = makeBuffers();
   for (const length of [-1, -2147483648, FRAME_BYTES_MAX + 1, 0x7fffffff]) {

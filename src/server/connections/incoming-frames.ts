@@ -1,4 +1,4 @@
-import type { ReceiveBuffers } from "./receive-buffers.ts";
+import { SHARED_BUFFER_BYTES, type ReceiveBuffers } from "./receive-buffers.ts";
 
 const LENGTH_BYTES = 4;
 /** A connection receives into its own buffer if this much of it is free, else into the shared one. */
@@ -8,6 +8,10 @@ const ROOMY_BYTES = 64 * 1024;
 const ROOMY_FACTOR = 8;
 /** The memory for a frame of up to this size is taken at once if the connection has sent one as large before. */
 const BELIEVED_BYTES_MAX = 1024 * 1024;
+/** If a large frame is likely, a read takes only this much of it, because these bytes have to be copied. */
+const HEAD_BYTES = 8 * 1024;
+/** After a frame that does not fit into the shared buffer, another one is likely among so many frames. */
+const LIKELY_LARGE_FRAMES = 3;
 
 /**
  * Cuts the bytes of one connection into frames. Whole frames are handled where they were received. Only a
@@ -28,6 +32,8 @@ export class IncomingFrames {
   #freshEnd = 0;
   /** Size of the largest frame so far, with its length field. */
   #frameBytesSeen = 0;
+  /** The number of coming frames that are read with {@link HEAD_BYTES} first. */
+  #likelyLargeFrames = 0;
 
   /** @param frameBytesMax `socket.request.max.bytes`. */
   constructor(buffers: ReceiveBuffers, frameBytesMax: number) {
@@ -82,7 +88,9 @@ export class IncomingFrames {
     const own = this.#own;
     const isDirect = own !== undefined && !isPaused && own.length - this.#end >= DIRECT_BYTES_MIN;
     this.#isDirect = isDirect;
-    return isDirect ? own.subarray(this.#end) : this.#buffers.place;
+    const place = isDirect ? own.subarray(this.#end) : this.#buffers.place;
+    if (this.#likelyLargeFrames === 0 || isPaused) return place;
+    return place.subarray(0, (this.missingBytes ?? 0) + HEAD_BYTES);
   }
 
   /** `length` bytes were received into the memory that {@link place} gave last. */
@@ -153,6 +161,8 @@ export class IncomingFrames {
   #seen(frame: Buffer): Buffer {
     const bytes = LENGTH_BYTES + frame.length;
     if (bytes > this.#frameBytesSeen) this.#frameBytesSeen = bytes;
+    if (bytes > SHARED_BUFFER_BYTES) this.#likelyLargeFrames = LIKELY_LARGE_FRAMES;
+    else if (this.#likelyLargeFrames > 0) this.#likelyLargeFrames--;
     return frame;
   }
 
