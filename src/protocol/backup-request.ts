@@ -69,7 +69,7 @@ export type BackupRequest = ValueOf<typeof backupRequest>;
 
 /** Something that happened right after a recovery point, and that a user may want to undo. */
 export const historyEvent = struct("HistoryEvent", {
-  /** Such as `topic-deleted`. docs/operate/backup.md lists them. */
+  /** Such as `topic-deleted`. docs/reference/backup-rules.md lists them. */
   reason: string("0+"),
   /** The first ten of the topics. */
   topics: array("0+", "string"),

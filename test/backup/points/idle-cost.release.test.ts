@@ -10,7 +10,7 @@ const SETTINGS = [
   "remote.log.manager.task.interval.ms=30000",
 ];
 
-/** The monthly cost in docs/operate/backup.md rests on these rates, so change both together. */
+/** The monthly cost in docs/reference/backup-rules.md rests on these rates, so change both. */
 for (const [brokers, expected] of [
   [1, { put: 26, list: 44, get: 10, delete: 4 }],
   [2, { put: 46, list: 72, get: 15, delete: 4 }],
