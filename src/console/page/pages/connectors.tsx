@@ -8,8 +8,10 @@ import type {
 } from "../../shared/connect-api.ts";
 import { overallState } from "../../shared/connector-state.ts";
 import { Code } from "../parts/code/code.tsx";
-import { ConfirmName } from "../parts/common/confirm-name.tsx";
-import { Dialog } from "../parts/common/dialog.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Search } from "../parts/common/field.tsx";
+import { FormDialog } from "../parts/common/form-dialog.tsx";
+import { Table } from "../parts/common/table.tsx";
 import { ConnectorConfigDialog } from "../parts/connectors/connector-config-dialog.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
@@ -35,9 +37,9 @@ export function Connectors(): JSX.Element {
       title="Connectors"
       actions={
         value?.worker === undefined ? null : (
-          <button type="button" data-changes class="button primary" onClick={() => setNew(true)}>
+          <Button data-changes kind="primary" onClick={() => setNew(true)}>
             Create a connector
-          </button>
+          </Button>
         )
       }
     >
@@ -55,14 +57,7 @@ export function Connectors(): JSX.Element {
           />
           <Card title="Connectors" flush>
             <div style={{ padding: "10px 16px" }}>
-              <input
-                type="search"
-                class="input search"
-                aria-label="Search for connectors"
-                placeholder="Search"
-                value={search}
-                onInput={(event) => setSearch(event.currentTarget.value)}
-              />
+              <Search label="Search for connectors" value={search} onInput={setSearch} />
             </div>
             <ConnectorTable rows={shown} />
           </Card>
@@ -83,42 +78,26 @@ function hasFailed({ state, tasks }: ConnectorRow): boolean {
 }
 
 function ConnectorTable({ rows }: { rows: readonly ConnectorRow[] }): JSX.Element {
-  if (rows.length === 0) {
-    return (
-      <p class="muted" style={{ padding: "0 16px 10px" }}>
-        There are no such connectors.
-      </p>
-    );
-  }
   return (
-    <div class="table-wrap" tabIndex={0} role="region" aria-label="Connectors">
-      <table>
-        <thead>
-          <tr>
-            <th>Connector</th>
-            <th>State</th>
-            <th class="hide-narrow">Tasks</th>
-            <th class="hide-narrow">Type</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map(({ name, state, tasks, type }) => (
-            <tr key={name}>
-              <td class="cell-name">
-                <NameLink href={linkTo(["connectors", name])} name={name} />
-              </td>
-              <td>
-                <State of={overallState({ state, tasks })} />
-              </td>
-              <td class="hide-narrow">
-                <TaskStates tasks={tasks} />
-              </td>
-              <td class="hide-narrow">{type}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Table
+      label="Connectors"
+      rows={rows}
+      keyOf={({ name }) => name}
+      empty="There are no such connectors."
+      columns={[
+        {
+          title: "Connector",
+          class: "cell-name",
+          cell: ({ name }) => <NameLink href={linkTo(["connectors", name])} name={name} />,
+        },
+        {
+          title: "State",
+          cell: ({ state, tasks }) => <State of={overallState({ state, tasks })} />,
+        },
+        { title: "Tasks", class: "hide-narrow", cell: ({ tasks }) => <TaskStates tasks={tasks} /> },
+        { title: "Type", class: "hide-narrow", cell: ({ type }) => type },
+      ]}
+    />
   );
 }
 
@@ -187,34 +166,23 @@ export function Connector({ name }: { name: string }): JSX.Element {
       actions={
         value === undefined ? null : (
           <>
-            <button
-              type="button"
+            <Button
               data-changes
-              class="button"
               onClick={() =>
-                void (isPaused
-                  ? act(["resume"], `${name} resumes`)
-                  : act(["pause"], `${name} pauses`))
+                isPaused ? act(["resume"], `${name} resumes`) : act(["pause"], `${name} pauses`)
               }
             >
               {isPaused ? "Resume" : "Pause"}
-            </button>
-            <button
-              type="button"
+            </Button>
+            <Button
               data-changes
-              class="button"
-              onClick={() => void act(["restart"], `${name} restarts with its tasks`)}
+              onClick={() => act(["restart"], `${name} restarts with its tasks`)}
             >
               Restart
-            </button>
-            <button
-              type="button"
-              data-changes
-              class="button danger"
-              onClick={() => setDialog("delete")}
-            >
+            </Button>
+            <Button data-changes kind="danger" onClick={() => setDialog("delete")}>
               Delete
-            </button>
+            </Button>
           </>
         )
       }
@@ -278,15 +246,14 @@ function Tasks({
                 <strong>Task {id}</strong> <State of={state} />
                 <span class="muted small">{worker}</span>
               </span>
-              <button
-                type="button"
+              <Button
                 data-changes
-                class="button small"
+                kind="small"
                 aria-label={`Restart task ${id}`}
                 onClick={() => onRestart(id)}
               >
                 Restart
-              </button>
+              </Button>
             </div>
             {trace === undefined ? null : <Trace of={`task ${id}`} text={trace} />}
           </section>
@@ -324,27 +291,20 @@ function Configuration({
       title="Configuration"
       flush
       actions={
-        <button type="button" data-changes class="button" onClick={onChange}>
+        <Button data-changes onClick={onChange}>
           Change
-        </button>
+        </Button>
       }
     >
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Configuration">
-        <table class="even names">
-          <tbody>
-            {Object.entries(config)
-              .sort(([a], [b]) => (a < b ? -1 : 1))
-              .map(([key, value]) => (
-                <tr key={key}>
-                  <td class="mono cell-name">{key}</td>
-                  <td class="mono" style={{ overflowWrap: "anywhere" }}>
-                    {value ?? "null"}
-                  </td>
-                </tr>
-              ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        label="Configuration"
+        class="even names"
+        rows={Object.entries(config).sort(([a], [b]) => (a < b ? -1 : 1))}
+        columns={[
+          { class: "mono cell-name", cell: ([key]) => key },
+          { class: "mono", cell: ([, value]) => value ?? "null" },
+        ]}
+      />
     </Card>
   );
 }
@@ -357,30 +317,21 @@ function DeleteConnectorDialog({
   name: string;
   onClose: () => void;
 }): JSX.Element {
-  const [typed, setTyped] = useState("");
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      await call("DELETE", apiPath(["connectors", name]));
-      showToast(`Connector ${name} deleted`);
-      go("#/connectors");
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+  const run = async (): Promise<void> => {
+    await call("DELETE", apiPath(["connectors", name]));
+    showToast(`Connector ${name} deleted`);
+    go("#/connectors");
   };
   return (
-    <Dialog title="Delete the connector" onClose={onClose}>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        <p>
-          This stops <strong>{name}</strong> and deletes its configuration. Its topics stay.
-        </p>
-        <ConfirmName noun="connector" typed={typed} onInput={setTyped} autofocus />
-        <div class="row">
-          <button type="submit" class="button danger" disabled={typed !== name}>
-            Delete
-          </button>
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog
+      title="Delete the connector"
+      confirm={{ noun: "connector", name }}
+      submit={{ label: "Delete", kind: "danger", run }}
+      onClose={onClose}
+    >
+      <p>
+        This stops <strong>{name}</strong> and deletes its configuration. Its topics stay.
+      </p>
+    </FormDialog>
   );
 }

@@ -4,6 +4,8 @@ import type { FlowSample } from "../../shared/flow-api.ts";
 import { failureText } from "../../../client/failures/failure-text.ts";
 import type { Warning } from "../../shared/health-api.ts";
 import { Warnings } from "../parts/common/warnings.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Check } from "../parts/common/field.tsx";
 import { AsCode } from "../parts/code/code.tsx";
 import { GettingStarted } from "../parts/topics/getting-started.tsx";
 import { Card, Page, Waiting } from "../parts/common/page.tsx";
@@ -30,9 +32,7 @@ export function Flow(): JSX.Element {
       actions={
         <>
           {selectedId === undefined ? null : (
-            <button type="button" class="button" onClick={() => setQuery({ only: undefined })}>
-              Clear selection
-            </button>
+            <Button onClick={() => setQuery({ only: undefined })}>Clear selection</Button>
           )}
           <AsCode of={flowSnippets()} />
         </>
@@ -94,15 +94,10 @@ function Traffic({
     <>
       <Card flush>
         <div class="card-head">
-          <label class="check">
-            <input
-              type="checkbox"
-              checked={!showsIdle}
-              onChange={() => setQuery({ idle: showsIdle ? undefined : 1 })}
-            />
+          <Check checked={!showsIdle} onInput={() => setQuery({ idle: showsIdle ? undefined : 1 })}>
             Hide idle
             {isIdle && !showsIdle ? " (nothing has traffic now, so everything is shown)" : ""}
-          </label>
+          </Check>
           <div class="row">
             <span class="badge violet">service</span>
             <span class="badge accent">topic</span>

@@ -8,7 +8,9 @@ import type {
   Verdict,
 } from "../../shared/group-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
-import { Dialog } from "../parts/common/dialog.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { FormDialog } from "../parts/common/form-dialog.tsx";
+import { Table } from "../parts/common/table.tsx";
 import { DeadLetters } from "../parts/dead-letters/cause-list.tsx";
 import { LagChart } from "../parts/groups/lag-chart.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
@@ -18,7 +20,7 @@ import { GroupBadge } from "../parts/groups/state-badge.tsx";
 import { Topology } from "../parts/groups/topology.tsx";
 import { deleteGroupSnippets } from "../parts/code/change-snippets.ts";
 import { groupSnippets } from "../parts/code/snippets.ts";
-import { showToast, showProblem } from "../parts/common/toast.tsx";
+import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups, overview } from "../state/live.ts";
@@ -26,7 +28,7 @@ import { go, linkTo } from "../state/router.ts";
 import { Figure, RecordFigure } from "../parts/common/figure.tsx";
 import { HealthNotice } from "../parts/streams/health.tsx";
 import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
-import { PlanNotice, usePlan } from "../parts/common/plan.tsx";
+import { usePlan } from "../parts/common/plan.tsx";
 
 /** How often members and verdicts are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -59,18 +61,13 @@ export function Group({ name }: { name: string }): JSX.Element {
                 Open the program
               </a>
             )}
-            <button type="button" data-changes class="button" onClick={() => setDialog("reset")}>
+            <Button data-changes onClick={() => setDialog("reset")}>
               Reset offsets
-            </button>
+            </Button>
             <AsCode of={groupSnippets(name)} />
-            <button
-              type="button"
-              data-changes
-              class="button danger"
-              onClick={() => setDialog("delete")}
-            >
+            <Button data-changes kind="danger" onClick={() => setDialog("delete")}>
               Delete
-            </button>
+            </Button>
           </>
         )
       }
@@ -254,55 +251,42 @@ function OwnDeadLetters({ detail }: { detail: GroupDetail }): JSX.Element | null
 }
 
 function Members({ detail }: { detail: GroupDetail }): JSX.Element {
+  const { memberRows: members, type } = detail;
+  const offsets =
+    type === "share"
+      ? "The group keeps its start offsets."
+      : "The committed offsets remain until they expire.";
   return (
     <Card
-      title={
-        detail.memberRows.length === 0
-          ? "No members"
-          : format.plural(detail.memberRows.length, "member")
-      }
+      title={members.length === 0 ? "No members" : format.plural(members.length, "member")}
       flush
     >
-      {detail.memberRows.length === 0 ? (
-        <div class="empty">
-          <p>
-            No consumer is running.{" "}
-            {detail.type === "share"
-              ? "The group keeps its start offsets."
-              : "The committed offsets remain until they expire."}
-          </p>
-        </div>
-      ) : (
-        <div class="table-wrap" tabIndex={0} role="region" aria-label="Members">
-          <table>
-            <thead>
-              <tr>
-                <th>Client</th>
-                <th class="hide-narrow">Host</th>
-                <th class="hide-narrow">Software</th>
-                <th class="num">Partitions</th>
-                <th class="hide-narrow">Reads</th>
-              </tr>
-            </thead>
-            <tbody>
-              {detail.memberRows.map((member) => (
-                <tr key={member.memberId}>
-                  <td>
-                    <div class="cell-name">{member.clientId}</div>
-                    <div class="muted small mono" title={member.memberId}>
-                      {member.instanceId ?? member.memberId.slice(0, 36)}
-                    </div>
-                  </td>
-                  <td class="hide-narrow">{member.host}</td>
-                  <td class="hide-narrow">{member.software ?? ""}</td>
-                  <td class="num">{member.assignment.length}</td>
-                  <td class="hide-narrow">{assignmentText(member.assignment)}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+      <Table
+        label="Members"
+        rows={members}
+        empty={`No consumer is running. ${offsets}`}
+        columns={[
+          {
+            title: "Client",
+            cell: (member) => (
+              <>
+                <div class="cell-name">{member.clientId}</div>
+                <div class="muted small mono" title={member.memberId}>
+                  {member.instanceId ?? member.memberId.slice(0, 36)}
+                </div>
+              </>
+            ),
+          },
+          { title: "Host", class: "hide-narrow", cell: (member) => member.host },
+          { title: "Software", class: "hide-narrow", cell: (member) => member.software ?? "" },
+          { title: "Partitions", class: "num", cell: (member) => member.assignment.length },
+          {
+            title: "Reads",
+            class: "hide-narrow",
+            cell: (member) => assignmentText(member.assignment),
+          },
+        ]}
+      />
     </Card>
   );
 }
@@ -354,82 +338,84 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
   const hasFetches = detail.partitionRows.some(({ fetchOffset }) => fetchOffset !== undefined);
   return (
     <Card title={format.plural(detail.partitionRows.length, "partition")} flush>
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Partitions">
-        <table>
-          <thead>
-            <tr>
-              <th>Partition</th>
-              <th class="num hide-narrow">{isShare ? "Start" : "Committed"}</th>
-              {hasFetches ? <th class="num hide-narrow">Fetched</th> : null}
-              <th class="num hide-narrow">End</th>
-              <th class="num">Lag</th>
-              <th class="num hide-narrow">Behind</th>
-              <th class="hide-narrow">Read by</th>
-              {isShare ? null : <th class="hide-narrow">Last commit</th>}
-              <th>Verdict</th>
-            </tr>
-          </thead>
-          <tbody>
-            {detail.partitionRows.map((row) => (
-              <tr key={`${row.topic} ${row.partition}`}>
-                <td class="cell-name clip">
-                  <a
-                    title={`${row.topic}-${row.partition}`}
-                    href={linkTo(["topics", row.topic, "messages"], {
-                      partition: row.partition,
-                      from: row.committed === undefined ? undefined : `offset:${row.committed}`,
-                    })}
-                  >
-                    {row.topic}-{row.partition}
-                  </a>
-                </td>
-                <td class="num hide-narrow">
-                  {row.committed === undefined ? "–" : format.count(row.committed)}
-                </td>
-                {hasFetches ? (
-                  <td class="num hide-narrow">
-                    {row.fetchOffset === undefined ? "–" : format.count(row.fetchOffset)}
-                  </td>
-                ) : null}
-                <td class="num hide-narrow">
-                  <Figure of={row.endOffset} as={format.count} />
-                </td>
-                <td class="num">
-                  {row.isDeadLetterTopic ? (
-                    "–"
-                  ) : (
-                    <RecordFigure row={row} name="lag" as={format.count} />
-                  )}
-                </td>
-                <td class="num time hide-narrow">
-                  {row.isDeadLetterTopic
-                    ? "–"
-                    : format.behind(row.lag, row.nextRecordMs, overview.value?.atMs ?? nowMs)}
-                </td>
-                <td class="hide-narrow reader" title={row.clientId}>
-                  {(row.readers ?? 0) > 1
-                    ? format.plural(row.readers ?? 0, "member")
-                    : (row.clientId ?? <span class="muted">–</span>)}
-                </td>
-                {isShare ? null : (
-                  <td class="hide-narrow time">
-                    {row.lastCommitMs === undefined ? (
-                      <span class="muted">–</span>
-                    ) : (
-                      format.ago(row.lastCommitMs, nowMs)
-                    )}
-                  </td>
-                )}
-                <td>
-                  <span class={`badge ${verdictColors[row.verdict.kind]}`} title={row.verdict.text}>
-                    {verdictName(row)}
-                  </span>
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        label="Partitions"
+        rows={detail.partitionRows}
+        keyOf={format.partition}
+        columns={[
+          {
+            title: "Partition",
+            class: "cell-name clip",
+            cell: (row) => (
+              <a
+                title={`${row.topic}-${row.partition}`}
+                href={linkTo(["topics", row.topic, "messages"], {
+                  partition: row.partition,
+                  from: row.committed === undefined ? undefined : `offset:${row.committed}`,
+                })}
+              >
+                {row.topic}-{row.partition}
+              </a>
+            ),
+          },
+          {
+            title: isShare ? "Start" : "Committed",
+            class: "num hide-narrow",
+            cell: (row) => (row.committed === undefined ? "–" : format.count(row.committed)),
+          },
+          hasFetches && {
+            title: "Fetched",
+            class: "num hide-narrow",
+            cell: (row) => (row.fetchOffset === undefined ? "–" : format.count(row.fetchOffset)),
+          },
+          {
+            title: "End",
+            class: "num hide-narrow",
+            cell: (row) => <Figure of={row.endOffset} as={format.count} />,
+          },
+          {
+            title: "Lag",
+            class: "num",
+            cell: (row) =>
+              row.isDeadLetterTopic ? "–" : <RecordFigure row={row} name="lag" as={format.count} />,
+          },
+          {
+            title: "Behind",
+            class: "num time hide-narrow",
+            cell: (row) =>
+              row.isDeadLetterTopic
+                ? "–"
+                : format.behind(row.lag, row.nextRecordMs, overview.value?.atMs ?? nowMs),
+          },
+          {
+            title: "Read by",
+            class: "hide-narrow reader",
+            cell: (row) =>
+              (row.readers ?? 0) > 1
+                ? format.plural(row.readers ?? 0, "member")
+                : (row.clientId ?? <span class="muted">–</span>),
+            cellProps: (row) => ({ title: row.clientId }),
+          },
+          !isShare && {
+            title: "Last commit",
+            class: "hide-narrow time",
+            cell: (row) =>
+              row.lastCommitMs === undefined ? (
+                <span class="muted">–</span>
+              ) : (
+                format.ago(row.lastCommitMs, nowMs)
+              ),
+          },
+          {
+            title: "Verdict",
+            cell: (row) => (
+              <span class={`badge ${verdictColors[row.verdict.kind]}`} title={row.verdict.text}>
+                {verdictName(row)}
+              </span>
+            ),
+          },
+        ]}
+      />
     </Card>
   );
 }
@@ -442,36 +428,21 @@ function verdictName({ verdict: { kind }, isDeadLetterTopic }: GroupPartition): 
 
 function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
   const plan = usePlan([{ method: "DELETE", path: apiPath(["groups", name]) }]);
-  const remove = async (): Promise<void> => {
-    try {
-      await callWithUndo("DELETE", apiPath(["groups", name]));
-      showToast(`Group ${name} deleted`);
-      go("#/groups");
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+  const run = async (): Promise<void> => {
+    await callWithUndo("DELETE", apiPath(["groups", name]));
+    showToast(`Group ${name} deleted`);
+    go("#/groups");
   };
   return (
-    <Dialog
+    <FormDialog
       title="Delete the group"
+      plan={plan}
+      submit={{ label: `Delete ${name}`, kind: "danger", run }}
+      code={deleteGroupSnippets(name)}
       onClose={onClose}
-      foot={
-        <>
-          <AsCode of={deleteGroupSnippets(name)} />
-          <button
-            type="button"
-            class="button danger"
-            disabled={plan.isLoading}
-            onClick={() => void remove()}
-          >
-            Delete {name}
-          </button>
-        </>
-      }
     >
       <p>This deletes the group's committed offsets in all topics.</p>
-      <PlanNotice plan={plan} />
       <UndoOutlook />
-    </Dialog>
+    </FormDialog>
   );
 }

@@ -3,6 +3,8 @@ import { useState } from "preact/hooks";
 import type { GroupRow } from "../../shared/group-api.ts";
 import { BulkDialog } from "../parts/topics/bulk-dialog.tsx";
 import { SelectionBar, useSelection } from "../parts/common/selection.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Check, Search } from "../parts/common/field.tsx";
 import { AsCode, Code, WithAddress } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { LongList, ordered, type Column, type Order } from "../parts/common/long-list.tsx";
@@ -150,28 +152,23 @@ export function Groups(): JSX.Element {
       ) : (
         <>
           <div class="row">
-            <input
-              type="search"
-              class="input search"
-              placeholder="Search groups and their topics"
-              aria-label="Search groups and their topics"
+            <Search
+              label="Search groups and their topics"
               value={query.get("q") ?? ""}
-              onInput={(event) => setQuery({ q: event.currentTarget.value })}
+              onInput={(text) => setQuery({ q: text })}
             />
-            <label class="check">
-              <input
-                type="checkbox"
-                checked={onlyUnused}
-                onChange={() => setQuery({ members: onlyUnused ? undefined : 0 })}
-              />
+            <Check
+              checked={onlyUnused}
+              onInput={() => setQuery({ members: onlyUnused ? undefined : 0 })}
+            >
               Without members
-            </label>
+            </Check>
             <span class="list-count">{format.plural(found.length, "group")}</span>
           </div>
           <SelectionBar selection={selection} noun="group">
-            <button type="button" class="button danger" onClick={() => setDeleting(true)}>
+            <Button kind="danger" onClick={() => setDeleting(true)}>
               Delete groups
-            </button>
+            </Button>
           </SelectionBar>
           <Card flush>
             <LongList

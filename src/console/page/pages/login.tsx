@@ -3,6 +3,8 @@ import { useEffect, useState } from "preact/hooks";
 import type { Problem, ProviderAddress } from "../../shared/api.ts";
 import { ClusterSwitch } from "../parts/frame/cluster-switch.tsx";
 import { ProblemNotice } from "../parts/common/page.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Field } from "../parts/common/field.tsx";
 import { call, problemOf } from "../state/api.ts";
 import { session } from "../state/session.ts";
 
@@ -51,15 +53,9 @@ export function Login(): JSX.Element {
           <ClusterSwitch />
           {problem === undefined ? null : <ProblemNotice problem={problem} />}
           {provider === undefined ? null : (
-            <button
-              type="button"
-              class="button primary"
-              autofocus={!hasPasswords}
-              disabled={isBusy}
-              onClick={() => void leave()}
-            >
+            <Button kind="primary" autofocus={!hasPasswords} disabled={isBusy} onClick={leave}>
               {isBusy ? "Logging in …" : `Log in at ${provider}`}
-            </button>
+            </Button>
           )}
           {hasPasswords ? <PasswordForm isBusy={isBusy} attempt={attempt} /> : null}
         </div>
@@ -88,34 +84,28 @@ function PasswordForm({
   };
   return (
     <form class="page" onSubmit={submit}>
-      <label class="field">
-        <span>User</span>
-        <input
-          class="input"
-          name="username"
-          autocomplete="username"
-          autocapitalize="none"
-          required
-          autofocus
-          value={user}
-          onInput={(event) => setUser(event.currentTarget.value)}
-        />
-      </label>
-      <label class="field">
-        <span>Password</span>
-        <input
-          class="input"
-          type="password"
-          name="password"
-          autocomplete="current-password"
-          required
-          value={password}
-          onInput={(event) => setPassword(event.currentTarget.value)}
-        />
-      </label>
-      <button type="submit" class="button primary" disabled={isBusy}>
+      <Field
+        label="User"
+        name="username"
+        autocomplete="username"
+        autocapitalize="none"
+        required
+        autofocus
+        value={user}
+        onInput={setUser}
+      />
+      <Field
+        label="Password"
+        type="password"
+        name="password"
+        autocomplete="current-password"
+        required
+        value={password}
+        onInput={setPassword}
+      />
+      <Button type="submit" kind="primary" disabled={isBusy}>
         {isBusy ? "Logging in …" : "Log in"}
-      </button>
+      </Button>
       <p class="muted small">Users and passwords are those of the cluster.</p>
     </form>
   );

@@ -6,6 +6,7 @@ import { readColumns } from "../../shared/message-fields.ts";
 import { ColumnsButton, useColumnsOf } from "../parts/messages/columns.tsx";
 import { DownloadMessages } from "../parts/messages/download.tsx";
 import { Icon } from "../parts/common/icons.tsx";
+import { Button } from "../parts/common/button.tsx";
 import { MessageControls } from "../parts/messages/message-controls.tsx";
 import { MessageDialog, type MessagePlace } from "../parts/messages/message-dialog.tsx";
 import { MessageRows, NoMessages } from "../parts/messages/message-rows.tsx";
@@ -152,9 +153,7 @@ function ListActions({
 }): JSX.Element {
   return (
     <div class="row">
-      <button
-        type="button"
-        class="button"
+      <Button
         aria-pressed={wanted.isTail}
         onClick={() => {
           onPause(false);
@@ -162,21 +161,16 @@ function ListActions({
         }}
       >
         <Icon name="play" size={16} /> Live
-      </button>
+      </Button>
       {wanted.isTail ? (
-        <button
-          type="button"
-          class="button"
-          aria-pressed={isPaused}
-          onClick={() => onPause(!isPaused)}
-        >
+        <Button aria-pressed={isPaused} onClick={() => onPause(!isPaused)}>
           <Icon name="pause" size={16} /> Pause
-        </button>
+        </Button>
       ) : (
         <>
-          <button type="button" class="button" onClick={onReload}>
+          <Button onClick={onReload}>
             <Icon name="refresh" size={16} /> Refresh
-          </button>
+          </Button>
           <ColumnsButton topic={topic} columns={readColumns(wanted.columns)} rows={rows} />
           <DownloadMessages topic={topic} wanted={wanted} />
         </>
@@ -195,23 +189,17 @@ function Pager({
   const { older, newer } = paged.shown;
   if (older === undefined && newer === undefined && !paged.isBusy) return null;
   const button = (direction: "older" | "newer", label: string): JSX.Element => (
-    <button
-      type="button"
-      class="button"
+    <Button
       disabled={paged.shown[direction] === undefined || paged.isBusy}
       onClick={() => paged.more(direction)}
     >
       {label}
-    </button>
+    </Button>
   );
   return (
     <div class="card-foot">
       {isNewestFirst ? button("newer", "← Newer") : button("older", "← Older")}
-      {paged.isBusy ? (
-        <button type="button" class="button" onClick={paged.stop}>
-          Stop
-        </button>
-      ) : null}
+      {paged.isBusy ? <Button onClick={paged.stop}>Stop</Button> : null}
       {isNewestFirst ? button("older", "Older →") : button("newer", "Newer →")}
     </div>
   );

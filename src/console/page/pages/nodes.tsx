@@ -12,9 +12,11 @@ import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { MoveDialog, type MoveKind } from "../parts/nodes/move-dialog.tsx";
 import { Moves } from "../parts/nodes/moves.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Table } from "../parts/common/table.tsx";
 import { Requests } from "../parts/nodes/requests.tsx";
 import { nodesSnippets } from "../parts/code/snippets.ts";
-import { showProblem, showToast } from "../parts/common/toast.tsx";
+import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReload } from "../state/api.ts";
 import { Warnings } from "../parts/common/warnings.tsx";
 import * as format from "../state/format.ts";
@@ -43,14 +45,9 @@ export function Nodes(): JSX.Element {
       actions={
         <>
           {value === undefined ? null : (
-            <button
-              type="button"
-              data-changes
-              class="button"
-              onClick={() => begin({ kind: "move" })}
-            >
+            <Button data-changes onClick={() => begin({ kind: "move" })}>
               Move partitions
-            </button>
+            </Button>
           )}
           <AsCode of={nodesSnippets()} />
         </>
@@ -104,13 +101,9 @@ function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void 
   const waiting = down.filter(({ preferredLeaders }) => preferredLeaders > 0).map(({ id }) => id);
   const unknown = <Unknown isNotAllowed={info.isLimited} />;
   const elect = async (): Promise<void> => {
-    try {
-      const { elected } = await call<{ elected: number }>("POST", "api/elections", {});
-      showToast(`${format.plural(elected, "partition")} got the preferred leader`);
-      onElected();
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+    const { elected } = await call<{ elected: number }>("POST", "api/elections", {});
+    showToast(`${format.plural(elected, "partition")} got the preferred leader`);
+    onElected();
   };
   return (
     <>
@@ -157,9 +150,7 @@ function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void 
               : `${waiting.length === 1 ? `Broker ${waiting.join()} is` : `Brokers ${waiting.join(", ")} are`} down. Others lead until the preferred leaders are back and in sync.`}
           </span>
           <div class="row" data-changes>
-            <button type="button" class="button" onClick={() => void elect()}>
-              Elect preferred leaders
-            </button>
+            <Button onClick={elect}>Elect preferred leaders</Button>
           </div>
         </div>
       )}
@@ -195,9 +186,9 @@ function Node({
       }
       actions={
         isBroker && node.state !== "fenced" ? (
-          <button type="button" class="button" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
+          <Button aria-expanded={isOpen} onClick={() => open(!isOpen)}>
             Settings
-          </button>
+          </Button>
         ) : undefined
       }
     >
@@ -239,14 +230,14 @@ function Node({
         {isBroker && others.length > 0 ? (
           <div class="row" data-changes>
             {node.state !== "fenced" && node.replicas < shareOf(all) ? (
-              <button type="button" class="button small" onClick={() => onBegin("add")}>
+              <Button kind="small" onClick={() => onBegin("add")}>
                 Add replicas
-              </button>
+              </Button>
             ) : null}
             {node.replicas > 0 ? (
-              <button type="button" class="button small" onClick={() => onBegin("remove")}>
+              <Button kind="small" onClick={() => onBegin("remove")}>
                 Remove
-              </button>
+              </Button>
             ) : null}
             {node.state === "fenced" && node.replicas === 0 ? (
               <Unregister id={node.id} onDone={onChange} />
@@ -336,18 +327,14 @@ function Work({ work: { name, causes, successAgeMs } }: { work: WorkRow }): JSX.
 /** Removes the registration of a broker that has stopped and has no replicas. */
 function Unregister({ id, onDone }: { id: number; onDone: () => void }): JSX.Element {
   const unregister = async (): Promise<void> => {
-    try {
-      await call("DELETE", apiPath(["nodes", id]));
-      showToast(`Node ${id} is not part of the cluster any more`);
-      onDone();
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+    await call("DELETE", apiPath(["nodes", id]));
+    showToast(`Node ${id} is not part of the cluster any more`);
+    onDone();
   };
   return (
-    <button type="button" class="button small danger" onClick={() => void unregister()}>
+    <Button kind="small danger" onClick={unregister}>
       Unregister
-    </button>
+    </Button>
   );
 }
 
@@ -384,30 +371,21 @@ function Quorum({ quorum, atMs }: { quorum: QuorumInfo; atMs: number }): JSX.Ele
   ];
   return (
     <Card title="Quorum" flush>
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Quorum">
-        <table>
-          <thead>
-            <tr>
-              <th>Node</th>
-              <th>Role</th>
-              <th class="num">Records behind</th>
-              <th class="num hide-narrow">Caught up</th>
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map(({ id, role, lag, lastCaughtUpMs }) => (
-              <tr key={id}>
-                <td class="cell-name">{id}</td>
-                <td>{role}</td>
-                <td class="num">{format.count(lag)}</td>
-                <td class="num hide-narrow">
-                  {lastCaughtUpMs === undefined ? "–" : format.ago(lastCaughtUpMs, atMs)}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        label="Quorum"
+        rows={rows}
+        columns={[
+          { title: "Node", class: "cell-name", cell: ({ id }) => id },
+          { title: "Role", cell: ({ role }) => role },
+          { title: "Records behind", class: "num", cell: ({ lag }) => format.count(lag) },
+          {
+            title: "Caught up",
+            class: "num hide-narrow",
+            cell: ({ lastCaughtUpMs }) =>
+              lastCaughtUpMs === undefined ? "–" : format.ago(lastCaughtUpMs, atMs),
+          },
+        ]}
+      />
     </Card>
   );
 }

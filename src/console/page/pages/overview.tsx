@@ -2,6 +2,7 @@ import type { ComponentChildren, JSX } from "preact";
 import type { OverviewPoint } from "../../shared/live-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
+import { Table } from "../parts/common/table.tsx";
 import { Card, Page, Tile, Waiting } from "../parts/common/page.tsx";
 import { Spark } from "../parts/common/spark.tsx";
 import { overviewSnippets } from "../parts/code/snippets.ts";
@@ -195,85 +196,72 @@ function Busiest(): JSX.Element {
   return (
     <div class="columns">
       <Card title="Busiest topics" actions={<a href="#/topics">All topics</a>} flush>
-        <div class="table-wrap">
-          <table>
-            <thead>
-              <tr>
-                <th>Topic</th>
-                <th class="num">In/s</th>
-                <th class="num hide-narrow">Records</th>
-                <th class="num">Lag</th>
-              </tr>
-            </thead>
-            <tbody>
-              {topics.map((topic) => (
-                <tr key={topic.name} class="link-row">
-                  <td class="cell-name clip">
-                    <NameLink href={linkTo(["topics", topic.name])} name={topic.name} />
-                  </td>
-                  <td class="num">
-                    <RecordFigure row={topic} name="inRecords" as={format.rate} />
-                  </td>
-                  <td class="num hide-narrow">
-                    <RecordFigure row={topic} name="records" as={format.short} />
-                  </td>
-                  <td class="num">
-                    <RecordFigure row={topic} name="lag" as={format.short} />
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
+        <Table
+          class="link-rows"
+          rows={topics}
+          keyOf={(topic) => topic.name}
+          columns={[
+            {
+              title: "Topic",
+              class: "cell-name clip",
+              cell: (topic) => <NameLink href={linkTo(["topics", topic.name])} name={topic.name} />,
+            },
+            {
+              title: "In/s",
+              class: "num",
+              cell: (topic) => <RecordFigure row={topic} name="inRecords" as={format.rate} />,
+            },
+            {
+              title: "Records",
+              class: "num hide-narrow",
+              cell: (topic) => <RecordFigure row={topic} name="records" as={format.short} />,
+            },
+            {
+              title: "Lag",
+              class: "num",
+              cell: (topic) => <RecordFigure row={topic} name="lag" as={format.short} />,
+            },
+          ]}
+        />
       </Card>
       <Card title="Groups with most lag" actions={<a href="#/groups">All groups</a>} flush>
-        {groups.length === 0 ? (
-          <div class="empty">
-            <p>
-              No consumer groups yet. Start a consumer with a group id, and its group appears here.
-            </p>
-          </div>
-        ) : (
-          <div class="table-wrap">
-            <table>
-              <thead>
-                <tr>
-                  <th>Group</th>
-                  <th class="hide-narrow">State</th>
-                  <th class="num hide-narrow">Members</th>
-                  <th class="num">Lag</th>
-                  <th class="num hide-narrow">Behind</th>
-                </tr>
-              </thead>
-              <tbody>
-                {groups.map((group) => (
-                  <tr key={group.name} class="link-row">
-                    <td class="cell-name clip">
-                      <NameLink href={linkTo(["groups", group.name])} name={group.name} />{" "}
-                      {isNarrow.value ? <UnusualStateBadge group={group} /> : null}
-                    </td>
-                    <td class="hide-narrow">
-                      <GroupBadge group={group} />
-                    </td>
-                    <td class="num hide-narrow">
-                      <Figure
-                        of={group.members}
-                        as={format.count}
-                        isNotAllowed={group.isNotAllowed}
-                      />
-                    </td>
-                    <td class="num">
-                      <RecordFigure row={group} name="lag" as={format.short} />
-                    </td>
-                    <td class="num time hide-narrow">
-                      {format.behind(group.lag, group.oldestMs, overview.value?.atMs ?? Date.now())}
-                    </td>
-                  </tr>
-                ))}
-              </tbody>
-            </table>
-          </div>
-        )}
+        <Table
+          class="link-rows"
+          rows={groups}
+          keyOf={(group) => group.name}
+          empty="No consumer groups yet. Start a consumer with a group id, and its group appears here."
+          columns={[
+            {
+              title: "Group",
+              class: "cell-name clip",
+              cell: (group) => (
+                <>
+                  <NameLink href={linkTo(["groups", group.name])} name={group.name} />{" "}
+                  {isNarrow.value ? <UnusualStateBadge group={group} /> : null}
+                </>
+              ),
+            },
+            { title: "State", class: "hide-narrow", cell: (group) => <GroupBadge group={group} /> },
+            {
+              title: "Members",
+              class: "num hide-narrow",
+              cell: (group) => (
+                <Figure of={group.members} as={format.count} isNotAllowed={group.isNotAllowed} />
+              ),
+            },
+            {
+              title: "Lag",
+              class: "num",
+              cell: (group) => <RecordFigure row={group} name="lag" as={format.short} />,
+            },
+            {
+              title: "Behind",
+              class: "num time hide-narrow",
+              cell: (group) =>
+                format.behind(group.lag, group.oldestMs, overview.value?.atMs ?? Date.now()),
+            },
+          ]}
+        />
       </Card>
     </div>
   );

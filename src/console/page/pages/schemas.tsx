@@ -3,6 +3,9 @@ import { useState } from "preact/hooks";
 import type { SubjectInfo, SubjectList, SubjectVersionInfo } from "../../shared/schema-api.ts";
 import { AsCode, Code } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Input, Search } from "../parts/common/field.tsx";
+import { Table } from "../parts/common/table.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { CompatibilityDialog, DeleteSchemaDialog } from "../parts/schemas/schema-dialogs.tsx";
 import { RegisterSchemaDialog } from "../parts/schemas/schema-register-dialog.tsx";
@@ -32,22 +35,12 @@ export function Schemas(): JSX.Element {
           <>
             {value.mayChange === true ? (
               <>
-                <button
-                  type="button"
-                  data-changes
-                  class="button primary"
-                  onClick={() => setDialog("register")}
-                >
+                <Button data-changes kind="primary" onClick={() => setDialog("register")}>
                   Register a schema
-                </button>
-                <button
-                  type="button"
-                  data-changes
-                  class="button"
-                  onClick={() => setDialog("level")}
-                >
+                </Button>
+                <Button data-changes onClick={() => setDialog("level")}>
                   Compatibility
-                </button>
+                </Button>
               </>
             ) : null}
             <AsCode of={subjectsSnippets(value.url)} />
@@ -69,14 +62,7 @@ export function Schemas(): JSX.Element {
           />
           <Card title="Subjects" flush>
             <div style={{ padding: "10px 16px" }}>
-              <input
-                type="search"
-                class="input search"
-                aria-label="Search for subjects"
-                placeholder="Search"
-                value={search}
-                onInput={(event) => setSearch(event.currentTarget.value)}
-              />
+              <Search label="Search for subjects" value={search} onInput={setSearch} />
             </div>
             <Subjects subjects={shown} />
           </Card>
@@ -106,37 +92,23 @@ export function Schemas(): JSX.Element {
 }
 
 function Subjects({ subjects }: { subjects: SubjectList["subjects"] }): JSX.Element {
-  if (subjects.length === 0)
-    return (
-      <p class="muted" style={{ padding: "0 16px 10px" }}>
-        No subjects found.
-      </p>
-    );
   return (
-    <div class="table-wrap" tabIndex={0} role="region" aria-label="Subjects">
-      <table>
-        <thead>
-          <tr>
-            <th>Subject</th>
-            <th>Format</th>
-            <th class="num hide-narrow">Version</th>
-            <th class="num hide-narrow">Id</th>
-          </tr>
-        </thead>
-        <tbody>
-          {subjects.map(({ name, type, version, id }) => (
-            <tr key={name}>
-              <td class="cell-name">
-                <NameLink href={linkTo(["schemas", name])} name={name} />
-              </td>
-              <td>{type ?? "–"}</td>
-              <td class="num hide-narrow">{version ?? "–"}</td>
-              <td class="num hide-narrow">{id ?? "–"}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Table
+      label="Subjects"
+      rows={subjects}
+      keyOf={({ name }) => name}
+      empty="No subjects found."
+      columns={[
+        {
+          title: "Subject",
+          class: "cell-name",
+          cell: ({ name }) => <NameLink href={linkTo(["schemas", name])} name={name} />,
+        },
+        { title: "Format", cell: ({ type }) => type ?? "–" },
+        { title: "Version", class: "num hide-narrow", cell: ({ version }) => version ?? "–" },
+        { title: "Id", class: "num hide-narrow", cell: ({ id }) => id ?? "–" },
+      ]}
+    />
   );
 }
 
@@ -162,15 +134,14 @@ function DeletedSubjects({
             <li key={name} class="row spread">
               <span style={{ overflowWrap: "anywhere", minWidth: 0 }}>{name}</span>
               {mayChange === true ? (
-                <button
-                  type="button"
+                <Button
                   data-changes
-                  class="button small"
+                  kind="small"
                   aria-label={`Delete ${name} permanently`}
                   onClick={() => setDoomed(name)}
                 >
                   Delete permanently
-                </button>
+                </Button>
               ) : null}
             </li>
           ))}
@@ -260,37 +231,24 @@ export function Subject({ name }: { name: string }): JSX.Element {
             title={`Version ${version.version}`}
             actions={
               <>
-                <select
+                <Input
                   aria-label="Version"
-                  class="input"
+                  options={versions.toReversed().map((other) => String(other.version))}
                   value={version.version}
-                  onChange={(event) => choose(Number(event.currentTarget.value))}
-                >
-                  {versions.toReversed().map(({ version: number }) => (
-                    <option key={number} value={number}>
-                      {number}
-                    </option>
-                  ))}
-                </select>
+                  onInput={(text) => choose(Number(text))}
+                />
                 {before === undefined ? null : (
-                  <button
-                    type="button"
-                    class="button"
-                    aria-pressed={!isWhole}
-                    onClick={() => setWhole(!isWhole)}
-                  >
+                  <Button aria-pressed={!isWhole} onClick={() => setWhole(!isWhole)}>
                     Difference to version {before.version}
-                  </button>
+                  </Button>
                 )}
                 {value.mayChange && versions.length > 1 ? (
-                  <button
-                    type="button"
+                  <Button
                     data-changes
-                    class="button"
                     onClick={() => setDialog({ kind: "delete", version: version.version })}
                   >
                     Delete version {version.version}
-                  </button>
+                  </Button>
                 ) : null}
               </>
             }
@@ -317,16 +275,15 @@ export function Subject({ name }: { name: string }): JSX.Element {
             <Card title="Deleted versions">
               <div class="row">
                 {value.deleted.map((number) => (
-                  <button
+                  <Button
                     key={number}
-                    type="button"
                     data-changes
-                    class="button small"
+                    kind="small"
                     disabled={!value.mayChange}
                     onClick={() => setDialog({ kind: "delete", version: number, isDeleted: true })}
                   >
                     Delete version {number} permanently
-                  </button>
+                  </Button>
                 ))}
               </div>
             </Card>
@@ -355,25 +312,15 @@ type SubjectDialog =
 function SubjectActions({ onOpen }: { onOpen: (dialog: SubjectDialog) => void }): JSX.Element {
   return (
     <>
-      <button
-        type="button"
-        data-changes
-        class="button primary"
-        onClick={() => onOpen({ kind: "register" })}
-      >
+      <Button data-changes kind="primary" onClick={() => onOpen({ kind: "register" })}>
         New version
-      </button>
-      <button type="button" data-changes class="button" onClick={() => onOpen({ kind: "level" })}>
+      </Button>
+      <Button data-changes onClick={() => onOpen({ kind: "level" })}>
         Compatibility
-      </button>
-      <button
-        type="button"
-        data-changes
-        class="button danger"
-        onClick={() => onOpen({ kind: "delete" })}
-      >
+      </Button>
+      <Button data-changes kind="danger" onClick={() => onOpen({ kind: "delete" })}>
         Delete
-      </button>
+      </Button>
     </>
   );
 }

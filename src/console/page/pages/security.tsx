@@ -5,6 +5,8 @@ import { AclDialog } from "../parts/security/acl-dialog.tsx";
 import { AuditLog } from "../parts/security/audit-log.tsx";
 import { AsCode, Code } from "../parts/code/code.tsx";
 import { Icon } from "../parts/common/icons.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Search } from "../parts/common/field.tsx";
 import { LongList, ordered, type Column } from "../parts/common/long-list.tsx";
 import { Card, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { entityText, QuotaDialog } from "../parts/security/quota-dialog.tsx";
@@ -238,9 +240,9 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
       width: "74px",
       isNumber: true,
       cell: (item) => (
-        <button type="button" data-changes class="button small" onClick={() => open({ item })}>
+        <Button data-changes kind="small" onClick={() => open({ item })}>
           Change<span class="visually-hidden"> {of.nameOf(item)}</span>
-        </button>
+        </Button>
       ),
     },
   ];
@@ -251,14 +253,9 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
       actions={
         isOpenCluster ? undefined : (
           <>
-            <button
-              type="button"
-              data-changes
-              class="button primary"
-              onClick={() => open({ item: undefined })}
-            >
+            <Button data-changes kind="primary" onClick={() => open({ item: undefined })}>
               <Icon name="plus" size={16} /> {of.add}
-            </button>
+            </Button>
             <AsCode of={of.snippets()} />
           </>
         )
@@ -274,13 +271,10 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
       ) : (
         <>
           <div class="row">
-            <input
-              type="search"
-              class="input search"
-              placeholder={`Search ${of.noun}s`}
-              aria-label={`Search ${of.noun}s`}
+            <Search
+              label={`Search ${of.noun}s`}
               value={query.get("q") ?? ""}
-              onInput={(event) => setQuery({ q: event.currentTarget.value })}
+              onInput={(text) => setQuery({ q: text })}
             />
             <span class="muted">{format.plural(found.length, of.noun)}</span>
           </div>

@@ -8,10 +8,11 @@ import type { ProgramRow } from "../../shared/streams-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { programSnippets, programsSnippets } from "../parts/code/snippets.ts";
 import { Dialog } from "../parts/common/dialog.tsx";
+import { Table, type TableColumn } from "../parts/common/table.tsx";
 import { Figure, Unknown } from "../parts/common/figure.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { Card, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
-import { FigureFacts, FigureTable } from "../parts/streams/figures.tsx";
+import { FigureFacts, figureColumns } from "../parts/streams/figures.tsx";
 import { titleOf, TopologyPicture } from "../parts/streams/topology-picture.tsx";
 import { apiPath, useFresh } from "../state/api.ts";
 import * as format from "../state/format.ts";
@@ -26,36 +27,35 @@ function PhaseBadge({ of }: { of: string }): JSX.Element {
   return <span class={`badge ${of === "running" ? "good" : "warn"}`}>{of}</span>;
 }
 
+const programColumns: readonly TableColumn<ProgramRow>[] = [
+  {
+    title: "Program",
+    cell: ({ name }) => <NameLink href={linkTo(["streams", name])} name={name} />,
+  },
+  {
+    title: "State",
+    cell: ({ health }) =>
+      health === undefined ? (
+        <Unknown isNotAllowed />
+      ) : (
+        <>
+          <HealthBadge of={health} />
+          {health.state === "running" ? null : (
+            <div class="muted small reason">{health.reason}</div>
+          )}
+        </>
+      ),
+  },
+  {
+    title: "Instances",
+    cell: (row) => <Figure of={row.instances} as={format.count} isNotAllowed={row.isNotAllowed} />,
+  },
+  ...figureColumns,
+];
+
 /** The programs of `moldau/streams`. */
 export function Programs(): JSX.Element {
-  const { value, problem } = useFresh<readonly ProgramRow[]>(apiPath(["streams"]), REFRESH_MS);
-  const rows = value?.map(({ name, health, instances, figures, isNotAllowed }) => ({
-    key: name,
-    figures,
-    isNotAllowed,
-    cells: (
-      <>
-        <td>
-          <NameLink href={linkTo(["streams", name])} name={name} />
-        </td>
-        <td>
-          {health === undefined ? (
-            <Unknown isNotAllowed />
-          ) : (
-            <>
-              <HealthBadge of={health} />
-              {health.state === "running" ? null : (
-                <div class="muted small reason">{health.reason}</div>
-              )}
-            </>
-          )}
-        </td>
-        <td>
-          <Figure of={instances} as={format.count} isNotAllowed={isNotAllowed} />
-        </td>
-      </>
-    ),
-  }));
+  const { value: rows, problem } = useFresh<readonly ProgramRow[]>("api/streams", REFRESH_MS);
   return (
     <Page
       title="Streams"
@@ -66,13 +66,14 @@ export function Programs(): JSX.Element {
       {rows === undefined && problem === undefined ? <Waiting what="the programs" /> : null}
       {rows === undefined ? null : (
         <Card flush>
-          {rows.length === 0 ? (
-            <div class="empty">
-              <p>A program appears here after its first start, if you may see its topics.</p>
-            </div>
-          ) : (
-            <FigureTable label="Programs" heads={["Program", "State", "Instances"]} rows={rows} />
-          )}
+          <Table
+            label="Programs"
+            class="figure-table"
+            rows={rows}
+            keyOf={({ name }) => name}
+            columns={programColumns}
+            empty="A program appears here after its first start, if you may see its topics."
+          />
         </Card>
       )}
     </Page>
@@ -142,31 +143,31 @@ function Details({
   );
 }
 
-function Instances({ of }: { of: readonly StreamInstance[] }): JSX.Element {
-  const rows = of.map(({ memberId, clientId, host, endpoint, phase, tasks, figures }) => ({
-    key: memberId,
-    figures,
-    cells: (
-      <>
-        <td title={memberId}>
-          {clientId} <span class="muted small">{endpoint ?? host}</span>
-        </td>
-        <td>
-          <PhaseBadge
-            of={
-              tasks?.some(({ stall }) => stall && stall.cause !== "quiet") === true
-                ? "stalled"
-                : phase
-            }
-          />
-        </td>
-        <td>{tasks === undefined ? <Unknown /> : tasksText(tasks)}</td>
-      </>
+const instanceColumns: readonly TableColumn<StreamInstance>[] = [
+  {
+    title: "Client",
+    cell: ({ memberId, clientId, endpoint, host }) => (
+      <span title={memberId}>
+        {clientId} <span class="muted small">{endpoint ?? host}</span>
+      </span>
     ),
-  }));
+  },
+  {
+    title: "State",
+    cell: ({ tasks = [], phase }) => (
+      <PhaseBadge
+        of={tasks.some(({ stall }) => stall && stall.cause !== "quiet") ? "stalled" : phase}
+      />
+    ),
+  },
+  { title: "Tasks", cell: ({ tasks }) => (tasks === undefined ? <Unknown /> : tasksText(tasks)) },
+  ...figureColumns,
+];
+
+function Instances({ of }: { of: readonly StreamInstance[] }): JSX.Element {
   return (
     <Card title="Instances" flush>
-      <FigureTable label="Instances" heads={["Client", "State", "Tasks"]} rows={rows} />
+      <Table label="Instances" class="figure-table" rows={of} columns={instanceColumns} />
     </Card>
   );
 }

@@ -7,12 +7,14 @@ import type {
   TopicDetail,
   TopicRow,
 } from "../../shared/topic-api.ts";
-import { ConfirmName } from "../parts/common/confirm-name.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Field } from "../parts/common/field.tsx";
+import { FormDialog } from "../parts/common/form-dialog.tsx";
+import { Table } from "../parts/common/table.tsx";
 import { ConfigComparison } from "../parts/topics/config-comparison.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { DeleteRecordsDialog } from "../parts/topics/delete-records-dialog.tsx";
 import { DeadLetters } from "../parts/dead-letters/cause-list.tsx";
-import { Dialog } from "../parts/common/dialog.tsx";
 import { Icon } from "../parts/common/icons.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { ProduceDialog } from "../parts/messages/produce-dialog.tsx";
@@ -25,7 +27,7 @@ import { StateBadge } from "../parts/groups/state-badge.tsx";
 import { AsCode } from "../parts/code/code.tsx";
 import { deleteTopicSnippets, morePartitionsSnippets } from "../parts/code/change-snippets.ts";
 import { messagesSnippets, topicSnippets } from "../parts/code/snippets.ts";
-import { showToast, showProblem } from "../parts/common/toast.tsx";
+import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { cluster, health, topics } from "../state/live.ts";
@@ -34,7 +36,7 @@ import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
 import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
 import { callWithUndo, UndoOutlook } from "../parts/backup/undo.tsx";
-import { PlanNotice, usePlan } from "../parts/common/plan.tsx";
+import { usePlan } from "../parts/common/plan.tsx";
 
 const OLD_TRANSACTIONS =
   "If the last transaction in a partition was over a day ago, the count may include markers and aborted records.";
@@ -86,34 +88,19 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
       actions={
         isGone ? undefined : (
           <>
-            <button
-              type="button"
-              data-changes
-              class="button primary"
-              onClick={() => setDialog("produce")}
-            >
+            <Button data-changes kind="primary" onClick={() => setDialog("produce")}>
               <Icon name="plus" size={16} /> Produce
-            </button>
-            <button type="button" data-changes class="button" onClick={() => setDialog("replay")}>
+            </Button>
+            <Button data-changes onClick={() => setDialog("replay")}>
               Replay
-            </button>
+            </Button>
             <AsCode of={snippets} />
-            <button
-              type="button"
-              data-changes
-              class="button danger"
-              onClick={() => setDialog("empty")}
-            >
+            <Button data-changes kind="danger" onClick={() => setDialog("empty")}>
               Delete records
-            </button>
-            <button
-              type="button"
-              data-changes
-              class="button danger"
-              onClick={() => setDialog("delete")}
-            >
+            </Button>
+            <Button data-changes kind="danger" onClick={() => setDialog("delete")}>
               Delete
-            </button>
+            </Button>
           </>
         )
       }
@@ -223,14 +210,12 @@ function ConfigTab({ name }: { name: string }): JSX.Element {
   return (
     <>
       <div class="row">
-        <label class="row">
-          <span class="muted">Compare with</span>
-          <TopicSelect
-            value={other}
-            without={name}
-            onSelect={(topic) => setQuery({ with: topic }, false)}
-          />
-        </label>
+        <TopicSelect
+          label="Compare with"
+          value={other}
+          without={name}
+          onSelect={(topic) => setQuery({ with: topic }, false)}
+        />
         <a data-changes class="button" href={linkTo(["topics"], { like: name })}>
           Create a topic like this
         </a>
@@ -329,89 +314,75 @@ function PartitionsTab({
     <Card
       title={format.plural(detail.partitionRows.length, "partition")}
       actions={
-        <button type="button" data-changes class="button" onClick={() => setAdding(true)}>
+        <Button data-changes onClick={() => setAdding(true)}>
           Add partitions
-        </button>
+        </Button>
       }
       flush
     >
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Partitions">
-        <table>
-          <thead>
-            <tr>
-              <th>Partition</th>
-              <th class="num hide-narrow">Start</th>
-              <th class="num hide-narrow">End</th>
-              <th class="num" title={OLD_TRANSACTIONS}>
-                Records
-              </th>
-              <th class="hide-narrow">Share</th>
-              <th class="num hide-narrow">In/s</th>
-              <th class="num hide-narrow">Size</th>
-              <th class="hide-narrow">Leader</th>
-              <th>In sync</th>
-              <th class="hide-narrow">Newest record</th>
-            </tr>
-          </thead>
-          <tbody>
-            {detail.partitionRows.map((row) => (
-              <tr key={row.partition}>
-                <td class="cell-name">
-                  <a
-                    href={linkTo(["topics", detail.name, "messages"], { partition: row.partition })}
-                  >
-                    {row.partition}
-                  </a>
-                </td>
-                <td class="num hide-narrow">
-                  <Figure of={row.startOffset} as={format.count} />
-                </td>
-                <td class="num hide-narrow">
-                  <Figure of={row.endOffset} as={format.count} />
-                </td>
-                <td class="num">
-                  <RecordFigure row={row} name="records" as={format.count} />
-                </td>
-                <td class="hide-narrow" style={{ minWidth: "90px" }}>
-                  <div class="meter" aria-hidden="true">
-                    <span style={{ width: `${((row.records ?? 0) / most) * 100}%` }} />
-                  </div>
-                </td>
-                <td class="num hide-narrow">
-                  <RecordFigure row={row} name="inRecords" as={format.rate} />
-                </td>
-                <td class="num hide-narrow">
-                  <Figure
-                    of={row.sizeBytes}
-                    as={format.bytes}
-                    isNotAllowed={detail.notAllowed.includes("size")}
-                  />
-                </td>
-                <td class="hide-narrow">
-                  {row.leader < 0 ? <span class="badge bad">none</span> : row.leader}
-                </td>
-                <td>
-                  {row.isr.length < row.replicas.length ? (
-                    <span class="badge bad">
-                      {row.isr.length} of {row.replicas.length}, without{" "}
-                      {row.replicas.filter((id) => !row.isr.includes(id)).join(", ")}
-                    </span>
-                  ) : (
-                    row.isr.join(", ")
-                  )}
-                  {row.damagedReplicas === undefined ? null : (
-                    <>
-                      {" "}
-                      <span class="badge bad">damaged on {row.damagedReplicas.join(", ")}</span>
-                    </>
-                  )}
-                </td>
-                <td class="time hide-narrow">{newestRecordOf(row)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        label="Partitions"
+        rows={detail.partitionRows}
+        keyOf={(row) => row.partition}
+        columns={[
+          {
+            title: "Partition",
+            class: "cell-name",
+            cell: (row) => (
+              <a href={linkTo(["topics", detail.name, "messages"], { partition: row.partition })}>
+                {row.partition}
+              </a>
+            ),
+          },
+          {
+            title: "Start",
+            class: "num hide-narrow",
+            cell: (row) => <Figure of={row.startOffset} as={format.count} />,
+          },
+          {
+            title: "End",
+            class: "num hide-narrow",
+            cell: (row) => <Figure of={row.endOffset} as={format.count} />,
+          },
+          {
+            title: <span title={OLD_TRANSACTIONS}>Records</span>,
+            class: "num",
+            cell: (row) => <RecordFigure row={row} name="records" as={format.count} />,
+          },
+          {
+            title: "Share",
+            class: "hide-narrow",
+            cell: (row) => (
+              <div class="meter" aria-hidden="true">
+                <span style={{ width: `${((row.records ?? 0) / most) * 100}%` }} />
+              </div>
+            ),
+          },
+          {
+            title: "In/s",
+            class: "num hide-narrow",
+            cell: (row) => <RecordFigure row={row} name="inRecords" as={format.rate} />,
+          },
+          {
+            title: "Size",
+            class: "num hide-narrow",
+            cell: (row) => (
+              <Figure
+                of={row.sizeBytes}
+                as={format.bytes}
+                isNotAllowed={detail.notAllowed.includes("size")}
+              />
+            ),
+          },
+          {
+            title: "Leader",
+            class: "hide-narrow",
+            cell: (row) => (row.leader < 0 ? <span class="badge bad">none</span> : row.leader),
+          },
+          { title: "In sync", cell: (row) => <InSync row={row} /> },
+          { title: "Newest record", class: "time hide-narrow", cell: (row) => newestRecordOf(row) },
+        ]}
+      />
       {isAdding ? (
         <AddPartitions
           detail={detail}
@@ -423,6 +394,22 @@ function PartitionsTab({
         />
       ) : null}
     </Card>
+  );
+}
+
+function InSync({ row: { isr, replicas, damagedReplicas } }: { row: PartitionRow }): JSX.Element {
+  const missing = replicas.filter((id) => !isr.includes(id));
+  return (
+    <>
+      {missing.length === 0 ? (
+        isr.join(", ")
+      ) : (
+        <span class="badge bad">
+          {isr.length} of {replicas.length}, without {missing.join(", ")}
+        </span>
+      )}{" "}
+      {damagedReplicas && <span class="badge bad">damaged on {damagedReplicas.join(", ")}</span>}
+    </>
   );
 }
 
@@ -439,117 +426,79 @@ function AddPartitions({
   const more: MorePartitions = { count };
   const path = apiPath(["topics", detail.name, "partitions"]);
   const plan = usePlan([{ method: "POST", path, body: more }]);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      await call("POST", path, more);
-      showToast(`${detail.name} has ${format.plural(count, "partition")} now`);
-      onDone();
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+  const run = async (): Promise<void> => {
+    await call("POST", path, more);
+    showToast(`${detail.name} has ${format.plural(count, "partition")} now`);
+    onDone();
   };
   return (
-    <Dialog title="Add partitions" onClose={onClose}>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        <label class="field">
-          <span>Total partitions</span>
-          <input
-            class="input"
-            type="number"
-            min={detail.partitionRows.length + 1}
-            max={10000}
-            value={count}
-            onInput={(event) => setCount(Number(event.currentTarget.value))}
-          />
-        </label>
-        <PlanNotice plan={plan} />
-        <div class="row">
-          <button type="submit" class="button primary" disabled={plan.isLoading}>
-            Add
-          </button>
-          <AsCode of={morePartitionsSnippets(detail.name, count)} />
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog
+      title="Add partitions"
+      plan={plan}
+      submit={{ label: "Add", run }}
+      code={morePartitionsSnippets(detail.name, count)}
+      onClose={onClose}
+    >
+      <Field
+        label="Total partitions"
+        type="number"
+        min={detail.partitionRows.length + 1}
+        max={10000}
+        value={count}
+        onInput={(text) => setCount(Number(text))}
+      />
+    </FormDialog>
   );
 }
 
 function GroupsTab({ detail }: { detail: TopicDetail }): JSX.Element {
   return (
     <Card flush title={format.plural(detail.groupRows.length, "group reads it", "groups read it")}>
-      {detail.groupRows.length === 0 ? (
-        <div class="empty">
-          <p>
-            No group {cluster.value?.isLimited === true ? "that you may see " : ""}reads this topic.
-          </p>
-        </div>
-      ) : (
-        <div class="table-wrap">
-          <table>
-            <thead>
-              <tr>
-                <th>Group</th>
-                <th>State</th>
-                <th class="num">Lag here</th>
-              </tr>
-            </thead>
-            <tbody>
-              {detail.groupRows.map((group) => (
-                <tr key={group.name} class="link-row">
-                  <td class="cell-name">
-                    <a href={linkTo(["groups", group.name])}>{group.name}</a>
-                  </td>
-                  <td>
-                    <StateBadge name={group.name} state={group.state} />
-                  </td>
-                  <td class="num">
-                    <RecordFigure row={group} name="lag" as={format.count} />
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+      <Table
+        class="link-rows"
+        rows={detail.groupRows}
+        keyOf={(group) => group.name}
+        empty={`No group ${cluster.value?.isLimited === true ? "that you may see " : ""}reads this topic.`}
+        columns={[
+          {
+            title: "Group",
+            class: "cell-name",
+            cell: (group) => <a href={linkTo(["groups", group.name])}>{group.name}</a>,
+          },
+          { title: "State", cell: (group) => <StateBadge name={group.name} state={group.state} /> },
+          {
+            title: "Lag here",
+            class: "num",
+            cell: (group) => <RecordFigure row={group} name="lag" as={format.count} />,
+          },
+        ]}
+      />
     </Card>
   );
 }
 
 function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }): JSX.Element {
-  const [typed, setTyped] = useState("");
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      await callWithUndo("DELETE", apiPath(["topics", name]));
-      showToast(`Topic ${name} deleted`);
-      go("#/topics");
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+  const run = async (): Promise<void> => {
+    await callWithUndo("DELETE", apiPath(["topics", name]));
+    showToast(`Topic ${name} deleted`);
+    go("#/topics");
   };
   const plan = usePlan([{ method: "DELETE", path: apiPath(["topics", name]) }]);
   const hasBackup = health.value?.hasBackup === true;
-  const warning: ComponentChildren = (
-    <>
-      This {hasBackup ? "" : "permanently "}deletes all records of <strong>{name}</strong> and the
-      offsets that groups have committed in it.
-    </>
-  );
   return (
-    <Dialog title="Delete the topic" onClose={onClose}>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        <p>{warning}</p>
-        <UndoOutlook />
-        <PlanNotice plan={plan} />
-        <ConfirmName noun="topic" typed={typed} onInput={setTyped} autofocus />
-        <div class="row">
-          <button type="submit" class="button danger" disabled={plan.isLoading || typed !== name}>
-            Delete
-          </button>
-          <AsCode of={deleteTopicSnippets(name)} />
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog
+      title="Delete the topic"
+      plan={plan}
+      confirm={{ noun: "topic", name }}
+      submit={{ label: "Delete", kind: "danger", run }}
+      code={deleteTopicSnippets(name)}
+      onClose={onClose}
+    >
+      <p>
+        This {hasBackup ? "" : "permanently "}deletes all records of <strong>{name}</strong> and the
+        offsets that groups have committed in it.
+      </p>
+      <UndoOutlook />
+    </FormDialog>
   );
 }

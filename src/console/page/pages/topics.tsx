@@ -5,7 +5,9 @@ import type { NewTopic, TopicRow } from "../../shared/topic-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { BulkDialog } from "../parts/topics/bulk-dialog.tsx";
 import { SelectionBar, useSelection } from "../parts/common/selection.tsx";
-import { Dialog } from "../parts/common/dialog.tsx";
+import { Button } from "../parts/common/button.tsx";
+import { Check, Field, Search } from "../parts/common/field.tsx";
+import { FormDialog } from "../parts/common/form-dialog.tsx";
 import { GettingStarted } from "../parts/topics/getting-started.tsx";
 import { Icon } from "../parts/common/icons.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
@@ -173,33 +175,28 @@ export function Topics(): JSX.Element {
       }
     >
       <div class="row">
-        <input
-          type="search"
-          class="input search"
-          placeholder="Search topics"
-          aria-label="Search topics"
+        <Search
+          label="Search topics"
           value={query.get("q") ?? ""}
-          onInput={(event) => setQuery({ q: event.currentTarget.value })}
+          onInput={(text) => setQuery({ q: text })}
         />
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={showsInternal}
-            onChange={() => setQuery({ internal: showsInternal ? undefined : 1 })}
-          />
+        <Check
+          checked={showsInternal}
+          onInput={() => setQuery({ internal: showsInternal ? undefined : 1 })}
+        >
           Internal topics
-        </label>
+        </Check>
         <span class="list-count">{format.plural(found.length, "topic")}</span>
       </div>
       <Prefixes names={all.map(({ name }) => name)} prefix={prefix} />
       <Labels topics={all} chosen={label} />
       <SelectionBar selection={selection} noun="topic">
-        <button type="button" class="button danger" onClick={() => setBulk("empty")}>
+        <Button kind="danger" onClick={() => setBulk("empty")}>
           Delete records
-        </button>
-        <button type="button" class="button danger" onClick={() => setBulk("delete")}>
+        </Button>
+        <Button kind="danger" onClick={() => setBulk("delete")}>
           Delete topics
-        </button>
+        </Button>
       </SelectionBar>
       <Card flush>
         <LongList
@@ -242,9 +239,9 @@ export function Topics(): JSX.Element {
 
 function Create({ onClick }: { onClick: () => void }): JSX.Element {
   return (
-    <button type="button" data-changes class="button primary" onClick={onClick}>
+    <Button data-changes kind="primary" onClick={onClick}>
       <Icon name="plus" size={16} /> Create topic
-    </button>
+    </Button>
   );
 }
 
@@ -301,15 +298,14 @@ function Labels({
   return (
     <nav class="row" aria-label="Topics by label">
       {shown.map(([label, count]) => (
-        <button
+        <Button
           key={label}
-          type="button"
-          class="button chip"
+          kind="chip"
           aria-pressed={label === chosen}
           onClick={() => setQuery({ label: label === chosen ? undefined : label }, false)}
         >
           {label} <span class="badge">{format.count(count)}</span>
-        </button>
+        </Button>
       ))}
     </nav>
   );
@@ -337,19 +333,12 @@ function Prefixes({
   return (
     <nav class="row" aria-label="Topics by prefix">
       {prefix === "" ? null : (
-        <button type="button" class="button" onClick={() => setQuery({ prefix: up }, false)}>
-          ← {prefix}
-        </button>
+        <Button onClick={() => setQuery({ prefix: up }, false)}>← {prefix}</Button>
       )}
       {shared.slice(0, FILTERS_MAX).map(([longer, count]) => (
-        <button
-          key={longer}
-          type="button"
-          class="button chip"
-          onClick={() => setQuery({ prefix: longer }, false)}
-        >
+        <Button key={longer} kind="chip" onClick={() => setQuery({ prefix: longer }, false)}>
           {longer.slice(prefix.length)} <span class="badge">{format.count(count)}</span>
-        </button>
+        </Button>
       ))}
     </nav>
   );
@@ -373,7 +362,6 @@ function CreateDialog({ like, onClose }: { like: string; onClose: () => void }):
   const [policy, setPolicy] = useState("delete");
   const [kept, setKept] = useState("");
   const [others, setOthers] = useState<Readonly<Record<string, string>>>({});
-  const [isBusy, setBusy] = useState(false);
   const takeFrom = async (topic: string): Promise<void> => {
     setSource(topic);
     try {
@@ -405,116 +393,86 @@ function CreateDialog({ like, onClose }: { like: string; onClose: () => void }):
     ...(replicas === "" ? {} : { replicationFactor: Number(replicas) }),
     config,
   };
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    setBusy(true);
-    try {
-      await call("POST", apiPath(["topics"]), topic);
-      showToast(`Topic ${name} created`);
-      go(linkTo(["topics", name]));
-    } catch (thrown) {
-      showProblem(thrown);
-      setBusy(false);
-    }
+  const run = async (): Promise<void> => {
+    await call("POST", apiPath(["topics"]), topic);
+    showToast(`Topic ${name} created`);
+    go(linkTo(["topics", name]));
   };
+  const isUsual = retentions.some(([ms]) => ms === kept);
   return (
-    <Dialog title="Create a topic" onClose={onClose}>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        <label class="field">
-          <span>Name</span>
-          <input
-            class="input"
-            required
-            autofocus
-            maxLength={249}
-            pattern="[a-zA-Z0-9._\-]+"
-            title="Letters, digits, dot, underscore and dash"
-            aria-invalid={refusedBy("TOPIC_ALREADY_EXISTS", "INVALID_TOPIC_EXCEPTION")}
-            value={name}
-            onInput={(event) => setName(event.currentTarget.value)}
-          />
-        </label>
-        <div class="fields">
-          <label class="field">
-            <span>Partitions</span>
-            <input
-              class="input"
-              type="number"
-              min={1}
-              max={10000}
-              placeholder="broker default"
-              value={partitions}
-              onInput={(event) => setPartitions(event.currentTarget.value)}
-            />
-          </label>
-          <label class="field">
-            <span>Replicas</span>
-            <input
-              class="input"
-              type="number"
-              min={1}
-              placeholder="broker default"
-              aria-invalid={refusedBy("INVALID_REPLICATION_FACTOR")}
-              value={replicas}
-              onInput={(event) => setReplicas(event.currentTarget.value)}
-            />
-          </label>
-          <label class="field">
-            <span>Cleanup policy</span>
-            <select
-              class="input"
-              value={policy}
-              onChange={(event) => setPolicy(event.currentTarget.value)}
-            >
-              <option value="delete">delete old records</option>
-              <option value="compact">compact: keep the newest per key</option>
-              <option value="compact,delete">compact and delete old records</option>
-            </select>
-          </label>
-          <label class="field">
-            <span>Retention</span>
-            <select
-              class="input"
-              value={kept}
-              onChange={(event) => setKept(event.currentTarget.value)}
-            >
-              {retentions.map(([ms, text]) => (
-                <option key={ms} value={ms}>
-                  {text}
-                </option>
-              ))}
-              {retentions.some(([ms]) => ms === kept) ? null : (
-                <option value={kept}>{format.retention(Number(kept))}</option>
-              )}
-            </select>
-          </label>
-        </div>
-        <label class="field">
-          <span>Same settings as</span>
-          <TopicSelect value={source} onSelect={(topic) => void takeFrom(topic)} />
-        </label>
-        {Object.keys(others).length === 0 ? null : (
-          <ul class="mono small" aria-label="Other settings">
-            {Object.entries(others).map(([setting, value]) => (
-              <li key={setting}>
-                {setting}={value}
-              </li>
-            ))}
-          </ul>
-        )}
-        <p class="muted">
-          With more partitions, more consumers of a group can work in parallel. Records are ordered
-          within a partition only. You can add partitions later, but then some keys move to other
-          partitions.
-        </p>
-        <div class="row">
-          <button type="submit" class="button primary" disabled={isBusy || name === ""}>
-            Create
-          </button>
-          <AsCode of={createTopicSnippets({ ...topic, name: name === "" ? "NAME" : name })} />
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog
+      title="Create a topic"
+      submit={{ label: "Create", run, disabled: name === "" }}
+      code={createTopicSnippets({ ...topic, name: name === "" ? "NAME" : name })}
+      onClose={onClose}
+    >
+      <Field
+        label="Name"
+        required
+        autofocus
+        maxLength={249}
+        pattern="[a-zA-Z0-9._\-]+"
+        title="Letters, digits, dot, underscore and dash"
+        aria-invalid={refusedBy("TOPIC_ALREADY_EXISTS", "INVALID_TOPIC_EXCEPTION")}
+        value={name}
+        onInput={setName}
+      />
+      <div class="fields">
+        <Field
+          label="Partitions"
+          type="number"
+          min={1}
+          max={10000}
+          placeholder="broker default"
+          value={partitions}
+          onInput={setPartitions}
+        />
+        <Field
+          label="Replicas"
+          type="number"
+          min={1}
+          placeholder="broker default"
+          aria-invalid={refusedBy("INVALID_REPLICATION_FACTOR")}
+          value={replicas}
+          onInput={setReplicas}
+        />
+        <Field
+          label="Cleanup policy"
+          options={[
+            ["delete", "delete old records"],
+            ["compact", "compact: keep the newest per key"],
+            ["compact,delete", "compact and delete old records"],
+          ]}
+          value={policy}
+          onInput={setPolicy}
+        />
+        <Field
+          label="Retention"
+          options={isUsual ? retentions : [...retentions, [kept, format.retention(Number(kept))]]}
+          value={kept}
+          onInput={setKept}
+        />
+      </div>
+      <TopicSelect
+        label="Same settings as"
+        value={source}
+        onSelect={(topic) => void takeFrom(topic)}
+      />
+      {Object.keys(others).length === 0 ? null : (
+        <ul class="mono small" aria-label="Other settings">
+          {Object.entries(others).map(([setting, value]) => (
+            <li key={setting}>
+              {setting}={value}
+            </li>
+          ))}
+        </ul>
+      )}
+      <p class="muted">
+        With more partitions, more consumers of a group can work in parallel. Records are ordered
+        within a partition only. You can add partitions later, but then some keys move to other
+        partitions.
+      </p>
+    </FormDialog>
   );
 }
 

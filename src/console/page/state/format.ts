@@ -138,3 +138,8 @@ export function plural(value: number, one: string, many = `${one}s`): string {
 export function dateAndTime(ms: number): string {
   return new Date(ms).toLocaleString("sv");
 }
+
+/** Kafka's name of a partition, such as `orders-3`. */
+export function partition(of: { readonly topic: string; readonly partition: number }): string {
+  return `${of.topic}-${of.partition}`;
+}

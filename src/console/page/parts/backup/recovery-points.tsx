@@ -3,6 +3,7 @@ import type { DescribedPoint } from "../../../../protocol/backup-request.ts";
 import type { BackupInfo } from "../../../shared/backup-api.ts";
 import * as format from "../../state/format.ts";
 import { Card } from "../common/page.tsx";
+import { Table } from "../common/table.tsx";
 
 const MINUTE_MS = 60_000;
 const TICKS = [
@@ -38,34 +39,26 @@ export function RecoveryPoints({
   return (
     <Card title="Recovery points" flush>
       <TimeLine points={points} nowMs={info.atMs} />
-      <div class="table-wrap short" tabIndex={0} role="region" aria-label="Recovery points">
-        <table>
-          <thead>
-            <tr>
-              <th>Point</th>
-              <th>Time</th>
-              <th>State</th>
-              <th class="hide-narrow">Why it is kept</th>
-              <th class="hide-narrow">What happened next</th>
-              <th class="hide-narrow">Holds</th>
-            </tr>
-          </thead>
-          <tbody>
-            {points.map((point) => (
-              <tr key={point.name}>
-                <td>{point.name}</td>
-                <td style={{ whiteSpace: "nowrap" }}>{format.dateAndTime(point.timeMs)}</td>
-                <td>
-                  <span class={`badge ${TONES[point.state]}`}>{point.state}</span>
-                </td>
-                <td class="hide-narrow">{point.reasons.join(", ")}</td>
-                <td class="hide-narrow">{eventsText(point)}</td>
-                <td class="hide-narrow">{point.holds.join(", ")}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        label="Recovery points"
+        class="short"
+        rows={points}
+        columns={[
+          { title: "Point", cell: (point) => point.name },
+          { title: "Time", class: "time", cell: (point) => format.dateAndTime(point.timeMs) },
+          {
+            title: "State",
+            cell: (point) => <span class={`badge ${TONES[point.state]}`}>{point.state}</span>,
+          },
+          {
+            title: "Why it is kept",
+            class: "hide-narrow",
+            cell: (point) => point.reasons.join(", "),
+          },
+          { title: "What happened next", class: "hide-narrow", cell: (point) => eventsText(point) },
+          { title: "Holds", class: "hide-narrow", cell: (point) => point.holds.join(", ") },
+        ]}
+      />
     </Card>
   );
 }

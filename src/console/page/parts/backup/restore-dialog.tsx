@@ -7,7 +7,8 @@ import * as format from "../../state/format.ts";
 import { linkTo } from "../../state/router.ts";
 import { Code } from "../code/code.tsx";
 import { addressFlag } from "../code/snippets.ts";
-import { Dialog } from "../common/dialog.tsx";
+import { Check, Field } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
 import { showProblem } from "../common/toast.tsx";
 
 interface RestoreDialogProps {
@@ -35,8 +36,7 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
   const { as: name, replace } = request;
   // Only a request whose plan the user has seen is carried out.
   const plan = planned?.request === request ? planned.answer : undefined;
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
+  const run = async (): Promise<void> => {
     setSending(true);
     const dryRun = plan === undefined;
     const path = apiPath(["topics", topic.name, "restore"]);
@@ -48,36 +48,44 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
     setSending(false);
   };
   return (
-    <Dialog title={`Restore ${topic.name}`} onClose={onClose}>
+    <FormDialog
+      title={`Restore ${topic.name}`}
+      submit={started ? undefined : { label: plan ? "Restore" : "Show the plan", run }}
+      onClose={onClose}
+    >
       {started === undefined ? (
-        <form class="page" onSubmit={(event) => void submit(event)}>
+        <>
           <p>
             The topic is restored with {format.plural(topic.partitions, "partition")}, as it was at{" "}
             {format.dateAndTime(topic.timeMs)}. Later records are not restored.
           </p>
           {topic.isNameTaken ? (
-            <label class="check">
-              <input
-                type="checkbox"
-                checked={replace}
-                disabled={isSending}
-                onChange={() => setRequest(choose(!replace))}
-              />
+            <Check
+              checked={replace}
+              disabled={isSending}
+              onInput={() => setRequest(choose(!replace))}
+            >
               Replace the present {topic.name}, after saving it in a recovery point
-            </label>
+            </Check>
           ) : null}
-          <Fields request={request} isFixed={isSending || replace} onChange={setRequest} />
+          <Field
+            label="Name of the restored topic"
+            autofocus
+            required
+            autocapitalize="none"
+            readOnly={isSending || replace}
+            value={name}
+            onInput={(as) => setRequest({ ...request, as })}
+          />
+          <Check checked={request.groups} onInput={(groups) => setRequest({ ...request, groups })}>
+            Also restore the offsets of its groups
+          </Check>
           {plan === undefined ? null : <Differences plan={plan} />}
-          <div class="row">
-            <button type="submit" class="button primary" disabled={isSending}>
-              {plan === undefined ? "Show the plan" : "Restore"}
-            </button>
-          </div>
-        </form>
+        </>
       ) : (
         <Started name={name} answer={started} />
       )}
-    </Dialog>
+    </FormDialog>
   );
 }
 
@@ -106,41 +114,6 @@ function Started({ name, answer }: { name: string; answer: RestoreAnswer }): JSX
         </>
       )}
     </div>
-  );
-}
-
-interface FieldsProps {
-  readonly request: Required<RestoreRequest>;
-  /** Whether the name cannot be changed. */
-  readonly isFixed: boolean;
-  readonly onChange: (request: Required<RestoreRequest>) => void;
-}
-
-function Fields({ request, isFixed, onChange }: FieldsProps): JSX.Element {
-  const { as: name, groups } = request;
-  return (
-    <>
-      <label class="field">
-        <span>Name of the restored topic</span>
-        <input
-          class="input"
-          autofocus
-          required
-          autocapitalize="none"
-          readOnly={isFixed}
-          value={name}
-          onInput={(event) => onChange({ ...request, as: event.currentTarget.value })}
-        />
-      </label>
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={groups}
-          onChange={() => onChange({ ...request, groups: !groups })}
-        />
-        Also restore the offsets of its groups
-      </label>
-    </>
   );
 }
 

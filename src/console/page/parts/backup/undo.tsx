@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { UndoAdvice } from "../../../shared/backup-api.ts";
 import { call, problemOf } from "../../state/api.ts";
 import { health } from "../../state/live.ts";
+import { Button } from "../common/button.tsx";
 
 /** The commands that undo the user's changes, newest first, until the user dismisses them. */
 const undoCommands = signal<readonly string[]>([]);
@@ -46,9 +47,7 @@ export function UndoNotice(): JSX.Element | null {
             <code>{command}</code>
           </p>
         ))}
-        <button type="button" class="button" onClick={() => (undoCommands.value = [])}>
-          Dismiss
-        </button>
+        <Button onClick={() => (undoCommands.value = [])}>Dismiss</Button>
       </div>
     </div>
   );

@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { cluster } from "../../state/live.ts";
 import { isNarrow } from "../../state/narrow.ts";
 import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
 import { Icon } from "../common/icons.tsx";
 import { Waiting } from "../common/page.tsx";
 import type { Snippets } from "./snippets.ts";
@@ -32,9 +33,9 @@ export function Code({
       <pre tabIndex={0} aria-label={label}>
         <code>{children ?? text}</code>
       </pre>
-      <button type="button" class="button copy" onClick={() => void copy(text)}>
+      <Button kind="copy" onClick={() => copy(text)}>
         Copy<span class="visually-hidden"> {label}</span>
-      </button>
+      </Button>
     </div>
   );
 }
@@ -60,14 +61,10 @@ export function AsCode({ of: { cli, typescript } }: { of: Snippets }): JSX.Eleme
   return (
     <>
       <span class="joined" role="group" aria-label="Show as code">
-        <button type="button" class="button" onClick={() => show("cli")}>
+        <Button onClick={() => show("cli")}>
           <Icon name="code" size={16} /> As CLI
-        </button>
-        {isNarrow.value ? null : (
-          <button type="button" class="button" onClick={() => show("typescript")}>
-            As TypeScript
-          </button>
-        )}
+        </Button>
+        {isNarrow.value ? null : <Button onClick={() => show("typescript")}>As TypeScript</Button>}
       </span>
       {shown === undefined ? null : (
         <Dialog title="Show as code" onClose={() => show(undefined)} wide>

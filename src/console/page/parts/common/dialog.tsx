@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Icon } from "./icons.tsx";
 import { ProblemNotice } from "./page.tsx";
 import { openDialogs, refusal, Toasts } from "./toast.tsx";
+import { Button } from "./button.tsx";
 
 /** A modal dialog. Escape closes it. */
 export function Dialog({
@@ -55,9 +56,9 @@ export function Dialog({
     >
       <div class="dialog-head">
         <h2>{title}</h2>
-        <button type="button" class="button quiet icon" aria-label="Close" onClick={onClose}>
+        <Button kind="quiet icon" aria-label="Close" onClick={onClose}>
           <Icon name="close" />
-        </button>
+        </Button>
       </div>
       <div class="dialog-body">{children}</div>
       {refusal.value === undefined || level !== openDialogs.value ? null : (

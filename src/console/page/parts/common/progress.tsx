@@ -13,6 +13,17 @@ export function Progress({ copied, total }: { copied: number; total: number }): 
   );
 }
 
+/** A bar for records that are being written. */
+export function CountProgress({ count, total }: { count: number; total: number }): JSX.Element {
+  const text = `${format.count(count)} of ${format.count(total)}`;
+  return (
+    <div role="status">
+      <Meter share={count / Math.max(1, total)} label="Progress" />
+      <p class="muted">{text}</p>
+    </div>
+  );
+}
+
 /** A bar for a share from 0 to 1. */
 export function Meter({ share, label }: { share: number; label: string }): JSX.Element {
   return (

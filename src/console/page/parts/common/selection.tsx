@@ -1,6 +1,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import * as format from "../../state/format.ts";
+import { Button } from "./button.tsx";
 
 /** The selected rows of a list, by name. */
 export interface Selection {
@@ -28,9 +29,9 @@ export function SelectionBar({
     <div class="row selection" role="group" aria-label="Selected" data-changes>
       <strong role="status">{format.plural(names.size, noun)} selected</strong>
       {children}
-      <button type="button" class="button quiet" onClick={() => select(new Set())}>
+      <Button kind="quiet" onClick={() => select(new Set())}>
         Clear selection
-      </button>
+      </Button>
     </div>
   );
 }

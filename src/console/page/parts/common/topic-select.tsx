@@ -1,6 +1,7 @@
 import { computed } from "@preact/signals";
 import type { JSX } from "preact";
 import { topicList } from "../../state/live.ts";
+import { Field } from "./field.tsx";
 
 /** One text, so that the options are rendered again only if topics come or go, not with every new record. */
 const names = computed(() =>
@@ -12,10 +13,12 @@ const names = computed(() =>
 
 /** Selects a topic, or none. */
 export function TopicSelect({
+  label,
   value,
   without,
   onSelect,
 }: {
+  label: string;
   value: string;
   /** A topic that is not offered. */
   without?: string;
@@ -24,11 +27,11 @@ export function TopicSelect({
   const offered = names.value.split("\n").filter((name) => name !== "" && name !== without);
   if (value !== "" && !offered.includes(value)) offered.unshift(value);
   return (
-    <select class="input" value={value} onChange={(event) => onSelect(event.currentTarget.value)}>
-      <option value="">no other topic</option>
-      {offered.map((name) => (
-        <option key={name}>{name}</option>
-      ))}
-    </select>
+    <Field
+      label={label}
+      options={[["", "no other topic"], ...offered]}
+      value={value}
+      onInput={onSelect}
+    />
   );
 }

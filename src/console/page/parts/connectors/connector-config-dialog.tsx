@@ -8,7 +8,9 @@ import type {
 } from "../../../shared/connect-api.ts";
 import { apiPath, call, useGet } from "../../state/api.ts";
 import { ConnectorFields } from "./connector-fields.tsx";
-import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
+import { Field, Input, type Option } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
 import { ProblemNotice } from "../common/page.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
 
@@ -32,7 +34,6 @@ export function ConnectorConfigDialog({
   const [json, setJson] = useState<string | undefined>(undefined);
   const [check, setCheck] = useState<ConnectorCheck | undefined>(undefined);
   const [used, setUsed] = useState<ReadonlySet<string>>(new Set());
-  const form = useRef<HTMLFormElement>(null);
   const plugin = config[CLASS] ?? "";
   /** The plugin that `check` is about. */
   const checkedPlugin = useRef("");
@@ -70,125 +71,95 @@ export function ConnectorConfigDialog({
     // Errors are at the fields.
     setJson(undefined);
     requestAnimationFrame(() =>
-      form.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus(),
+      document.querySelector<HTMLElement>("dialog [aria-invalid=true]")?.focus(),
     );
     return undefined;
   };
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      const right = await checked();
-      if (right === undefined) return;
-      if (known === undefined) await call("POST", "api/connectors", right);
-      else await call("PUT", apiPath(["connectors", known, "config"]), { config: right.config });
-      showToast(
-        known === undefined ? `${right.name} created` : `${known} restarts with the new settings`,
-      );
-      onDone(right.name);
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+  const run = async (): Promise<void> => {
+    const right = await checked();
+    if (right === undefined) return;
+    if (known === undefined) await call("POST", "api/connectors", right);
+    else await call("PUT", apiPath(["connectors", known, "config"]), { config: right.config });
+    showToast(
+      known === undefined ? `${right.name} created` : `${known} restarts with the new settings`,
+    );
+    onDone(right.name);
   };
   const onlyCheck = async (): Promise<void> => {
-    try {
-      if ((await checked()) !== undefined) showToast("Kafka Connect accepts these settings");
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+    if ((await checked()) !== undefined) showToast("Kafka Connect accepts these settings");
   };
   const change = (setting: string, value: string): void => {
     setConfig({ ...config, [setting]: value });
     setCheck((last) => last && withoutErrors(last, setting));
   };
   const toggleJson = (): void => {
-    try {
-      if (json !== undefined) {
-        const given = connectorIn(json, name);
-        setName(given.name);
-        setConfig(given.config);
-        setUsed(new Set(Object.keys(given.config)));
-      }
-      setJson(json === undefined ? JSON.stringify(config, null, 2) : undefined);
-    } catch (thrown) {
-      showProblem(thrown);
+    if (json !== undefined) {
+      const given = connectorIn(json, name);
+      setName(given.name);
+      setConfig(given.config);
+      setUsed(new Set(Object.keys(given.config)));
     }
+    setJson(json === undefined ? JSON.stringify(config, null, 2) : undefined);
   };
   return (
-    <Dialog
+    <FormDialog
       title={known === undefined ? "Create a connector" : `Settings of ${known}`}
-      onClose={onClose}
       wide
-    >
-      <form ref={form} class="page" noValidate onSubmit={(event) => void submit(event)}>
-        {known === undefined ? (
-          <div class="fields">
-            <label class="field">
-              <span>Name</span>
-              <input
-                class="input"
-                autofocus
-                autocapitalize="none"
-                autocomplete="off"
-                value={name}
-                onInput={(event) => setName(event.currentTarget.value)}
-              />
-            </label>
-            {json === undefined ? (
-              <Plugins chosen={plugin} onChoose={(chosen) => setConfig({ [CLASS]: chosen })} />
-            ) : null}
-          </div>
-        ) : null}
-        {json === undefined ? (
-          <Settings
-            check={check}
-            config={config}
-            used={used}
-            onChange={change}
-            onAdd={(setting) => {
-              setUsed(new Set([...used, setting]));
-              change(setting, config[setting] ?? "");
-            }}
-          />
-        ) : (
-          <label class="field">
-            <span>Settings as JSON; secrets written as *** keep their values</span>
-            <textarea
-              class="input mono"
-              rows={16}
-              spellcheck={false}
-              autofocus
-              value={json}
-              onInput={(event) => setJson(event.currentTarget.value)}
-            />
-          </label>
-        )}
-        <div class="row">
-          <button
-            type="submit"
-            class="button primary"
-            disabled={json === undefined && (name === "" || plugin === "")}
-          >
-            {known === undefined ? "Create" : "Save"}
-          </button>
-          <button
-            type="button"
-            class="button"
-            disabled={plugin === "" && json === undefined}
-            onClick={() => void onlyCheck()}
-          >
+      submit={{
+        label: known === undefined ? "Create" : "Save",
+        run,
+        disabled: json === undefined && (name === "" || plugin === ""),
+      }}
+      buttons={
+        <>
+          <Button disabled={plugin === "" && json === undefined} onClick={onlyCheck}>
             Check
-          </button>
-          <button
-            type="button"
-            class="button"
-            aria-pressed={json !== undefined}
-            onClick={toggleJson}
-          >
+          </Button>
+          <Button aria-pressed={json !== undefined} onClick={toggleJson}>
             As JSON
-          </button>
+          </Button>
+        </>
+      }
+      onClose={onClose}
+    >
+      {known === undefined ? (
+        <div class="fields">
+          <Field
+            label="Name"
+            autofocus
+            autocapitalize="none"
+            autocomplete="off"
+            value={name}
+            onInput={setName}
+          />
+          {json === undefined ? (
+            <Plugins chosen={plugin} onChoose={(chosen) => setConfig({ [CLASS]: chosen })} />
+          ) : null}
         </div>
-      </form>
-    </Dialog>
+      ) : null}
+      {json === undefined ? (
+        <Settings
+          check={check}
+          config={config}
+          used={used}
+          onChange={change}
+          onAdd={(setting) => {
+            setUsed(new Set([...used, setting]));
+            change(setting, config[setting] ?? "");
+          }}
+        />
+      ) : (
+        <Field
+          label="Settings as JSON; secrets written as *** keep their values"
+          class="mono"
+          rows={16}
+          spellcheck={false}
+          autofocus
+          value={json}
+          onInput={setJson}
+        />
+      )}
+    </FormDialog>
   );
 }
 
@@ -202,25 +173,12 @@ function Plugins({
   const { state } = useGet<readonly ConnectorPlugin[]>("api/connector-plugins");
   const { value = [], problem } = state.value;
   if (problem !== undefined) return <ProblemNotice problem={problem} />;
-  return (
-    <label class="field">
-      <span>Plugin</span>
-      <select
-        class="input"
-        value={chosen}
-        onChange={(event) => onChoose(event.currentTarget.value)}
-      >
-        <option value="" disabled>
-          Choose a plugin
-        </option>
-        {value.map(({ class: name, type, version }) => (
-          <option key={`${name} ${version}`} value={name}>
-            {name.replace(/^.*\./, "")} ({type}, {version})
-          </option>
-        ))}
-      </select>
-    </label>
-  );
+  const options = value.map(({ class: name, type, version }): Option => [
+    name,
+    `${name.replace(/^.*\./, "")} (${type}, ${version})`,
+  ]);
+  if (chosen === "") options.unshift(["", "Choose a plugin"]);
+  return <Field label="Plugin" options={options} value={chosen} onInput={onChoose} />;
 }
 
 function Settings({
@@ -279,17 +237,14 @@ function AddSetting({ onAdd }: { onAdd: (name: string) => void }): JSX.Element {
   const [name, setName] = useState("");
   return (
     <div class="row">
-      <input
-        class="input"
+      <Input
         aria-label="Name of another setting"
         placeholder="value.converter.schemas.enable"
         autocapitalize="none"
         value={name}
-        onInput={(event) => setName(event.currentTarget.value)}
+        onInput={setName}
       />
-      <button
-        type="button"
-        class="button"
+      <Button
         disabled={name === ""}
         onClick={() => {
           onAdd(name);
@@ -297,7 +252,7 @@ function AddSetting({ onAdd }: { onAdd: (name: string) => void }): JSX.Element {
         }}
       >
         Add a setting
-      </button>
+      </Button>
     </div>
   );
 }

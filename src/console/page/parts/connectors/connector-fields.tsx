@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 import type { ConnectorConfig, ConnectorSetting } from "../../../shared/connect-api.ts";
+import { Field, type Option } from "../common/field.tsx";
 
 /** The settings of a connector, those that matter most first. */
 export function ConnectorFields({
@@ -23,7 +24,7 @@ export function ConnectorFields({
   const fieldsOf = (some: readonly ConnectorSetting[]): JSX.Element => (
     <div class="fields settings">
       {some.map((setting) => (
-        <Field
+        <SettingField
           key={setting.name}
           of={setting}
           value={config[setting.name] ?? ""}
@@ -50,7 +51,7 @@ export function ConnectorFields({
   );
 }
 
-function Field({
+function SettingField({
   of: { name, type, isRequired, defaultValue, doc, choices, errors },
   value,
   onChange,
@@ -59,57 +60,38 @@ function Field({
   value: string;
   onChange: (value: string) => void;
 }): JSX.Element {
-  const id = `setting-${name}`;
-  const input = {
-    id,
-    class: "input",
-    value,
-    "aria-required": isRequired,
-    "aria-invalid": errors.length > 0,
-    "aria-describedby": `${id}-about`,
-  };
-  const options = type === "BOOLEAN" && choices.length === 0 ? ["true", "false"] : choices;
+  const list = `setting-${name}-choices`;
   const byDefault = defaultValue === null || defaultValue === "" ? undefined : defaultValue;
+  const unset: Option = ["", byDefault === undefined ? "default" : `default: ${byDefault}`];
+  const control =
+    type === "BOOLEAN"
+      ? { options: [unset, ...(choices.length === 0 ? ["true", "false"] : choices)] }
+      : type === "PASSWORD"
+        ? { type: "password", autocomplete: "new-password" }
+        : { list: choices.length === 0 ? undefined : list };
   return (
-    <div class="field">
-      <label for={id} class="mono">
-        {name}
-        {isRequired ? " *" : ""}
-      </label>
-      {type === "BOOLEAN" ? (
-        <select {...input} onChange={(event) => onChange(event.currentTarget.value)}>
-          <option value="">default{byDefault === undefined ? "" : `: ${byDefault}`}</option>
-          {options.map((option) => (
-            <option key={option}>{option}</option>
-          ))}
-        </select>
-      ) : (
-        <input
-          {...input}
-          {...(type === "PASSWORD"
-            ? { type: "password", autocomplete: "new-password" }
-            : { list: options.length === 0 ? undefined : `${id}-choices` })}
-          autocapitalize="none"
-          spellcheck={false}
-          placeholder={byDefault}
-          onInput={(event) => onChange(event.currentTarget.value)}
-        />
-      )}
-      {options.length === 0 || type === "BOOLEAN" ? null : (
-        <datalist id={`${id}-choices`}>
-          {options.map((option) => (
-            <option key={option} value={option} />
-          ))}
-        </datalist>
-      )}
-      <div id={`${id}-about`} class="small">
-        {errors.map((error) => (
-          <p key={error} class="refused">
-            {error}
-          </p>
+    <Field
+      label={isRequired ? `${name} *` : name}
+      {...control}
+      autocapitalize="none"
+      spellcheck={false}
+      placeholder={byDefault}
+      aria-required={isRequired}
+      aria-invalid={errors.length > 0}
+      value={value}
+      onInput={onChange}
+    >
+      <datalist id={list}>
+        {choices.map((choice) => (
+          <option key={choice} value={choice} />
         ))}
-        <p class="muted">{doc}</p>
-      </div>
-    </div>
+      </datalist>
+      {errors.map((error) => (
+        <p key={error} class="refused small">
+          {error}
+        </p>
+      ))}
+      <p class="muted small">{doc}</p>
+    </Field>
   );
 }

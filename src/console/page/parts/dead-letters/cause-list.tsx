@@ -10,6 +10,7 @@ import { saveFile } from "../../state/save-file.ts";
 import { AsCode } from "../code/code.tsx";
 import { causesSnippets } from "../code/dead-letter-snippets.ts";
 import { Card, ProblemNotice } from "../common/page.tsx";
+import { Button } from "../common/button.tsx";
 import { Meter } from "../common/progress.tsx";
 import { LetterDialog, type LetterChange } from "./letter-dialog.tsx";
 
@@ -49,18 +50,14 @@ export function DeadLetters({
       {of === "group" && dead > 0 ? (
         <ActionButtons scope=" all" onChoose={(action) => setChange({ action, group: name })} />
       ) : null}
-      <button type="button" class="button" onClick={reload}>
-        Refresh
-      </button>
+      <Button onClick={reload}>Refresh</Button>
       {causes.length === 0 ? null : (
-        <button
-          type="button"
-          class="button"
+        <Button
           aria-label="Download the causes as CSV"
           onClick={() => saveFile(`${name}-dead-letters.csv`, "text/csv", [causesCsv(causes)])}
         >
           CSV
-        </button>
+        </Button>
       )}
       <AsCode of={causesSnippets(of, name)} />
     </>
@@ -88,9 +85,9 @@ export function DeadLetters({
       )}
       {causes.length > SHOWN_MAX && !showsAll ? (
         <p class="card-foot">
-          <button type="button" class="button" onClick={() => setShowsAll(true)}>
+          <Button onClick={() => setShowsAll(true)}>
             Show all {format.count(causes.length)} causes
-          </button>
+          </Button>
         </p>
       ) : null}
       {list === undefined ? null : <Remarks list={list} />}
@@ -110,12 +107,12 @@ function ActionButtons({
 }): JSX.Element {
   return (
     <>
-      <button type="button" data-changes class="button" onClick={() => onChoose("rerun")}>
+      <Button data-changes onClick={() => onChoose("rerun")}>
         Run{scope} again
-      </button>
-      <button type="button" data-changes class="button danger" onClick={() => onChoose("discard")}>
+      </Button>
+      <Button data-changes kind="danger" onClick={() => onChoose("discard")}>
         Discard{scope}
-      </button>
+      </Button>
     </>
   );
 }

@@ -17,6 +17,7 @@ import { postForEvents } from "../../state/post-events.ts";
 import { AsCode } from "../code/code.tsx";
 import { letterChangeSnippets } from "../code/dead-letter-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
 import { ProblemNotice } from "../common/page.tsx";
 import { Meter } from "../common/progress.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
@@ -114,9 +115,9 @@ export function LetterDialog({
   const { step, count, run, stop } = useLetterChange(change, choice, onChanged);
   const words = WORDS[action];
   const button = (label: string, onClick: () => unknown, kind = ""): JSX.Element => (
-    <button key={step.kind} type="button" class={`button ${kind}`} onClick={() => void onClick()}>
+    <Button key={step.kind} kind={kind} onClick={onClick}>
       {label}
-    </button>
+    </Button>
   );
   const next = (): JSX.Element => {
     if (step.kind === "running") return button("Stop", stop);

@@ -4,8 +4,9 @@ import * as format from "../../state/format.ts";
 import { groups, overview, topicList } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
 import { Figure, RecordFigure } from "../common/figure.tsx";
+import { Table } from "../common/table.tsx";
 import { Card } from "../common/page.tsx";
-import { isKafkaStreamsTopic, lineKey, type Box, type FlowGraph } from "./flow-graph.ts";
+import { isKafkaStreamsTopic, type Box, type FlowGraph } from "./flow-graph.ts";
 
 /** The traffic of the selected topic or service. */
 export function BoxDetails({ graph, box }: { graph: FlowGraph; box: Box }): JSX.Element {
@@ -28,42 +29,31 @@ export function BoxDetails({ graph, box }: { graph: FlowGraph; box: Box }): JSX.
       flush
     >
       {kind === "topic" ? null : <ServiceParts box={box} />}
-      {lines.length === 0 ? (
-        <div class="empty">
-          <p>No traffic.</p>
-        </div>
-      ) : (
-        <div class="table-wrap">
-          <table>
-            <thead>
-              <tr>
-                <th>Connection</th>
-
-                <th class="num">Records/s</th>
-                <th class="num hide-narrow">Bytes/s</th>
-              </tr>
-            </thead>
-            <tbody>
-              {lines.map((line) => (
-                <tr key={lineKey(line)}>
-                  <td>
-                    <span class="muted">{line.to === box.id ? "from" : "to"}</span>{" "}
-                    <span class="cell-name">
-                      {names.get(line.to === box.id ? line.from : line.to)}
-                    </span>
-                  </td>
-                  <td class="num">
-                    <RecordFigure row={line} name="records" as={format.rate} />
-                  </td>
-                  <td class="num hide-narrow">
-                    <Figure of={line.bytes} as={format.bytes} />
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+      <Table
+        rows={lines}
+        empty="No traffic."
+        columns={[
+          {
+            title: "Connection",
+            cell: (line) => (
+              <>
+                <span class="muted">{line.to === box.id ? "from" : "to"}</span>{" "}
+                <span class="cell-name">{names.get(line.to === box.id ? line.from : line.to)}</span>
+              </>
+            ),
+          },
+          {
+            title: "Records/s",
+            class: "num",
+            cell: (line) => <RecordFigure row={line} name="records" as={format.rate} />,
+          },
+          {
+            title: "Bytes/s",
+            class: "num hide-narrow",
+            cell: (line) => <Figure of={line.bytes} as={format.bytes} />,
+          },
+        ]}
+      />
     </Card>
   );
 }

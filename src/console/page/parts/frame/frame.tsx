@@ -8,6 +8,7 @@ import { call } from "../../state/api.ts";
 import { session } from "../../state/session.ts";
 import { ClusterSwitch } from "./cluster-switch.tsx";
 import { showProblem } from "../common/toast.tsx";
+import { Button } from "../common/button.tsx";
 import { Icon, type IconName } from "../common/icons.tsx";
 import { toggleTheme } from "./theme.ts";
 import { UndoNotice } from "../backup/undo.tsx";
@@ -48,14 +49,9 @@ export function Frame({ children }: { children: ComponentChildren }): JSX.Elemen
           ))}
         </nav>
         <div class="side-foot">
-          <button
-            type="button"
-            class="button quiet"
-            aria-label="Light or dark"
-            onClick={toggleTheme}
-          >
+          <Button kind="quiet" aria-label="Light or dark" onClick={toggleTheme}>
             <Icon name="theme" size={16} /> <span>Light or dark</span>
-          </button>
+          </Button>
           <LinkState />
           <User />
         </div>
@@ -105,14 +101,9 @@ function User(): JSX.Element | null {
     <>
       {isReadOnly === true ? <span class="badge">read only</span> : null}
       {user === undefined ? null : (
-        <button
-          type="button"
-          class="button quiet"
-          aria-label={`Log out ${user}`}
-          onClick={() => void logOut()}
-        >
+        <Button kind="quiet" aria-label={`Log out ${user}`} onClick={logOut}>
           <Icon name="out" size={16} /> <span>Log out {user}</span>
-        </button>
+        </Button>
       )}
     </>
   );

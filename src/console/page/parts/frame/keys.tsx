@@ -2,6 +2,7 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { go } from "../../state/router.ts";
 import { Dialog } from "../common/dialog.tsx";
+import { Table } from "../common/table.tsx";
 import { toggleTheme } from "./theme.ts";
 
 const shortcuts: Readonly<Record<string, string>> = {
@@ -17,6 +18,22 @@ const shortcuts: Readonly<Record<string, string>> = {
   // The page had this name.
   b: "#/nodes",
 };
+const descriptions = [
+  ["g o", "Overview"],
+  ["g f", "Flow"],
+  ["g t", "Topics"],
+  ["g g", "Groups"],
+  ["g s", "Schemas"],
+  ["g c", "Connectors"],
+  ["g n", "Nodes"],
+  ["g a", "Security: ACLs"],
+  ["g u", "Security: users"],
+  ["/", "Search on this page"],
+  ["j, k", "Next and previous message"],
+  ["Enter", "Open the message"],
+  ["d", "Toggle dark mode"],
+  ["Esc", "Close the dialog"],
+];
 /** Time for the second key after `g`. */
 const SECOND_KEY_MS = 1200;
 
@@ -60,31 +77,10 @@ export function Keys(): JSX.Element | null {
   if (!isShown) return null;
   return (
     <Dialog title="Keyboard shortcuts" onClose={() => show(false)}>
-      <table>
-        <tbody>
-          {[
-            ["g o", "Overview"],
-            ["g f", "Flow"],
-            ["g t", "Topics"],
-            ["g g", "Groups"],
-            ["g s", "Schemas"],
-            ["g c", "Connectors"],
-            ["g n", "Nodes"],
-            ["g a", "Security: ACLs"],
-            ["g u", "Security: users"],
-            ["/", "Search on this page"],
-            ["j, k", "Next and previous message"],
-            ["Enter", "Open the message"],
-            ["d", "Toggle dark mode"],
-            ["Esc", "Close the dialog"],
-          ].map(([keys, does]) => (
-            <tr key={keys}>
-              <td class="mono">{keys}</td>
-              <td>{does}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <Table
+        rows={descriptions}
+        columns={[{ class: "mono", cell: ([keys]) => keys }, { cell: ([, action]) => action }]}
+      />
     </Dialog>
   );
 }

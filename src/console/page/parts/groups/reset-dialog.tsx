@@ -1,13 +1,19 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { GroupDetail, OffsetsPlan, OffsetsReset } from "../../../shared/group-api.ts";
+import type {
+  GroupDetail,
+  GroupPartition,
+  OffsetsPlan,
+  OffsetsReset,
+} from "../../../shared/group-api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
-import { AsCode } from "../code/code.tsx";
 import { resetSnippets } from "../code/change-snippets.ts";
 import { Figure } from "../common/figure.tsx";
-import { Dialog } from "../common/dialog.tsx";
-import { showToast, showProblem } from "../common/toast.tsx";
+import { Field, Input } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
+import { Table } from "../common/table.tsx";
+import { showToast } from "../common/toast.tsx";
 import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
 
@@ -33,6 +39,8 @@ export function ResetDialog({
     topic === "" ? !row.isDeadLetterTopic : row.topic === topic,
   );
   const topics = [...new Set(detail.partitionRows.map((row) => row.topic))];
+  const offsetOf = (row: GroupPartition): number =>
+    own[format.partition(row)] ?? row.committed ?? row.startOffset ?? 0;
 
   const reset = (dryRun: boolean): OffsetsReset => ({
     ...(topic === "" ? {} : { topics: [{ topic }] }),
@@ -46,34 +54,30 @@ export function ResetDialog({
                 offsets: rows.map((row) => ({
                   topic: row.topic,
                   partition: row.partition,
-                  offset:
-                    own[`${row.topic} ${row.partition}`] ?? row.committed ?? row.startOffset ?? 0,
+                  offset: offsetOf(row),
                 })),
               }
             : kind,
     dryRun,
   });
-  const send = async (dryRun: boolean): Promise<void> => {
-    try {
-      const path = apiPath(["groups", detail.name, "offsets"]);
-      const answer = await (dryRun ? call : callWithUndo)<OffsetsPlan>("POST", path, reset(dryRun));
-      if (dryRun) {
-        setPlan(answer);
-      } else {
-        showToast(`Offsets of ${detail.name} reset`);
-        onDone();
-      }
-    } catch (thrown) {
-      showProblem(thrown);
-    }
-  };
-  const change = (next: () => void) => {
-    setPlan(undefined);
-    next();
+  const path = apiPath(["groups", detail.name, "offsets"]);
+  const preview = async (): Promise<void> => setPlan(await call("POST", path, reset(true)));
+  const run = async (): Promise<void> => {
+    await callWithUndo("POST", path, reset(false));
+    showToast(`Offsets of ${detail.name} reset`);
+    onDone();
   };
   const hasMembers = detail.memberRows.length > 0;
   return (
-    <Dialog title={`Reset offsets of ${detail.name}`} onClose={onClose} wide>
+    <FormDialog
+      title={`Reset offsets of ${detail.name}`}
+      wide
+      submit={{ label: "Preview", run: preview, disabled: kind === "time" && time === "" }}
+      apply={{ label: "Reset", run, disabled: plan === undefined || hasMembers }}
+      code={resetSnippets(detail.name, reset(true), detail.type === "share")}
+      onInput={() => setPlan(undefined)}
+      onClose={onClose}
+    >
       {hasMembers ? (
         <div class="notice warning">
           <strong>The group has members.</strong>
@@ -83,163 +87,98 @@ export function ResetDialog({
         </div>
       ) : null}
       <div class="fields">
-        <label class="field">
-          <span>Topic</span>
-          <select
-            class="input"
-            value={topic}
-            onChange={(event) => change(() => setTopic(event.currentTarget.value))}
-          >
-            <option value="">all topics of the group</option>
-            {topics.map((name) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
-        </label>
-        <label class="field">
-          <span>New position</span>
-          <select
-            class="input"
-            value={kind}
-            onChange={(event) => change(() => setKind(event.currentTarget.value as Kind))}
-          >
-            <option value="earliest">first record</option>
-            <option value="latest">end of the log</option>
-            <option value="time">time</option>
-            <option value="shift">shift by a number of offsets</option>
-            <option value="offsets">offset for each partition</option>
-          </select>
-        </label>
+        <Field
+          label="Topic"
+          options={[["", "all topics of the group"], ...topics]}
+          value={topic}
+          onInput={setTopic}
+        />
+        <Field
+          label="New position"
+          options={[
+            ["earliest", "first record"],
+            ["latest", "end of the log"],
+            ["time", "time"],
+            ["shift", "shift by a number of offsets"],
+            ["offsets", "offset for each partition"],
+          ]}
+          value={kind}
+          onInput={setKind}
+        />
         {kind === "time" ? (
-          <label class="field">
-            <span>Time</span>
-            <input
-              class="input"
-              type="datetime-local"
-              step={1}
-              value={time}
-              onInput={(event) => change(() => setTime(event.currentTarget.value))}
-            />
-          </label>
+          <Field label="Time" type="datetime-local" step={1} value={time} onInput={setTime} />
         ) : null}
         {kind === "shift" ? (
-          <label class="field">
-            <span>Shift by, in offsets (negative: backwards)</span>
-            <input
-              class="input"
-              type="number"
-              value={shift}
-              onInput={(event) => change(() => setShift(Number(event.currentTarget.value)))}
-            />
-          </label>
+          <Field
+            label="Shift by, in offsets (negative: backwards)"
+            type="number"
+            value={shift}
+            onInput={(text) => setShift(Number(text))}
+          />
         ) : null}
       </div>
       {kind === "offsets" ? (
-        <div class="table-wrap">
-          <table>
-            <thead>
-              <tr>
-                <th>Partition</th>
-                <th class="num">Start</th>
-                <th class="num">End</th>
-                <th>New offset</th>
-              </tr>
-            </thead>
-            <tbody>
-              {rows.map((row) => (
-                <tr key={`${row.topic} ${row.partition}`}>
-                  <td class="cell-name">
-                    {row.topic}-{row.partition}
-                  </td>
-                  <td class="num">
-                    <Figure of={row.startOffset} as={format.count} />
-                  </td>
-                  <td class="num">
-                    <Figure of={row.endOffset} as={format.count} />
-                  </td>
-                  <td>
-                    <input
-                      class="input"
-                      type="number"
-                      min={0}
-                      aria-label={`Offset of ${row.topic}-${row.partition}`}
-                      value={
-                        own[`${row.topic} ${row.partition}`] ??
-                        row.committed ??
-                        row.startOffset ??
-                        0
-                      }
-                      onInput={(event) => {
-                        const value = Number(event.currentTarget.value);
-                        change(() => setOwn({ ...own, [`${row.topic} ${row.partition}`]: value }));
-                      }}
-                    />
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
+        <Table
+          rows={rows}
+          keyOf={format.partition}
+          columns={[
+            { title: "Partition", class: "cell-name", cell: format.partition },
+            {
+              title: "Start",
+              class: "num",
+              cell: (row) => <Figure of={row.startOffset} as={format.count} />,
+            },
+            {
+              title: "End",
+              class: "num",
+              cell: (row) => <Figure of={row.endOffset} as={format.count} />,
+            },
+            {
+              title: "New offset",
+              cell: (row) => (
+                <Input
+                  type="number"
+                  min={0}
+                  aria-label={`Offset of ${format.partition(row)}`}
+                  value={offsetOf(row)}
+                  onInput={(text) => setOwn({ ...own, [format.partition(row)]: Number(text) })}
+                />
+              ),
+            },
+          ]}
+        />
       ) : null}
       {plan === undefined ? null : <Plan plan={plan} />}
       <LossNotice losses={plan?.warnings ?? []} />
-      <div class="row">
-        <button
-          type="button"
-          class={plan === undefined ? "button primary" : "button"}
-          disabled={kind === "time" && time === ""}
-          onClick={() => void send(true)}
-        >
-          Preview
-        </button>
-        <button
-          type="button"
-          class={plan === undefined ? "button" : "button primary"}
-          disabled={plan === undefined || hasMembers}
-          onClick={() => void send(false)}
-        >
-          Reset
-        </button>
-        <AsCode of={resetSnippets(detail.name, reset(true), detail.type === "share")} />
-      </div>
       <UndoOutlook />
-    </Dialog>
+    </FormDialog>
   );
 }
 
 function Plan({ plan }: { plan: OffsetsPlan }): JSX.Element {
   return (
-    <div class="table-wrap" tabIndex={0} role="region" aria-label="Preview">
-      <table>
-        <thead>
-          <tr>
-            <th>Partition</th>
-            <th class="num">Old offset</th>
-            <th class="num">New offset</th>
-            <th class="num">Difference</th>
-            <th class="num">Offsets left</th>
-          </tr>
-        </thead>
-        <tbody>
-          {plan.rows.map((row) => {
-            const change = row.after - (row.before ?? 0);
-            return (
-              <tr key={`${row.topic} ${row.partition}`}>
-                <td class="cell-name">
-                  {row.topic}-{row.partition}
-                </td>
-                <td class="num">{row.before === undefined ? "–" : format.count(row.before)}</td>
-                <td class="num">{format.count(row.after)}</td>
-                <td class="num">
-                  {change > 0 ? "+" : ""}
-                  {format.count(change)}
-                </td>
-                <td class="num">{format.count(Math.max(0, row.endOffset - row.after))}</td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
-    </div>
+    <Table
+      label="Preview"
+      rows={plan.rows}
+      columns={[
+        { title: "Partition", class: "cell-name", cell: format.partition },
+        {
+          title: "Old offset",
+          class: "num",
+          cell: (row) => (row.before === undefined ? "–" : format.count(row.before)),
+        },
+        { title: "New offset", class: "num", cell: (row) => format.count(row.after) },
+        { title: "Difference", class: "num", cell: (row) => signed(row.after - (row.before ?? 0)) },
+        {
+          title: "Offsets left",
+          class: "num",
+          cell: (row) => format.count(Math.max(0, row.endOffset - row.after)),
+        },
+      ]}
+    />
   );
+}
+
+function signed(count: number): string {
+  return `${count > 0 ? "+" : ""}${format.count(count)}`;
 }

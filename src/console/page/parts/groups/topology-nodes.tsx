@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import type { Subtopology } from "../../../shared/group-api.ts";
 import { linkTo } from "../../state/router.ts";
+import { Table } from "../common/table.tsx";
 
 /** The nodes of a Kafka Streams program, if a member has described its topology. */
 export function TopologyNodes({ of: parts }: { of: readonly Subtopology[] }): JSX.Element | null {
@@ -9,32 +10,18 @@ export function TopologyNodes({ of: parts }: { of: readonly Subtopology[] }): JS
   );
   if (rows.length === 0) return null;
   return (
-    <div class="table-wrap" tabIndex={0} role="region" aria-label="Nodes">
-      <table>
-        <thead>
-          <tr>
-            <th>Subtopology</th>
-            <th>Node</th>
-            <th>Topics</th>
-            <th>Stores</th>
-            <th>Next</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map(({ subtopologyId, node }) => (
-            <tr key={node.name}>
-              <td>{subtopologyId}</td>
-              <td>{node.name}</td>
-              <td>
-                <TopicLinks names={node.topics} />
-              </td>
-              <td>{node.stores.join(", ")}</td>
-              <td>{node.successors.join(", ")}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Table
+      label="Nodes"
+      rows={rows}
+      keyOf={({ node }) => node.name}
+      columns={[
+        { title: "Subtopology", cell: ({ subtopologyId }) => subtopologyId },
+        { title: "Node", cell: ({ node }) => node.name },
+        { title: "Topics", cell: ({ node }) => <TopicLinks names={node.topics} /> },
+        { title: "Stores", cell: ({ node }) => node.stores.join(", ") },
+        { title: "Next", cell: ({ node }) => node.successors.join(", ") },
+      ]}
+    />
   );
 }
 

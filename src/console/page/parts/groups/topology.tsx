@@ -4,6 +4,7 @@ import type { Subtopology } from "../../../shared/group-api.ts";
 import { programNames } from "../../state/programs.ts";
 import { linkTo } from "../../state/router.ts";
 import { Card } from "../common/page.tsx";
+import { Table } from "../common/table.tsx";
 import { TopicLinks, TopologyNodes } from "./topology-nodes.tsx";
 
 /** The subtopologies of a Kafka Streams program, with the topics between them. */
@@ -24,38 +25,19 @@ export function Topology({
   if (parts.length === 0) return null;
   return (
     <Card title="Topology" flush>
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Topology">
-        <table>
-          <thead>
-            <tr>
-              <th>Subtopology</th>
-              <th>Reads</th>
-              <th>Writes</th>
-              <th>State</th>
-              <th class="num">Tasks</th>
-              <th class="num">Standby</th>
-            </tr>
-          </thead>
-          <tbody>
-            {parts.map((part) => (
-              <tr key={part.subtopologyId}>
-                <td>{part.subtopologyId}</td>
-                <td>
-                  <TopicLinks names={part.sources} />
-                </td>
-                <td>
-                  <TopicLinks names={part.sinks} />
-                </td>
-                <td>
-                  <TopicLinks names={part.changelogs} />
-                </td>
-                <td class="num">{format.count(part.active)}</td>
-                <td class="num">{format.count(part.standby)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        label="Topology"
+        rows={parts}
+        keyOf={(part) => part.subtopologyId}
+        columns={[
+          { title: "Subtopology", cell: (part) => part.subtopologyId },
+          { title: "Reads", cell: (part) => <TopicLinks names={part.sources} /> },
+          { title: "Writes", cell: (part) => <TopicLinks names={part.sinks} /> },
+          { title: "State", cell: (part) => <TopicLinks names={part.changelogs} /> },
+          { title: "Tasks", class: "num", cell: (part) => format.count(part.active) },
+          { title: "Standby", class: "num", cell: (part) => format.count(part.standby) },
+        ]}
+      />
       <TopologyNodes of={parts} />
     </Card>
   );

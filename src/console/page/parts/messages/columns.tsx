@@ -5,6 +5,8 @@ import { COLUMNS_MAX, writeColumns } from "../../../shared/message-fields.ts";
 import { fieldPaths } from "../../state/field-paths.ts";
 import { route, setQuery } from "../../state/router.ts";
 import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
+import { Check, Input, toggled } from "../common/field.tsx";
 import { Icon } from "../common/icons.tsx";
 
 /** Fields that the dialog offers. Others can be typed. */
@@ -37,9 +39,9 @@ export function ColumnsButton({
   const [isOpen, open] = useState(false);
   return (
     <>
-      <button type="button" class="button" onClick={() => open(true)}>
+      <Button onClick={() => open(true)}>
         <Icon name="columns" size={16} /> Columns
-      </button>
+      </Button>
       {isOpen ? (
         <ColumnsDialog
           columns={columns}
@@ -84,9 +86,9 @@ function ColumnsDialog({
       title="Columns"
       onClose={onClose}
       foot={
-        <button type="button" class="button primary" onClick={onClose}>
+        <Button kind="primary" onClick={onClose}>
           Done
-        </button>
+        </Button>
       }
     >
       <p class="muted">
@@ -94,36 +96,29 @@ function ColumnsDialog({
         browser remembers them for the topic.
       </p>
       {listed.length === 0 ? <p>The messages in the list have no fields.</p> : null}
-      <div class="choices-list" role="group" aria-label="Fields">
+      <div class="choices-list mono" role="group" aria-label="Fields">
         {listed.map((field) => (
-          <label key={field} class="check mono">
-            <input
-              type="checkbox"
-              checked={columns.includes(field)}
-              disabled={isFull && !columns.includes(field)}
-              onChange={() =>
-                onChange(
-                  columns.includes(field)
-                    ? columns.filter((column) => column !== field)
-                    : [...columns, field],
-                )
-              }
-            />
+          <Check
+            key={field}
+            checked={columns.includes(field)}
+            disabled={isFull && !columns.includes(field)}
+            onInput={() => onChange(toggled(columns, field))}
+          >
             {field}
-          </label>
+          </Check>
         ))}
       </div>
       <form class="row" onSubmit={add}>
-        <input
-          class="input mono search"
+        <Input
+          class="mono search"
           aria-label="Another field"
           placeholder="value.customer.city"
           value={typed}
-          onInput={(event) => setTyped(event.currentTarget.value)}
+          onInput={setTyped}
         />
-        <button type="submit" class="button" disabled={isFull || typed.trim() === ""}>
+        <Button type="submit" disabled={isFull || typed.trim() === ""}>
           Add
-        </button>
+        </Button>
       </form>
     </Dialog>
   );

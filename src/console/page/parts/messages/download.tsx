@@ -10,6 +10,7 @@ import {
 } from "../../state/message-pages.ts";
 import { saveFile } from "../../state/save-file.ts";
 import { showProblem } from "../common/toast.tsx";
+import { Button } from "../common/button.tsx";
 
 const types: Readonly<Record<DownloadFormat, string>> = {
   ndjson: "application/x-ndjson",
@@ -78,23 +79,16 @@ function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): 
   if (progress === undefined) {
     return (
       <span class="joined" role="group" aria-label="Download">
-        <button type="button" class="button" onClick={() => void start("ndjson")}>
-          Download all matches
-        </button>
-        <button
-          type="button"
-          class="button"
-          aria-label="Download all matches as CSV"
-          onClick={() => void start("csv")}
-        >
+        <Button onClick={() => start("ndjson")}>Download all matches</Button>
+        <Button aria-label="Download all matches as CSV" onClick={() => start("csv")}>
           CSV
-        </button>
+        </Button>
       </span>
     );
   }
   return (
-    <button type="button" class="button" onClick={() => running.current?.abort()}>
+    <Button onClick={() => running.current?.abort()}>
       Stop download ({format.count(progress.found)} of {format.count(progress.scanned)})
-    </button>
+    </Button>
   );
 }

@@ -2,6 +2,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import * as format from "../../state/format.ts";
 import { isExactNumber, parseJson } from "../../state/json.ts";
+import { Button } from "../common/button.tsx";
 
 /** Entries of an object or array shown at first, and added with each click. */
 const ENTRIES_STEP = 200;
@@ -74,14 +75,10 @@ function Node({
         ))}
         {entries.length > shownMax ? (
           <li>
-            <button
-              type="button"
-              class="button bare"
-              onClick={() => setShownMax(shownMax + ENTRIES_STEP)}
-            >
+            <Button kind="bare" onClick={() => setShownMax(shownMax + ENTRIES_STEP)}>
               {format.count(Math.min(ENTRIES_STEP, entries.length - shownMax))} more of{" "}
               {format.count(entries.length - shownMax)}
-            </button>
+            </Button>
           </li>
         ) : null}
       </ul>

@@ -3,6 +3,9 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import type { Wanted } from "../../state/message-pages.ts";
 import { setQuery } from "../../state/router.ts";
 import { DraftInput } from "../common/draft-input.tsx";
+import { Button } from "../common/button.tsx";
+import { Input, Search } from "../common/field.tsx";
+import { partitionOptions } from "../topics/partition-options.ts";
 
 /** Selects the messages of the list. */
 export function MessageControls({
@@ -29,49 +32,37 @@ export function MessageControls({
   return (
     <form class="row" onSubmit={submit} role="search" aria-label="Messages">
       <BeginControls from={wanted.from} />
-      <select
-        class="input"
+      <Input
         aria-label="Partition"
+        options={partitionOptions(partitions)}
         value={wanted.partition}
-        onChange={(event) => setQuery({ partition: event.currentTarget.value }, false)}
-      >
-        <option value="">All partitions</option>
-        {Array.from({ length: partitions }, (_, index) => (
-          <option key={index} value={index}>
-            Partition {index}
-          </option>
-        ))}
-      </select>
-      <input
-        class="input"
+        onInput={(choice) => setQuery({ partition: choice }, false)}
+      />
+      <Input
         placeholder="Exact key"
         aria-label="Exact key"
         title="Reads only the partitions where producers put this key"
         spellcheck={false}
         style={{ width: "130px" }}
         value={key}
-        onInput={(event) => setKey(event.currentTarget.value)}
+        onInput={setKey}
       />
-      <input
-        type="search"
-        class="input search"
+      <Search
+        label="Search key, value and headers"
         placeholder="Search key, value, headers"
-        aria-label="Search key, value and headers"
         value={search}
-        onInput={(event) => setSearch(event.currentTarget.value)}
+        onInput={setSearch}
       />
-      <input
-        class="input search mono"
+      <Input
+        class="search mono"
         placeholder="Filter: value.total > 100"
         aria-label="Filter in JavaScript over key, value, headers, partition, offset, timestamp"
         title="JavaScript over key, value, headers, partition, offset and timestamp"
         spellcheck={false}
         value={filter}
-        onInput={(event) => setFilter(event.currentTarget.value)}
+        onInput={setFilter}
       />
-      <button type="submit" class="button">
-        Find
-      </button>
+      <Button type="submit">Find</Button>
     </form>
   );
 }
@@ -80,15 +71,19 @@ const HOUR_MS = 3_600_000;
 
 /** Selects the position at which the list begins. */
 function BeginControls({ from }: { from: string }): JSX.Element {
-  const [kind, detail = ""] = from.split(":", 2);
+  const [kind = "", detail = ""] = from.split(":", 2);
   return (
     <>
-      <select
-        class="input"
+      <Input
         aria-label="Start position"
+        options={[
+          ["newest", "Newest"],
+          ["oldest", "Oldest"],
+          ["offset", "From offset"],
+          ["time", "From time"],
+        ]}
         value={kind}
-        onChange={(event) => {
-          const value = event.currentTarget.value;
+        onInput={(value) => {
           const begin =
             value === "offset"
               ? "offset:0"
@@ -97,12 +92,7 @@ function BeginControls({ from }: { from: string }): JSX.Element {
                 : value;
           setQuery({ from: begin, tail: undefined }, false);
         }}
-      >
-        <option value="newest">Newest</option>
-        <option value="oldest">Oldest</option>
-        <option value="offset">From offset</option>
-        <option value="time">From time</option>
-      </select>
+      />
       {kind === "offset" ? (
         <DraftInput
           type="number"

@@ -8,6 +8,8 @@ import { parseJson } from "../../state/json.ts";
 import * as format from "../../state/format.ts";
 import { AsCode, copy } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
+import { Table } from "../common/table.tsx";
 import { ProblemNotice, Waiting } from "../common/page.tsx";
 import { headerText, PayloadView } from "./payload.tsx";
 import { isTyping } from "../frame/keys.tsx";
@@ -86,25 +88,15 @@ export function MessageDialog({
       foot={
         <>
           <span class="joined" role="group" aria-label="Other rows">
-            <button type="button" class="button" onClick={() => onStep(-1)}>
-              Previous row
-            </button>
-            <button type="button" class="button" onClick={() => onStep(1)}>
-              Next row
-            </button>
+            <Button onClick={() => onStep(-1)}>Previous row</Button>
+            <Button onClick={() => onStep(1)}>Next row</Button>
           </span>
-          <button type="button" class="button" onClick={() => void copy(location.href)}>
-            Copy link
-          </button>
+          <Button onClick={() => copy(location.href)}>Copy link</Button>
           {whole === undefined ? null : (
-            <button type="button" class="button" onClick={() => void copy(asJson(topic, whole))}>
-              Copy as JSON
-            </button>
+            <Button onClick={() => copy(asJson(topic, whole))}>Copy as JSON</Button>
           )}
-          <button
-            type="button"
+          <Button
             data-changes
-            class="button"
             disabled={isCut || whole.isMasked === true}
             {...(isCut
               ? { title: "The message is too large to produce from here." }
@@ -114,7 +106,7 @@ export function MessageDialog({
             onClick={() => setAgain(true)}
           >
             Produce again
-          </button>
+          </Button>
           <AsCode of={messageSnippets(topic, partition, offset)} />
         </>
       }
@@ -148,22 +140,21 @@ function HeaderTable({ message }: { message: MessageRow }): JSX.Element | null {
       <h3>
         Headers <span class="muted small">{format.count(message.headers.length)}</span>
       </h3>
-      <div class="table-wrap">
-        <table class="even names">
-          <tbody>
-            {message.headers.map(({ key, value }, index) => (
-              <tr key={`${index} ${key}`}>
-                <td class="mono cell-name">{key}</td>
-                <td
-                  class={value.kind === "null" || value.kind === "binary" ? "mono muted" : "mono"}
-                >
-                  {headerText(value)}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        class="even names"
+        rows={message.headers}
+        columns={[
+          { class: "mono cell-name", cell: ({ key }) => key },
+          {
+            class: "mono",
+            cell: ({ value }) => (
+              <span class={value.kind === "null" || value.kind === "binary" ? "muted" : ""}>
+                {headerText(value)}
+              </span>
+            ),
+          },
+        ]}
+      />
     </>
   );
 }
@@ -200,37 +191,35 @@ function Before({
             offset {format.count(previous.offset)}, {format.time(previous.timestamp)}
           </span>
         </h3>
-        <button type="button" class="button small" onClick={() => onOpen(previous)}>
+        <Button kind="small" onClick={() => onOpen(previous)}>
           Show previous
-        </button>
+        </Button>
       </div>
       {changes.length === 0 ? (
         <p class="muted">The value is the same.</p>
       ) : (
-        <div class="table-wrap">
-          <table class="even">
-            <thead>
-              <tr>
-                <th>Field</th>
-                <th>Before</th>
-                <th>Now</th>
-              </tr>
-            </thead>
-            <tbody>
-              {changes.map((change) => (
-                <tr key={change.path} class={`diff-${change.kind}`}>
-                  <td class="mono cell-name">{change.path === "" ? "value" : change.path}</td>
-                  <td class="mono" style={{ overflowWrap: "anywhere" }}>
-                    {change.kind === "added" ? "–" : JSON.stringify(change.before)}
-                  </td>
-                  <td class="mono" style={{ overflowWrap: "anywhere" }}>
-                    {change.kind === "removed" ? "–" : JSON.stringify(change.after)}
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
+        <Table
+          class="even"
+          rows={changes}
+          rowProps={(change) => ({ class: `diff-${change.kind}` })}
+          columns={[
+            {
+              title: "Field",
+              class: "mono cell-name",
+              cell: (change) => (change.path === "" ? "value" : change.path),
+            },
+            {
+              title: "Before",
+              class: "mono",
+              cell: (change) => (change.kind === "added" ? "–" : JSON.stringify(change.before)),
+            },
+            {
+              title: "Now",
+              class: "mono",
+              cell: (change) => (change.kind === "removed" ? "–" : JSON.stringify(change.after)),
+            },
+          ]}
+        />
       )}
     </>
   );

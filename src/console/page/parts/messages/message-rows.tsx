@@ -8,6 +8,8 @@ import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
 import { setQuery } from "../../state/router.ts";
 import { isTyping } from "../frame/keys.tsx";
 import { FormatBadge, headerText, PayloadLine } from "./payload.tsx";
+import { Button } from "../common/button.tsx";
+import { Table, type TableColumn } from "../common/table.tsx";
 
 export function MessageRows({
   rows,
@@ -41,84 +43,90 @@ export function MessageRows({
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
   }, [rows, selected]);
-  const body = useRef<HTMLTableSectionElement>(null);
+  const list = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
-    body.current?.children[selected]?.scrollIntoView({ block: "nearest" });
+    list.current?.querySelector("tr.selected")?.scrollIntoView({ block: "nearest" });
   }, [selected]);
-  const hasHeaders = rows.some(({ headers }) => headers.length > 0);
-  const hasSchemas = rows.some(({ value }) => (value.schema ?? value.undecodable) !== undefined);
   return (
-    <div class="table-wrap" tabIndex={0} role="region" aria-label="Messages">
-      <table class="messages" style={{ "--columns": String(columns.length), ...widthsOf(rows) }}>
-        <thead>
-          <tr>
-            <th class="num">
-              Part<span class="visually-hidden">ition</span>.
-            </th>
-            <th class="num">Offset</th>
-            <th>Time</th>
-            <th>Key</th>
-            {columns.map((column) => (
-              <th key={column} class="field-column" title={column}>
-                {shortName(column)}
-              </th>
-            ))}
-            <th>Value</th>
-            {hasHeaders ? <th class="hide-narrow">Headers</th> : null}
-          </tr>
-        </thead>
-        <tbody ref={body}>
-          {rows.map((row, index) => (
-            <tr
-              key={`${row.partition} ${row.offset}`}
-              class={index === selected ? "link-row selected" : "link-row"}
-              aria-current={row.offset === asked ? "location" : undefined}
-              onClick={() => onOpen(row)}
-            >
-              <td class="num">{row.partition}</td>
-              <td class="num">
-                <button
-                  type="button"
-                  class="button bare"
-                  aria-label={`Open message ${row.offset} of partition ${row.partition}`}
-                >
-                  {format.count(row.offset)}
-                </button>
-              </td>
-              <td class="time" title={format.fullTime(row.timestamp)}>
-                {format.time(row.timestamp)}
-              </td>
-              <td class="key">
-                <PayloadLine payload={row.key} />
-              </td>
-              {columns.map((column, index) => (
-                <td
-                  key={column}
-                  class="field-column"
-                  data-name={shortName(column)}
-                  title={row.fields?.[index] ?? undefined}
-                >
-                  {row.fields?.[index] ?? <span class="muted">–</span>}
-                </td>
-              ))}
-              <td class="value">
-                <div>
-                  <PayloadLine payload={row.value} isValue />
-                  {hasSchemas ? <FormatBadge payload={row.value} /> : null}
-                </div>
-              </td>
-              {hasHeaders ? (
-                <td class="hide-narrow muted" title={headersText(row)}>
-                  <span class="header-count">{row.headers.length || "–"}</span>
-                  <span class="message-value header-text">{headersText(row)}</span>
-                </td>
-              ) : null}
-            </tr>
-          ))}
-        </tbody>
-      </table>
+    <div ref={list} style={{ "--columns": String(columns.length), ...widthsOf(rows) }}>
+      <Table
+        label="Messages"
+        class="messages link-rows"
+        rows={rows}
+        keyOf={(row) => `${row.partition} ${row.offset}`}
+        rowProps={(row, index) => ({
+          class: index === selected ? "selected" : "",
+          "aria-current": row.offset === asked ? "location" : undefined,
+          onClick: () => onOpen(row),
+        })}
+        columns={columnsFor(rows, columns)}
+      />
     </div>
   );
+}
+
+function columnsFor(
+  rows: readonly MessageRow[],
+  fields: readonly string[],
+): (TableColumn<MessageRow> | false)[] {
+  const hasHeaders = rows.some(({ headers }) => headers.length > 0);
+  const hasSchemas = rows.some(({ value }) => (value.schema ?? value.undecodable) !== undefined);
+  return [
+    {
+      title: (
+        <>
+          Part<span class="visually-hidden">ition</span>.
+        </>
+      ),
+      class: "num",
+      cell: (row) => row.partition,
+    },
+    {
+      title: "Offset",
+      class: "num",
+      cell: (row) => (
+        <Button kind="bare" aria-label={`Open message ${row.offset} of partition ${row.partition}`}>
+          {format.count(row.offset)}
+        </Button>
+      ),
+    },
+    {
+      title: "Time",
+      class: "time",
+      cell: (row) => format.time(row.timestamp),
+      cellProps: (row) => ({ title: format.fullTime(row.timestamp) }),
+    },
+    { title: "Key", class: "key", cell: (row) => <PayloadLine payload={row.key} /> },
+    ...fields.map((field, index): TableColumn<MessageRow> => ({
+      title: <span title={field}>{shortName(field)}</span>,
+      class: "field-column",
+      cell: (row) => row.fields?.[index] ?? <span class="muted">–</span>,
+      cellProps: (row) => ({
+        "data-name": shortName(field),
+        title: row.fields?.[index] ?? undefined,
+      }),
+    })),
+    {
+      title: "Value",
+      class: "value",
+      cell: (row) => (
+        <div>
+          <PayloadLine payload={row.value} isValue />
+          {hasSchemas ? <FormatBadge payload={row.value} /> : null}
+        </div>
+      ),
+    },
+    hasHeaders && {
+      title: "Headers",
+      class: "hide-narrow muted",
+      cell: (row) => (
+        <div title={headersText(row)}>
+          <span class="header-count">{row.headers.length || "–"}</span>
+          <span class="message-value header-text">{headersText(row)}</span>
+        </div>
+      ),
+    },
+  ];
 }
 
 function headersText({ headers }: MessageRow): string {
@@ -172,13 +180,9 @@ export function NoMessages({
           {older !== undefined ? " Older messages were not searched yet." : ""}
         </p>
         {isKeyElsewhere ? (
-          <button type="button" class="button" onClick={() => setQuery({ everywhere: 1 }, false)}>
-            Search all partitions
-          </button>
+          <Button onClick={() => setQuery({ everywhere: 1 }, false)}>Search all partitions</Button>
         ) : null}
-        <button
-          type="button"
-          class="button"
+        <Button
           onClick={() =>
             setQuery(
               { search: undefined, key: undefined, filter: undefined, partition: undefined },
@@ -187,7 +191,7 @@ export function NoMessages({
           }
         >
           Show all
-        </button>
+        </Button>
       </div>
     );
   }
@@ -200,9 +204,9 @@ export function NoMessages({
             ? "No messages. The topic is empty, or its retention has deleted all records."
             : "No messages at or after this position."}
       </p>
-      <button type="button" data-changes class="button" onClick={onProduce}>
+      <Button data-changes onClick={onProduce}>
         Produce a message
-      </button>
+      </Button>
     </div>
   );
 }
@@ -223,9 +227,7 @@ function BeyondEnd({ offset, older }: { offset: number; older: string }): JSX.El
         {listed.join(" ")}
         {ends.length > ENDS_MAX ? ` ${ends.length - ENDS_MAX} more end before it too.` : ""}
       </p>
-      <button type="button" class="button" onClick={() => setQuery({ from: undefined }, false)}>
-        Show the newest
-      </button>
+      <Button onClick={() => setQuery({ from: undefined }, false)}>Show the newest</Button>
     </div>
   );
 }

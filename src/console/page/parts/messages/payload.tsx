@@ -9,6 +9,7 @@ import { JsonTree } from "./json-tree.tsx";
 import { exactText } from "../../../shared/message-line.ts";
 import { longLabel, shortLabel } from "../../../shared/schema-label.ts";
 import { linkTo } from "../../state/router.ts";
+import { Button } from "../common/button.tsx";
 
 /** Bytes per row in the hex view. */
 const HEX_ROW = 16;
@@ -121,26 +122,22 @@ export function PayloadView({ payload, label }: { payload: Payload; label: strin
         </h3>
         {payload.kind === "null" ? null : (
           <span class="row">
-            <button
-              type="button"
-              class="button small"
-              onClick={() =>
-                void copy(view === "hex" ? hexOf(bytesOf(payload), "") : readable.text)
-              }
+            <Button
+              kind="small"
+              onClick={() => copy(view === "hex" ? hexOf(bytesOf(payload), "") : readable.text)}
             >
               Copy {label}
-            </button>
+            </Button>
             <span class="joined" role="group" aria-label={`${title} as`}>
               {views.map((name) => (
-                <button
+                <Button
                   key={name}
-                  type="button"
-                  class="button small"
+                  kind="small"
                   aria-pressed={name === view}
                   onClick={() => choose(name)}
                 >
                   {viewNames[name]}
-                </button>
+                </Button>
               ))}
             </span>
           </span>

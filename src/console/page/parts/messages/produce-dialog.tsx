@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Problem } from "../../../shared/api.ts";
 import type {
   MessageRow,
@@ -11,13 +11,15 @@ import { ApiError, apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { postForEvents } from "../../state/post-events.ts";
 import { produceSnippets } from "../code/produce-snippets.ts";
-import { AsCode } from "../code/code.tsx";
-import { Dialog } from "../common/dialog.tsx";
+import { Check, Field } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
+import { CountProgress } from "../common/progress.tsx";
+import { partitionOptions } from "../topics/partition-options.ts";
 import { showToast, showProblem } from "../common/toast.tsx";
 import type { TopicSchemas } from "../../../shared/schema-api.ts";
 import { cluster } from "../../state/live.ts";
 import { exampleOf } from "../../state/schema-example.ts";
-import { contentOf, PartHead, SchemaNote, usePart } from "./produce-part.tsx";
+import { contentOf, EncodingChoice, SchemaNote, usePart } from "./produce-part.tsx";
 
 type Header = NonNullable<ProduceRequest["headers"]>[number];
 
@@ -65,7 +67,6 @@ export function ProduceDialog({
   const [times, setTimes] = useState(1);
   const [perSecond, setPerSecond] = useState(10);
   const [progress, setProgress] = useState<ProduceProgress | undefined>(undefined);
-  const abort = useRef<AbortController | undefined>(undefined);
   const allHeaders =
     begin !== undefined && headers === headerLines(begin)
       ? begin.headers.map(copyOf)
@@ -82,13 +83,10 @@ export function ProduceDialog({
     ...(partition === "" ? {} : { partition: Number(partition) }),
     ...(times > 1 ? { repeat: { count: times, perSecond } } : {}),
   };
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    const controller = new AbortController();
-    abort.current = controller;
+  const run = async (signal: AbortSignal): Promise<void> => {
     setProgress({ count: 0, total: times });
     try {
-      const done = await write(topic, request, controller.signal, setProgress);
+      const done = await write(topic, request, signal, setProgress);
       showToast(
         done.count === 1
           ? `Written at offset ${format.count(done.offset)} of partition ${done.partition}`
@@ -97,179 +95,122 @@ export function ProduceDialog({
       onDone();
       onClose();
     } catch (thrown) {
-      if (controller.signal.aborted) {
+      if (signal.aborted) {
         showToast("Stopped", "Messages written before remain in the topic.");
         onDone();
       } else showProblem(thrown);
     }
     setProgress(undefined);
   };
-  const leave = (): void => {
-    abort.current?.abort();
-    onClose();
-  };
-  const isBusy = progress !== undefined;
+  const label = progress ? "Writing …" : times > 1 ? `Produce ${format.count(times)}` : "Produce";
   const mistake = mistakeIn(headers);
   const isBroken = !isTombstone && value.encoding === "text" && isBrokenJson(value.text);
   return (
-    <Dialog title={`Produce to ${topic}`} onClose={leave} wide>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        {asked.problem === undefined ? null : (
-          <div class="notice warning" role="status">
-            <strong>It is unknown whether {topic} has a schema.</strong>
-            <span>The reason: {asked.problem.message}.</span>
-            <span class="muted">If the topic has none, choose Text for key and value.</span>
-          </div>
-        )}
-        <div class="fields">
-          <div class="field">
-            <PartHead id="the-key" title="Key (optional)" part={key} />
-            <input
-              id="the-key"
-              class="input mono"
-              value={key.text}
-              onInput={(event) => key.setText(event.currentTarget.value)}
-            />
-            {hasKey ? <SchemaNote part={key} /> : null}
-          </div>
-          <label class="field end">
-            <span>Partition</span>
-            <select
-              class="input"
-              value={partition}
-              onChange={(event) => setPartition(event.currentTarget.value)}
-            >
-              <option value="">{hasKey ? "by the key" : "any"}</option>
-              {Array.from({ length: partitions }, (_, index) => (
-                <option key={index}>{index}</option>
-              ))}
-            </select>
-          </label>
+    <FormDialog
+      title={`Produce to ${topic}`}
+      wide
+      submit={{ label, run, disabled: mistake !== undefined }}
+      canStop={times > 1}
+      code={produceSnippets(topic, request, { key: key.label?.format, value: value.label?.format })}
+      onClose={onClose}
+    >
+      {asked.problem === undefined ? null : (
+        <div class="notice warning" role="status">
+          <strong>It is unknown whether {topic} has a schema.</strong>
+          <span>The reason: {asked.problem.message}.</span>
+          <span class="muted">If the topic has none, choose Text for key and value.</span>
         </div>
-        <div class="field">
-          <PartHead id="the-value" title="Value" part={value} />
-          <textarea
-            id="the-value"
-            class="input"
-            disabled={isTombstone}
-            rows={Math.min(VALUE_ROWS_MAX, value.text.split("\n").length)}
-            value={value.text}
-            onInput={(event) => value.setText(event.currentTarget.value)}
-          />
-          {isTombstone ? null : <SchemaNote part={value} />}
-          {isBroken ? (
-            <small role="status">This is not valid JSON. It is written as text.</small>
-          ) : null}
-        </div>
-        {value.encoding === "schema" && value.label?.format === "PROTOBUF" ? (
-          <label class="field">
-            <span>Message type</span>
-            <input
-              class="input mono"
-              placeholder={
-                begin?.value.schema === undefined
-                  ? "the first one of the schema"
-                  : "that of the original"
-              }
-              value={message}
-              onInput={(event) => setMessage(event.currentTarget.value.trim())}
-            />
-          </label>
-        ) : null}
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={isTombstone}
-            onChange={() => setTombstone(!isTombstone)}
-          />
-          Tombstone: no value, compaction deletes the key
-        </label>
-        <label class="field">
-          <span>Headers, one per line: name: value</span>
-          <textarea
-            class="input"
-            style={{ minHeight: "54px" }}
-            aria-invalid={mistake !== undefined}
-            value={headers}
-            onInput={(event) => setHeaders(event.currentTarget.value)}
-          />
-          {mistake === undefined ? null : <small role="status">{mistake}</small>}
-        </label>
-        {kept.length === 0 ? null : (
-          <p class="muted">
-            {format.plural(kept.length, "more header")} of the original message that cannot be
-            edited here will be copied.
-          </p>
-        )}
-        <div class="fields">
-          <label class="field">
-            <span>Number of messages</span>
-            <input
-              class="input"
-              type="number"
-              min={1}
-              max={1_000_000}
-              value={times}
-              onInput={(event) => setTimes(Number(event.currentTarget.value))}
-            />
-          </label>
-          <label class="field">
-            <span>Messages per second</span>
-            <input
-              class="input"
-              type="number"
-              min={0.1}
-              max={100_000}
-              step="any"
-              disabled={times <= 1}
-              value={perSecond}
-              onInput={(event) => setPerSecond(Number(event.currentTarget.value))}
-            />
-          </label>
-        </div>
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={hasPlaceholders}
-            onChange={() => setPlaceholders(!hasPlaceholders)}
-          />
-          <span class="muted">
-            Fill in placeholders: <code>{"{{i}}"}</code> counts from 0, <code>{"{{uuid}}"}</code> is
-            a new id and <code>{"{{now}}"}</code> the time.
-          </span>
-        </label>
-        {progress === undefined || times <= 1 ? null : <Progress {...progress} />}
-        <div class="row">
-          <button type="submit" class="button primary" disabled={isBusy || mistake !== undefined}>
-            {isBusy ? "Writing …" : times > 1 ? `Produce ${format.count(times)}` : "Produce"}
-          </button>
-          {isBusy && times > 1 ? (
-            <button type="button" class="button" onClick={() => abort.current?.abort()}>
-              Stop
-            </button>
-          ) : null}
-          <AsCode
-            of={produceSnippets(topic, request, {
-              key: key.label?.format,
-              value: value.label?.format,
-            })}
-          />
-        </div>
-      </form>
-    </Dialog>
-  );
-}
-
-function Progress({ count, total }: ProduceProgress): JSX.Element {
-  return (
-    <div role="status">
-      <div class="meter">
-        <span style={{ width: `${(count / Math.max(1, total)) * 100}%` }} />
+      )}
+      <div class="fields end">
+        <Field
+          label="Key (optional)"
+          tools={<EncodingChoice of="key" part={key} />}
+          class="mono"
+          value={key.text}
+          onInput={key.setText}
+        >
+          {hasKey ? <SchemaNote part={key} /> : null}
+        </Field>
+        <Field
+          label="Partition"
+          options={partitionOptions(partitions, hasKey ? "by the key" : "any")}
+          value={partition}
+          onInput={setPartition}
+        />
       </div>
-      <p class="muted">
-        {format.count(count)} of {format.count(total)}
-      </p>
-    </div>
+      <Field
+        label="Value"
+        tools={<EncodingChoice of="value" part={value} />}
+        disabled={isTombstone}
+        rows={Math.min(VALUE_ROWS_MAX, value.text.split("\n").length)}
+        value={value.text}
+        onInput={value.setText}
+      >
+        {isTombstone ? null : <SchemaNote part={value} />}
+        {isBroken ? (
+          <small role="status">This is not valid JSON. It is written as text.</small>
+        ) : null}
+      </Field>
+      {value.encoding === "schema" && value.label?.format === "PROTOBUF" ? (
+        <Field
+          label="Message type"
+          class="mono"
+          placeholder={
+            begin?.value.schema === undefined
+              ? "the first one of the schema"
+              : "that of the original"
+          }
+          value={message}
+          onInput={(text) => setMessage(text.trim())}
+        />
+      ) : null}
+      <Check checked={isTombstone} onInput={setTombstone}>
+        Tombstone: no value, compaction deletes the key
+      </Check>
+      <Field
+        label="Headers, one per line: name: value"
+        rows={2}
+        style={{ minHeight: "54px" }}
+        aria-invalid={mistake !== undefined}
+        value={headers}
+        onInput={setHeaders}
+      >
+        {mistake === undefined ? null : <small role="status">{mistake}</small>}
+      </Field>
+      {kept.length === 0 ? null : (
+        <p class="muted">
+          {format.plural(kept.length, "more header")} of the original message that cannot be edited
+          here will be copied.
+        </p>
+      )}
+      <div class="fields">
+        <Field
+          label="Number of messages"
+          type="number"
+          min={1}
+          max={1_000_000}
+          value={times}
+          onInput={(text) => setTimes(Number(text))}
+        />
+        <Field
+          label="Messages per second"
+          type="number"
+          min={0.1}
+          max={100_000}
+          step="any"
+          disabled={times <= 1}
+          value={perSecond}
+          onInput={(text) => setPerSecond(Number(text))}
+        />
+      </div>
+      <Check checked={hasPlaceholders} onInput={setPlaceholders}>
+        <span class="muted">
+          Fill in placeholders: <code>{"{{i}}"}</code> counts from 0, <code>{"{{uuid}}"}</code> is a
+          new id and <code>{"{{now}}"}</code> the time.
+        </span>
+      </Check>
+      {progress === undefined || times <= 1 ? null : <CountProgress {...progress} />}
+    </FormDialog>
   );
 }
 

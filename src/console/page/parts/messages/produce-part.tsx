@@ -5,6 +5,7 @@ import { exactText } from "../../../shared/message-line.ts";
 import type { SchemaChoice, SchemaLabel, TopicSchema } from "../../../shared/schema-api.ts";
 import { longLabel, shortLabel } from "../../../shared/schema-label.ts";
 import { parseJson } from "../../state/json.ts";
+import { Button } from "../common/button.tsx";
 
 type Encoding = "schema" | "text" | "base64";
 
@@ -79,16 +80,7 @@ export function contentOf(payload: Payload): Content {
   return payload.kind === "binary" ? { base64: payload.text } : exactText(payload);
 }
 
-/** The name of a key's or value's field, and the choice of its encoding. */
-export function PartHead({
-  id,
-  title,
-  part,
-}: {
-  id: string;
-  title: string;
-  part: Part;
-}): JSX.Element {
+export function EncodingChoice({ of, part }: { of: "key" | "value"; part: Part }): JSX.Element {
   const { label, encoding, setEncoding } = part;
   const choices: readonly (readonly [Encoding, string])[] = [
     ...(label === undefined ? [] : [["schema", shortLabel(label)] as const]),
@@ -96,22 +88,18 @@ export function PartHead({
     ["base64", "Base64"],
   ];
   return (
-    <div class="row spread">
-      <label for={id}>{title}</label>
-      <span class="joined" role="group" aria-label={`Text or Base64, for ${id.replace("-", " ")}`}>
-        {choices.map(([one, name]) => (
-          <button
-            key={one}
-            type="button"
-            class="button small"
-            aria-pressed={one === encoding}
-            onClick={() => setEncoding(one)}
-          >
-            {name}
-          </button>
-        ))}
-      </span>
-    </div>
+    <span class="joined" role="group" aria-label={`Text or Base64, for the ${of}`}>
+      {choices.map(([one, name]) => (
+        <Button
+          key={one}
+          kind="small"
+          aria-pressed={one === encoding}
+          onClick={() => setEncoding(one)}
+        >
+          {name}
+        </Button>
+      ))}
+    </span>
   );
 }
 

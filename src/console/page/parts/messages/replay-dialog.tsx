@@ -1,14 +1,18 @@
 import type { JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { ReplayProgress, ReplayRequest } from "../../../shared/message-api.ts";
 import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { topicList } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
 import { postForEvents } from "../../state/post-events.ts";
-import { AsCode } from "../code/code.tsx";
 import { replaySnippets } from "../code/change-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
+import { Field } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
+import { CountProgress } from "../common/progress.tsx";
+import { partitionOptions } from "../topics/partition-options.ts";
 import { showToast, showProblem } from "../common/toast.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
 import { usePlan } from "../common/plan.tsx";
@@ -31,7 +35,6 @@ export function ReplayDialog({
   const [perSecond, setPerSecond] = useState("");
   const [progress, setProgress] = useState<ReplayProgress | undefined>(undefined);
   const [copied, setCopied] = useState<ReplayProgress & { readonly target: string }>();
-  const abort = useRef<AbortController | undefined>(undefined);
   const request: ReplayRequest = {
     target,
     ...(partition === "" ? {} : { partition: Number(partition) }),
@@ -41,25 +44,17 @@ export function ReplayDialog({
   };
   const path = apiPath(["topics", topic, "replay"]);
   const plan = usePlan([{ method: "POST", path, body: request }]);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    const controller = new AbortController();
-    abort.current = controller;
+  const run = async (signal: AbortSignal): Promise<void> => {
     setProgress({ copied: 0, total: 0, done: false });
     try {
-      const last = await replay(topic, request, controller.signal, setProgress);
+      const last = await replay(topic, request, signal, setProgress);
       if (last?.error !== undefined) showProblem(new Error(last.error));
       else if (last?.done === true) setCopied({ ...last, target });
     } catch (thrown) {
-      if (controller.signal.aborted)
-        showToast("Stopped", "Records copied before remain in the target topic.");
+      if (signal.aborted) showToast("Stopped", "Records copied before remain in the target topic.");
       else showProblem(thrown);
     }
     setProgress(undefined);
-  };
-  const leave = (): void => {
-    abort.current?.abort();
-    onClose();
   };
   if (copied !== undefined) {
     return (
@@ -72,121 +67,83 @@ export function ReplayDialog({
           <a class="button primary" href={linkTo(["topics", copied.target])} onClick={onClose}>
             Open {copied.target}
           </a>
-          <button type="button" class="button" onClick={onClose}>
-            Close
-          </button>
+          <Button onClick={onClose}>Close</Button>
         </div>
       </Dialog>
     );
   }
+  const rangeEnd =
+    kind === "time" ? { type: "datetime-local", step: 1 } : { type: "number", min: 0 };
   return (
-    <Dialog title={`Replay ${topic}`} onClose={leave}>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        <p class="muted">
-          Appends records with their keys, values, headers and timestamps to another topic. If it
-          does not exist, it is created with the same settings.
-        </p>
-        <label class="field">
-          <span>Target topic</span>
-          <input
-            class="input"
-            required
-            list="replay-topics"
-            value={target}
-            onInput={(event) => setTarget(event.currentTarget.value)}
-          />
-          <datalist id="replay-topics">
-            {topicList.value.slice(0, 200).map(({ name }) => (
-              <option key={name} value={name} />
-            ))}
-          </datalist>
-        </label>
-        <div class="fields">
-          <label class="field">
-            <span>Partition</span>
-            <select
-              class="input"
-              value={partition}
-              onChange={(event) => setPartition(event.currentTarget.value)}
-            >
-              <option value="">all</option>
-              {Array.from({ length: partitions }, (_, index) => (
-                <option key={index}>{index}</option>
-              ))}
-            </select>
-          </label>
-          <label class="field">
-            <span>Records</span>
-            <select
-              class="input"
-              value={kind}
-              onChange={(event) => {
-                setKind(event.currentTarget.value as RangeKind);
-                setFrom("");
-                setTo("");
-              }}
-            >
-              <option value="all">all</option>
-              <option value="time">in a time range</option>
-              <option value="offset">in an offset range</option>
-            </select>
-          </label>
-          {kind === "all" ? null : (
-            <>
-              <RangeEnd
-                name={kind === "time" ? "From" : "From offset"}
-                kind={kind}
-                placeholder="first record"
-                value={from}
-                onInput={setFrom}
-              />
-              <RangeEnd
-                name={kind === "time" ? "Until" : "To offset (exclusive)"}
-                kind={kind}
-                placeholder="current end"
-                value={to}
-                onInput={setTo}
-              />
-            </>
-          )}
-          <label class="field">
-            <span>Records per second</span>
-            <input
-              class="input"
-              type="number"
-              min={1}
-              placeholder="unlimited"
-              value={perSecond}
-              onInput={(event) => setPerSecond(event.currentTarget.value)}
+    <FormDialog
+      title={`Replay ${topic}`}
+      submit={{ label: "Replay", run }}
+      canStop
+      code={replaySnippets(topic, partitions, request)}
+      onClose={onClose}
+    >
+      <p class="muted">
+        Appends records with their keys, values, headers and timestamps to another topic. If it does
+        not exist, it is created with the same settings.
+      </p>
+      <Field label="Target topic" required list="replay-topics" value={target} onInput={setTarget}>
+        <datalist id="replay-topics">
+          {topicList.value.slice(0, 200).map(({ name }) => (
+            <option key={name} value={name} />
+          ))}
+        </datalist>
+      </Field>
+      <div class="fields">
+        <Field
+          label="Partition"
+          options={partitionOptions(partitions)}
+          value={partition}
+          onInput={setPartition}
+        />
+        <Field
+          label="Records"
+          options={[
+            ["all", "all"],
+            ["time", "in a time range"],
+            ["offset", "in an offset range"],
+          ]}
+          value={kind}
+          onInput={(choice) => {
+            setKind(choice);
+            setFrom("");
+            setTo("");
+          }}
+        />
+        {kind === "all" ? null : (
+          <>
+            <Field
+              label={kind === "time" ? "From" : "From offset"}
+              {...rangeEnd}
+              placeholder="first record"
+              value={from}
+              onInput={setFrom}
             />
-          </label>
-        </div>
-        <LossNotice losses={plan.warnings} />
-        {progress === undefined ? null : (
-          <div role="status">
-            <div class="meter">
-              <span
-                style={{ width: `${(progress.copied / Math.max(1, progress.total)) * 100}%` }}
-              />
-            </div>
-            <p class="muted">
-              {format.count(progress.copied)} of {format.count(progress.total)}
-            </p>
-          </div>
+            <Field
+              label={kind === "time" ? "Until" : "To offset (exclusive)"}
+              {...rangeEnd}
+              placeholder="current end"
+              value={to}
+              onInput={setTo}
+            />
+          </>
         )}
-        <div class="row">
-          <button type="submit" class="button primary" disabled={progress !== undefined}>
-            Replay
-          </button>
-          {progress === undefined ? null : (
-            <button type="button" class="button" onClick={() => abort.current?.abort()}>
-              Stop
-            </button>
-          )}
-          <AsCode of={replaySnippets(topic, partitions, request)} />
-        </div>
-      </form>
-    </Dialog>
+        <Field
+          label="Records per second"
+          type="number"
+          min={1}
+          placeholder="unlimited"
+          value={perSecond}
+          onInput={setPerSecond}
+        />
+      </div>
+      <LossNotice losses={plan.warnings} />
+      {progress && <CountProgress count={progress.copied} total={progress.total} />}
+    </FormDialog>
   );
 }
 
@@ -199,33 +156,6 @@ function positionOf(
 ): { readonly offset: number } | { readonly timeMs: number } | undefined {
   if (kind === "all" || text === "") return undefined;
   return kind === "time" ? { timeMs: Date.parse(text) } : { offset: Number(text) };
-}
-
-function RangeEnd({
-  name,
-  kind,
-  placeholder,
-  value,
-  onInput,
-}: {
-  name: string;
-  kind: "time" | "offset";
-  placeholder: string;
-  value: string;
-  onInput: (text: string) => void;
-}): JSX.Element {
-  return (
-    <label class="field">
-      <span>{name}</span>
-      <input
-        class="input"
-        {...(kind === "time" ? { type: "datetime-local", step: 1 } : { type: "number", min: 0 })}
-        placeholder={placeholder}
-        value={value}
-        onInput={(event) => onInput(event.currentTarget.value)}
-      />
-    </label>
-  );
 }
 
 /** Sends the request and reports its progress. */

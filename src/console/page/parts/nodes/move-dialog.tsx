@@ -5,9 +5,10 @@ import { call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { topicList } from "../../state/live.ts";
 import { movesSnippets } from "../code/change-snippets.ts";
-import { AsCode } from "../code/code.tsx";
-import { Dialog } from "../common/dialog.tsx";
-import { showProblem, showToast } from "../common/toast.tsx";
+import { Check, Field, toggled } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
+import { Table } from "../common/table.tsx";
+import { showToast } from "../common/toast.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
 
 export type MoveKind = NewMoves["kind"];
@@ -59,7 +60,6 @@ export function MoveDialog({
   const [to, setTo] = useState<readonly number[]>([]);
   const [limit, setLimit] = useState("");
   const [plan, setPlan] = useState<MovePlan | undefined>(undefined);
-  const [isBusy, setBusy] = useState(false);
   const { title, about, none } = words[kind];
   const moves = (dryRun: boolean): NewMoves => ({
     kind,
@@ -68,25 +68,14 @@ export function MoveDialog({
     ...(limit === "" ? {} : { bytesPerSecond: Math.max(1, Math.round(Number(limit) * MIB)) }),
     dryRun,
   });
-  const send = async (dryRun: boolean): Promise<void> => {
-    setBusy(true);
-    try {
-      const answer = await call<MovePlan>("POST", "api/moves", moves(dryRun));
-      if (dryRun) {
-        setPlan(answer);
-        return;
-      }
-      const failed = answer.rows.filter(({ error }) => error !== undefined);
-      const [first] = failed;
-      if (first === undefined)
-        showToast(`${format.plural(answer.rows.length, "partition")} moving`);
-      else showToast(`${format.plural(failed.length, "partition")} cannot move`, first.error, true);
-      onDone();
-    } catch (thrown) {
-      showProblem(thrown);
-    } finally {
-      setBusy(false);
-    }
+  const preview = async (): Promise<void> => setPlan(await call("POST", "api/moves", moves(true)));
+  const run = async (): Promise<void> => {
+    const answer = await call<MovePlan>("POST", "api/moves", moves(false));
+    const failed = answer.rows.filter(({ error }) => error !== undefined);
+    const [first] = failed;
+    if (first === undefined) showToast(`${format.plural(answer.rows.length, "partition")} moving`);
+    else showToast(`${format.plural(failed.length, "partition")} cannot move`, first.error, true);
+    onDone();
   };
   const change = (next: () => void): void => {
     setPlan(undefined);
@@ -95,105 +84,70 @@ export function MoveDialog({
   const isReady = kind !== "move" || (topic !== "" && to.length > 0);
   const isUseful = plan !== undefined && plan.rows.length > 0;
   return (
-    <Dialog title={title(node ?? -1)} onClose={onClose} wide>
+    <FormDialog
+      title={title(node ?? -1)}
+      wide
+      submit={{ label: "Preview", run: preview, disabled: !isReady }}
+      apply={{ label: "Start", run, disabled: !isUseful }}
+      code={isUseful ? movesSnippets(moves(false), plan) : undefined}
+      onClose={onClose}
+    >
       <p class="muted">{about}</p>
       <div class="fields">
         {kind === "move" ? (
-          <label class="field">
-            <span>Topic</span>
-            <select
-              class="input"
-              value={topic}
-              onChange={(event) => change(() => setTopic(event.currentTarget.value))}
-            >
-              <option value="">choose a topic</option>
-              {topicList.value.map(({ name }) => (
-                <option key={name}>{name}</option>
-              ))}
-            </select>
-          </label>
-        ) : null}
-        <label class="field">
-          <span>Copy rate limit in MiB/s</span>
-          <input
-            class="input"
-            type="number"
-            min={0.01}
-            step="any"
-            placeholder="none"
-            value={limit}
-            onInput={(event) => setLimit(event.currentTarget.value)}
+          <Field
+            label="Topic"
+            options={[["", "choose a topic"], ...topicList.value.map(({ name }) => name)]}
+            value={topic}
+            onInput={(choice) => change(() => setTopic(choice))}
           />
-        </label>
+        ) : null}
+        <Field
+          label="Copy rate limit in MiB/s"
+          type="number"
+          min={0.01}
+          step="any"
+          placeholder="none"
+          value={limit}
+          onInput={setLimit}
+        />
       </div>
       {kind === "move" ? (
         <fieldset class="choices">
           <legend>To the nodes</legend>
           {brokers.map(({ id, rack }) => (
-            <label key={id} class="check">
-              <input
-                type="checkbox"
-                checked={to.includes(id)}
-                onChange={() =>
-                  change(() =>
-                    setTo(to.includes(id) ? to.filter((one) => one !== id) : [...to, id]),
-                  )
-                }
-              />
+            <Check
+              key={id}
+              checked={to.includes(id)}
+              onInput={() => change(() => setTo(toggled(to, id)))}
+            >
               {id}
               {rack === undefined ? "" : ` (${rack})`}
-            </label>
+            </Check>
           ))}
         </fieldset>
       ) : null}
       {plan === undefined ? null : plan.rows.length === 0 ? <p>{none}</p> : <Plan plan={plan} />}
       <LossNotice losses={plan?.warnings ?? []} />
-      <div class="row">
-        <button
-          type="button"
-          class={isUseful ? "button" : "button primary"}
-          disabled={!isReady || isBusy}
-          onClick={() => void send(true)}
-        >
-          Preview
-        </button>
-        <button
-          type="button"
-          class={isUseful ? "button primary" : "button"}
-          disabled={!isUseful || isBusy}
-          onClick={() => void send(false)}
-        >
-          Start
-        </button>
-        {isUseful ? <AsCode of={movesSnippets(moves(false), plan)} /> : null}
-      </div>
-    </Dialog>
+    </FormDialog>
   );
 }
 
 function Plan({ plan }: { plan: MovePlan }): JSX.Element {
   return (
-    <div class="table-wrap" tabIndex={0} role="region" aria-label="Preview">
-      <table>
-        <thead>
-          <tr>
-            <th>{format.plural(plan.rows.length, "partition")}</th>
-            <th>Replicas now</th>
-            <th>Then</th>
-          </tr>
-        </thead>
-        <tbody>
-          {plan.rows.slice(0, ROWS_MAX).map(({ topic, partition, before, after }) => (
-            <tr key={`${topic} ${partition}`}>
-              <td class="cell-name">
-                {topic}-{partition}
-              </td>
-              <td>{before.join(", ")}</td>
-              <td>{after.join(", ")}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Table
+      label="Preview"
+      rows={plan.rows}
+      rowsMax={ROWS_MAX}
+      columns={[
+        {
+          title: format.plural(plan.rows.length, "partition"),
+          class: "cell-name",
+          cell: format.partition,
+        },
+        { title: "Replicas now", cell: ({ before }) => before.join(", ") },
+        { title: "Then", cell: ({ after }) => after.join(", ") },
+      ]}
+    />
   );
 }

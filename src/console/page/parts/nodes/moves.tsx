@@ -4,12 +4,27 @@ import type { MoveRow, NodesInfo } from "../../../shared/cluster-api.ts";
 import { call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { Card } from "../common/page.tsx";
+import { Button } from "../common/button.tsx";
+import { Input } from "../common/field.tsx";
+import { Table, type TableColumn } from "../common/table.tsx";
 import { Progress } from "../common/progress.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
 
 /** Rows shown at once. */
 const ROWS_MAX = 20;
 const MIB = 1024 ** 2;
+
+const columns: readonly TableColumn<MoveRow>[] = [
+  { title: "Partition", class: "cell-name", cell: format.partition },
+  { title: "From", cell: ({ removing }) => removing.join(", ") || "–" },
+  { title: "To", cell: ({ adding }) => adding.join(", ") || "–" },
+  {
+    title: "Copied",
+    class: "num",
+    cell: ({ copiedBytes = 0, totalBytes = 0 }) =>
+      `${format.bytes(copiedBytes)} of ${format.bytes(totalBytes)}`,
+  },
+];
 
 /** Partitions that move to other nodes, with progress, limit and cancel. */
 export function Moves({
@@ -40,9 +55,7 @@ export function Moves({
         <strong>Copying between brokers is limited to {format.bytes(throttle ?? 0)}/s.</strong>
         <span>No partition is moving. Remove the limit, so that it does not slow down others.</span>
         <div class="row" data-changes>
-          <button type="button" class="button" onClick={() => void limit(null)}>
-            Remove the limit
-          </button>
+          <Button onClick={() => limit(null)}>Remove the limit</Button>
         </div>
       </div>
     );
@@ -55,13 +68,9 @@ export function Moves({
       actions={
         <div class="row" data-changes>
           <Limit now={throttle} onLimit={limit} />
-          <button
-            type="button"
-            class="button danger"
-            onClick={() => void send("DELETE", "api/moves", "Moves cancelled")}
-          >
+          <Button kind="danger" onClick={() => send("DELETE", "api/moves", "Moves cancelled")}>
             Cancel all
-          </button>
+          </Button>
         </div>
       }
       flush
@@ -69,43 +78,8 @@ export function Moves({
       <div class="card-body">
         <Progress copied={copied} total={total} />
       </div>
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Moving partitions">
-        <table>
-          <thead>
-            <tr>
-              <th>Partition</th>
-              <th>From</th>
-              <th>To</th>
-              <th class="num">Copied</th>
-            </tr>
-          </thead>
-          <tbody>
-            {moves.slice(0, ROWS_MAX).map((move) => (
-              <Row key={`${move.topic} ${move.partition}`} move={move} />
-            ))}
-          </tbody>
-        </table>
-      </div>
-      {moves.length > ROWS_MAX ? (
-        <p class="card-foot muted">and {format.count(moves.length - ROWS_MAX)} more</p>
-      ) : null}
+      <Table label="Moving partitions" rows={moves} rowsMax={ROWS_MAX} columns={columns} />
     </Card>
-  );
-}
-
-function Row({ move }: { move: MoveRow }): JSX.Element {
-  const { topic, partition, adding, removing, copiedBytes = 0, totalBytes = 0 } = move;
-  return (
-    <tr>
-      <td class="cell-name">
-        {topic}-{partition}
-      </td>
-      <td>{removing.length === 0 ? "–" : removing.join(", ")}</td>
-      <td>{adding.length === 0 ? "–" : adding.join(", ")}</td>
-      <td class="num">
-        {format.bytes(copiedBytes)} of {format.bytes(totalBytes)}
-      </td>
-    </tr>
   );
 }
 
@@ -129,23 +103,18 @@ function Limit({
     <form class="row" onSubmit={submit}>
       <label class="check">
         Limit
-        <input
-          class="input"
+        <Input
           type="number"
           min={0.01}
           step="any"
           placeholder="none"
           style={{ width: "84px" }}
           value={shown}
-          onInput={(event) => setDraft(event.currentTarget.value)}
+          onInput={setDraft}
         />
         MiB/s
       </label>
-      {draft === undefined ? null : (
-        <button type="submit" class="button">
-          Set
-        </button>
-      )}
+      {draft === undefined ? null : <Button type="submit">Set</Button>}
     </form>
   );
 }

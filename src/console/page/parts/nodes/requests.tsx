@@ -4,6 +4,7 @@ import type { RequestFigures } from "../../../shared/cluster-api.ts";
 import { useGet, useReload } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { Card } from "../common/page.tsx";
+import { Table } from "../common/table.tsx";
 
 /** How often the figures are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -27,42 +28,44 @@ export function Requests(): JSX.Element | null {
       title={value.broker === undefined ? "Requests" : `Requests to broker ${value.broker}`}
       flush
     >
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Requests">
-        <table class="requests">
-          <thead>
-            <tr>
-              <th>Request</th>
-              <th class="num">Per second</th>
-              <th class="num hide-narrow">Since start</th>
-              <th class="num hide-narrow">Bytes</th>
-              <th class="num hide-narrow">Mean</th>
-              <th class="num hide-narrow">p50</th>
-              <th class="num hide-narrow">p99</th>
-            </tr>
-          </thead>
-          <tbody>
-            {value.rows.map(({ api, count, bytes, latency }) => (
-              <tr key={api}>
-                <td class="cell-name">{api}</td>
-                <td class="num">
-                  {seconds <= 0 ? "…" : format.rate((count - (earlier.get(api) ?? 0)) / seconds)}
-                </td>
-                <td class="num hide-narrow">{format.count(count)}</td>
-                <td class="num hide-narrow">{format.bytes(bytes)}</td>
-                <td class="num hide-narrow">
-                  {latency === undefined ? "–" : format.milliseconds(latency.meanMs)}
-                </td>
-                <td class="num hide-narrow">
-                  {latency === undefined ? "–" : `≤ ${format.milliseconds(latency.p50Ms)}`}
-                </td>
-                <td class="num hide-narrow">
-                  {latency === undefined ? "–" : `≤ ${format.milliseconds(latency.p99Ms)}`}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        label="Requests"
+        class="requests"
+        rows={value.rows}
+        columns={[
+          { title: "Request", class: "cell-name", cell: ({ api }) => api },
+          {
+            title: "Per second",
+            class: "num",
+            cell: ({ api, count }) =>
+              seconds <= 0 ? "…" : format.rate((count - (earlier.get(api) ?? 0)) / seconds),
+          },
+          {
+            title: "Since start",
+            class: "num hide-narrow",
+            cell: ({ count }) => format.count(count),
+          },
+          { title: "Bytes", class: "num hide-narrow", cell: ({ bytes }) => format.bytes(bytes) },
+          {
+            title: "Mean",
+            class: "num hide-narrow",
+            cell: ({ latency }) =>
+              latency === undefined ? "–" : format.milliseconds(latency.meanMs),
+          },
+          {
+            title: "p50",
+            class: "num hide-narrow",
+            cell: ({ latency }) =>
+              latency === undefined ? "–" : `≤ ${format.milliseconds(latency.p50Ms)}`,
+          },
+          {
+            title: "p99",
+            class: "num hide-narrow",
+            cell: ({ latency }) =>
+              latency === undefined ? "–" : `≤ ${format.milliseconds(latency.p99Ms)}`,
+          },
+        ]}
+      />
       <p class="muted small" style={{ padding: "10px 16px" }}>
         Time from request to response, since the console was opened. It includes the time that a
         fetch at the end of a log waits for records.

@@ -2,13 +2,12 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { CompatibilityChange, SchemaDeletion } from "../../../shared/schema-api.ts";
 import { apiPath, call } from "../../state/api.ts";
-import { AsCode } from "../code/code.tsx";
-import { ConfirmName } from "../common/confirm-name.tsx";
-import { Dialog } from "../common/dialog.tsx";
+import { Check, Field, type Option } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
 import { compatibilitySnippets, deleteSchemaSnippets } from "../code/schema-snippets.ts";
-import { showProblem, showToast } from "../common/toast.tsx";
+import { showToast } from "../common/toast.tsx";
 import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
-import { PlanNotice, usePlan } from "../common/plan.tsx";
+import { usePlan } from "../common/plan.tsx";
 
 /** Each level with its meaning. */
 const LEVELS = {
@@ -44,56 +43,32 @@ export function CompatibilityDialog({
 }): JSX.Element {
   // An empty text is the level of all subjects.
   const [level, setLevel] = useState(hasOwn ? before : "");
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
+  const run = async (): Promise<void> => {
     const path =
       subject === undefined
         ? "api/schema-compatibility"
         : apiPath(["schemas", subject, "compatibility"]);
-    try {
-      const body: CompatibilityChange = { level: level === "" ? null : level };
-      await call("PUT", path, body);
-      showToast("Compatibility level set");
-      onDone();
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+    const body: CompatibilityChange = { level: level === "" ? null : level };
+    await call("PUT", path, body);
+    showToast("Compatibility level set");
+    onDone();
   };
+  const options: Option[] = Object.keys(LEVELS);
+  if (subject !== undefined) options.unshift(["", "The level of all subjects"]);
   return (
-    <Dialog
-      title={
-        subject === undefined ? "Compatibility of all subjects" : `Compatibility of ${subject}`
-      }
+    <FormDialog
+      title={`Compatibility of ${subject ?? "all subjects"}`}
+      submit={{ label: "Save", run }}
+      code={level === "" ? undefined : compatibilitySnippets(url, subject, level)}
       onClose={onClose}
     >
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        {subject === undefined ? <p>Subjects with a level of their own keep it.</p> : null}
-        <label class="field">
-          <span>Level</span>
-          <select
-            class="input"
-            autofocus
-            aria-describedby="level-meaning"
-            value={level}
-            onChange={(event) => setLevel(event.currentTarget.value)}
-          >
-            {subject === undefined ? null : <option value="">The level of all subjects</option>}
-            {Object.keys(LEVELS).map((name) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
-        </label>
-        <p id="level-meaning" class="muted" role="status">
+      {subject === undefined ? <p>Subjects with a level of their own keep it.</p> : null}
+      <Field label="Level" autofocus options={options} value={level} onInput={setLevel}>
+        <p class="muted" role="status">
           {meaningOf(level)}
         </p>
-        <div class="row">
-          <button type="submit" class="button primary">
-            Save
-          </button>
-          {level === "" ? null : <AsCode of={compatibilitySnippets(url, subject, level)} />}
-        </div>
-      </form>
-    </Dialog>
+      </Field>
+    </FormDialog>
   );
 }
 
@@ -115,7 +90,6 @@ export function DeleteSchemaDialog({
   onClose: () => void;
   onDone: () => void;
 }): JSX.Element {
-  const [typed, setTyped] = useState("");
   const [isPermanent, setPermanent] = useState(isDeleted);
   const deletion: SchemaDeletion = {
     isPermanent,
@@ -124,50 +98,30 @@ export function DeleteSchemaDialog({
   const path = apiPath(["schemas", subject, "delete"]);
   const plan = usePlan([{ method: "POST", path, body: deletion }]);
   const what = version === undefined ? "all versions" : `version ${version}`;
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      await callWithUndo("POST", path, deletion);
-      showToast(`${version === undefined ? subject : `Version ${version}`} deleted`);
-      onDone();
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+  const run = async (): Promise<void> => {
+    await callWithUndo("POST", path, deletion);
+    showToast(`${version === undefined ? subject : `Version ${version}`} deleted`);
+    onDone();
   };
   return (
-    <Dialog
+    <FormDialog
       title={version === undefined ? "Delete the subject" : `Delete version ${version}`}
+      plan={plan}
+      confirm={{ noun: "subject", name: subject }}
+      submit={{ label: "Delete", kind: "danger", run }}
+      code={deleteSchemaSnippets(url, subject, deletion, isDeleted)}
       onClose={onClose}
     >
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        <p>
-          This deletes {what} of <strong style={{ overflowWrap: "anywhere" }}>{subject}</strong>
-          {isPermanent ? " permanently." : "."}
-        </p>
-        {isDeleted ? null : (
-          <label class="check">
-            <input
-              type="checkbox"
-              checked={isPermanent}
-              onInput={(event) => setPermanent(event.currentTarget.checked)}
-            />
-            Delete permanently
-          </label>
-        )}
-        <PlanNotice plan={plan} />
-        <UndoOutlook />
-        <ConfirmName noun="subject" typed={typed} onInput={setTyped} autofocus />
-        <div class="row">
-          <button
-            type="submit"
-            class="button danger"
-            disabled={typed !== subject || plan.isLoading}
-          >
-            Delete
-          </button>
-          <AsCode of={deleteSchemaSnippets(url, subject, deletion, isDeleted)} />
-        </div>
-      </form>
-    </Dialog>
+      <p>
+        This deletes {what} of <strong style={{ overflowWrap: "anywhere" }}>{subject}</strong>
+        {isPermanent ? " permanently." : "."}
+      </p>
+      {isDeleted ? null : (
+        <Check checked={isPermanent} onInput={setPermanent}>
+          Delete permanently
+        </Check>
+      )}
+      <UndoOutlook />
+    </FormDialog>
   );
 }

@@ -2,10 +2,11 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { NewSchema, SchemaInfo, SchemaResult, SchemaUse } from "../../../shared/schema-api.ts";
 import { apiPath, call } from "../../state/api.ts";
-import { AsCode } from "../code/code.tsx";
-import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
+import { Field } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
 import { registerSnippets } from "../code/schema-snippets.ts";
-import { showProblem, showToast } from "../common/toast.tsx";
+import { showToast } from "../common/toast.tsx";
 
 const TYPES = [
   ["AVRO", "Avro"],
@@ -37,96 +38,58 @@ export function RegisterSchemaDialog({
   const [result, setResult] = useState<SchemaResult | undefined>(undefined);
   const info = { type, schema, references };
   const send = async (dryRun: boolean): Promise<void> => {
-    try {
-      const body: NewSchema = { ...info, dryRun };
-      const path = apiPath(["schemas", subject, "versions"]);
-      const answer = await call<SchemaResult>("POST", path, body);
-      setResult(answer);
-      if (dryRun || answer.wasKnown || answer.problems.length > 0) return;
-      showToast(`Version ${answer.version} of ${subject} registered`);
-      onDone(subject);
-    } catch (thrown) {
-      showProblem(thrown);
-    }
-  };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    void send(false);
+    const body: NewSchema = { ...info, dryRun };
+    const path = apiPath(["schemas", subject, "versions"]);
+    const answer = await call<SchemaResult>("POST", path, body);
+    setResult(answer);
+    if (dryRun || answer.wasKnown || answer.problems.length > 0) return;
+    showToast(`Version ${answer.version} of ${subject} registered`);
+    onDone(subject);
   };
   const isRefused = result !== undefined && result.problems.length > 0;
   return (
-    <Dialog
+    <FormDialog
       title={known === undefined ? "Register a schema" : `New version of ${known}`}
-      onClose={onClose}
       wide
+      submit={{ label: "Register", run: () => send(false) }}
+      buttons={
+        <Button disabled={subject === "" || schema === ""} onClick={() => send(true)}>
+          Check
+        </Button>
+      }
+      code={registerSnippets(url, subject, info)}
+      onInput={() => setResult(undefined)}
+      onClose={onClose}
     >
-      <form class="page" onSubmit={submit} onInput={() => setResult(undefined)}>
-        <div class="fields">
-          {known === undefined ? (
-            <label class="field">
-              <span>Subject</span>
-              <input
-                class="input"
-                required
-                autofocus
-                autocapitalize="none"
-                autocomplete="off"
-                placeholder="orders-value"
-                value={subject}
-                onInput={(event) => setSubject(event.currentTarget.value)}
-              />
-            </label>
-          ) : null}
-          <label class="field">
-            <span>Format</span>
-            <select
-              class="input"
-              value={type}
-              onChange={(event) => setType(event.currentTarget.value)}
-            >
-              {TYPES.map(([value, name]) => (
-                <option key={value} value={value}>
-                  {name}
-                </option>
-              ))}
-            </select>
-          </label>
-        </div>
-        <div class="field">
-          <label for="schema-text">Schema</label>
-          <textarea
-            id="schema-text"
-            class="input mono"
-            rows={14}
+      <div class="fields">
+        {known === undefined ? (
+          <Field
+            label="Subject"
             required
-            spellcheck={false}
-            autofocus={known !== undefined}
-            aria-invalid={isRefused}
-            aria-describedby="schema-result"
-            value={schema}
-            onInput={(event) => setSchema(event.currentTarget.value)}
+            autofocus
+            autocapitalize="none"
+            autocomplete="off"
+            placeholder="orders-value"
+            value={subject}
+            onInput={setSubject}
           />
-          <div id="schema-result" role="status">
-            {result === undefined ? null : <Result of={result} subject={subject} />}
-          </div>
-        </div>
-        <References of={references} onChange={setReferences} />
-        <div class="row">
-          <button type="submit" class="button primary">
-            Register
-          </button>
-          <button
-            type="button"
-            class="button"
-            disabled={subject === "" || schema === ""}
-            onClick={() => void send(true)}
-          >
-            Check
-          </button>
-          <AsCode of={registerSnippets(url, subject, info)} />
-        </div>
-      </form>
-    </Dialog>
+        ) : null}
+        <Field label="Format" options={TYPES} value={type} onInput={setType} />
+      </div>
+      <Field
+        label="Schema"
+        rows={14}
+        required
+        spellcheck={false}
+        autofocus={known !== undefined}
+        aria-invalid={isRefused}
+        value={schema}
+        onInput={setSchema}
+      >
+        <div role="status">{result && <Result of={result} subject={subject} />}</div>
+      </Field>
+      <References of={references} onChange={setReferences} />
+    </FormDialog>
   );
 }
 
@@ -186,52 +149,37 @@ function References({
           onChange(of.with(at, { ...one, ...part }));
         const label = `Reference ${at + 1}`;
         return (
-          <div key={at} class="fields reference" role="group" aria-label={label}>
-            <label class="field">
-              <span>Name in the schema</span>
-              <input
-                class="input"
-                required
-                value={one.name}
-                onInput={(event) => change({ name: event.currentTarget.value })}
-              />
-            </label>
-            <label class="field">
-              <span>Subject of the reference</span>
-              <input
-                class="input"
-                required
-                value={one.subject}
-                onInput={(event) => change({ subject: event.currentTarget.value })}
-              />
-            </label>
-            <label class="field">
-              <span>Version</span>
-              <input
-                class="input"
-                type="number"
-                min={1}
-                required
-                value={one.version}
-                onInput={(event) => change({ version: Number(event.currentTarget.value) })}
-              />
-            </label>
-            <div class="field end">
-              <button
-                type="button"
-                class="button"
-                aria-label={`Remove reference ${at + 1}`}
-                onClick={() => onChange(of.toSpliced(at, 1))}
-              >
-                Remove
-              </button>
-            </div>
+          <div key={at} class="fields end reference" role="group" aria-label={label}>
+            <Field
+              label="Name in the schema"
+              required
+              value={one.name}
+              onInput={(text) => change({ name: text })}
+            />
+            <Field
+              label="Subject of the reference"
+              required
+              value={one.subject}
+              onInput={(text) => change({ subject: text })}
+            />
+            <Field
+              label="Version"
+              type="number"
+              min={1}
+              required
+              value={one.version}
+              onInput={(text) => change({ version: Number(text) })}
+            />
+            <Button
+              aria-label={`Remove reference ${at + 1}`}
+              onClick={() => onChange(of.toSpliced(at, 1))}
+            >
+              Remove
+            </Button>
           </div>
         );
       })}
-      <button type="button" class="button" onClick={() => onChange([...of, NEW_USE])}>
-        Add a reference
-      </button>
+      <Button onClick={() => onChange([...of, NEW_USE])}>Add a reference</Button>
     </fieldset>
   );
 }

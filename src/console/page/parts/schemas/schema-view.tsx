@@ -5,6 +5,7 @@ import type { OutlineType } from "../../state/schema-field.ts";
 import { outlineOf } from "../../state/schema-outline.ts";
 import { tokensOf } from "../../state/schema-tokens.ts";
 import { Card } from "../common/page.tsx";
+import { Table } from "../common/table.tsx";
 
 /** A longer text has no colours, and more fields have no rows: the page would be slow. */
 const COLOURED_LENGTH_MAX = 100_000;
@@ -42,40 +43,33 @@ export function SchemaFields({ of }: { of: SchemaInfo }): JSX.Element | null {
   const hasDocs = shown.some(({ fields }) => fields.some(({ doc }) => doc !== undefined));
   return (
     <Card title="Fields" flush>
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Fields">
-        <table class="schema-fields">
-          <thead>
-            <tr>
-              <th>Field</th>
-              <th>Type</th>
-              <th>{isProtobuf ? "Number" : "Default"}</th>
-              {hasDocs ? <th class="hide-narrow">Description</th> : null}
-            </tr>
-          </thead>
-          {shown.map(({ name, doc, fields }, index) => (
-            <tbody key={index}>
-              <tr>
-                <th scope="rowgroup" colSpan={hasDocs ? 4 : 3}>
-                  {name} {doc === undefined ? null : <span class="muted">{doc}</span>}
-                </th>
-              </tr>
-              {fields.map((field) => (
-                <tr key={field.name}>
-                  <td class="mono cell-name">{field.name}</td>
-                  <td class="mono syntax-keyword">{field.type}</td>
-                  <td class="mono">
-                    {field.number ?? field.default ?? (
-                      <span class="muted">{field.isRequired ? "required" : "optional"}</span>
-                    )}
-                  </td>
-                  {hasDocs ? <td class="hide-narrow">{field.doc}</td> : null}
-                </tr>
-              ))}
-            </tbody>
-          ))}
-        </table>
-        {left >= 0 ? null : <p class="empty muted">… and {format.plural(-left, "more field")}</p>}
-      </div>
+      <Table
+        label="Fields"
+        class="schema-fields"
+        sections={shown.map(({ name, doc, fields }) => ({
+          title: (
+            <>
+              {name} {doc === undefined ? null : <span class="muted">{doc}</span>}
+            </>
+          ),
+          rows: fields,
+        }))}
+        columns={[
+          { title: "Field", class: "mono cell-name", cell: ({ name }) => name },
+          { title: "Type", cell: ({ type }) => <span class="mono syntax-keyword">{type}</span> },
+          {
+            title: isProtobuf ? "Number" : "Default",
+            class: "mono",
+            cell: (field) =>
+              field.number ??
+              field.default ?? (
+                <span class="muted">{field.isRequired ? "required" : "optional"}</span>
+              ),
+          },
+          hasDocs && { title: "Description", class: "hide-narrow", cell: ({ doc }) => doc },
+        ]}
+      />
+      {left >= 0 ? null : <p class="empty muted">… and {format.plural(-left, "more field")}</p>}
     </Card>
   );
 }

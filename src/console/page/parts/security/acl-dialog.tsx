@@ -4,6 +4,7 @@ import type { AclInfo } from "../../../shared/security-api.ts";
 import { ChangeDialog } from "./change-dialog.tsx";
 import { aclSnippets, operationText } from "../code/security-snippets.ts";
 import { aclsOfRole, RoleFields, type Role } from "./acl-role.tsx";
+import { Check, Field, toggled } from "../common/field.tsx";
 
 /** The operations that Kafka checks for a type of resource. */
 const operations: Readonly<Record<string, readonly string[]>> = {
@@ -121,95 +122,70 @@ export function AclDialog({
         </fieldset>
       ) : null}
       <div class="fields">
-        <label class="field">
-          <span>User (* for all users)</span>
-          <input
-            class="input"
-            required
-            autofocus
-            autocapitalize="none"
-            value={principal}
-            onInput={(event) => set({ principal: event.currentTarget.value.trim() })}
-          />
-        </label>
-        <label class="field">
-          <span>Address (* for all)</span>
-          <input
-            class="input"
-            required
-            value={form.host}
-            onInput={(event) => set({ host: event.currentTarget.value.trim() })}
-          />
-        </label>
+        <Field
+          label="User (* for all users)"
+          required
+          autofocus
+          autocapitalize="none"
+          value={principal}
+          onInput={(text) => set({ principal: text.trim() })}
+        />
+        <Field
+          label="Address (* for all)"
+          required
+          value={form.host}
+          onInput={(text) => set({ host: text.trim() })}
+        />
       </div>
       {role === undefined ? (
         <>
           <div class="fields">
-            <label class="field">
-              <span>Permission</span>
-              <select
-                class="input"
-                value={form.permission}
-                onInput={(event) => set({ permission: event.currentTarget.value })}
-              >
-                <option value="allow">allow</option>
-                <option value="deny">deny (overrides every allow)</option>
-              </select>
-            </label>
-            <label class="field">
-              <span>Resource</span>
-              <select
-                class="input"
-                value={form.resourceType}
-                onInput={(event) => set({ resourceType: event.currentTarget.value })}
-              >
-                {Object.entries(typeNames).map(([type, name]) => (
-                  <option key={type} value={type}>
-                    {name}
-                  </option>
-                ))}
-              </select>
-            </label>
+            <Field
+              label="Permission"
+              options={[
+                ["allow", "allow"],
+                ["deny", "deny (overrides every allow)"],
+              ]}
+              value={form.permission}
+              onInput={(choice) => set({ permission: choice })}
+            />
+            <Field
+              label="Resource"
+              options={Object.entries(typeNames)}
+              value={form.resourceType}
+              onInput={(resourceType) => set({ resourceType })}
+            />
             {isCluster ? null : (
               <>
-                <label class="field">
-                  <span>Name (* for all)</span>
-                  <input
-                    class="input"
-                    required
-                    autocapitalize="none"
-                    value={form.resourceName}
-                    onInput={(event) => set({ resourceName: event.currentTarget.value })}
-                  />
-                </label>
-                <label class="field">
-                  <span>The name is</span>
-                  <select
-                    class="input"
-                    value={form.patternType}
-                    onInput={(event) => set({ patternType: event.currentTarget.value })}
-                  >
-                    <option value="literal">the whole name</option>
-                    <option value="prefixed">a prefix</option>
-                  </select>
-                </label>
+                <Field
+                  label="Name (* for all)"
+                  required
+                  autocapitalize="none"
+                  value={form.resourceName}
+                  onInput={(text) => set({ resourceName: text })}
+                />
+                <Field
+                  label="The name is"
+                  options={[
+                    ["literal", "the whole name"],
+                    ["prefixed", "a prefix"],
+                  ]}
+                  value={form.patternType}
+                  onInput={(choice) => set({ patternType: choice })}
+                />
               </>
             )}
           </div>
           <fieldset class="choices">
             <legend>Operations</legend>
             {known.map((operation) => (
-              <label class="check" key={operation}>
-                <input
-                  type="checkbox"
-                  checked={chosen.includes(operation)}
-                  onInput={(event) => {
-                    const others = chosen.filter((one) => one !== operation);
-                    choose(event.currentTarget.checked ? [...others, operation] : others);
-                  }}
-                />
+              <Check
+                key={operation}
+                checked={chosen.includes(operation)}
+                onInput={() => choose(toggled(chosen, operation))}
+              >
                 {operationText(operation)}
-              </label>
+              </Check>
             ))}
           </fieldset>
         </>

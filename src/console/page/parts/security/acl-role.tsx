@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { ACL_ROLES } from "../../../../client/admin/names/acl-roles.ts";
 import type { AclInfo } from "../../../shared/security-api.ts";
+import { Check, Field } from "../common/field.tsx";
 
 /** The rights of an application. Names are written as on the command line: `orders`, `orders-*` or `*`. */
 export interface Role {
@@ -44,36 +45,28 @@ export function RoleFields({
   return (
     <>
       <div class="fields">
-        <label class="field">
-          <span>Topic</span>
-          <input
-            class="input"
-            required
-            autocapitalize="none"
-            placeholder="orders, orders-* or *"
-            value={role.topic}
-            onInput={(event) => onChange({ ...role, topic: event.currentTarget.value.trim() })}
-          />
-        </label>
-        <label class="field">
-          <span>{isConsumer ? "Group" : "Transactional id"}</span>
-          <input
-            class="input"
-            autocapitalize="none"
-            placeholder={isConsumer ? "empty: reads without a group" : "empty: no transactions"}
-            value={role.other}
-            onInput={(event) => onChange({ ...role, other: event.currentTarget.value })}
-          />
-        </label>
-      </div>
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={role.usesSchemas}
-          onInput={(event) => onChange({ ...role, usesSchemas: event.currentTarget.checked })}
+        <Field
+          label="Topic"
+          required
+          autocapitalize="none"
+          placeholder="orders, orders-* or *"
+          value={role.topic}
+          onInput={(text) => onChange({ ...role, topic: text.trim() })}
         />
+        <Field
+          label={isConsumer ? "Group" : "Transactional id"}
+          autocapitalize="none"
+          placeholder={isConsumer ? "empty: reads without a group" : "empty: no transactions"}
+          value={role.other}
+          onInput={(text) => onChange({ ...role, other: text })}
+        />
+      </div>
+      <Check
+        checked={role.usesSchemas}
+        onInput={(checked) => onChange({ ...role, usesSchemas: checked })}
+      >
         May read the schemas of Moldau's registry
-      </label>
+      </Check>
     </>
   );
 }

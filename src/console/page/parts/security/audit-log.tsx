@@ -5,6 +5,8 @@ import { queryText, useGet, useReload } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { route, setQuery } from "../../state/router.ts";
 import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
+import { Button } from "../common/button.tsx";
+import { Search } from "../common/field.tsx";
 
 const PAGE_ENTRIES = 100;
 const RELOAD_MS = 5000;
@@ -35,14 +37,7 @@ export function AuditLog(): JSX.Element {
         </div>
       )}
       <div class="row">
-        <input
-          type="search"
-          class="input search"
-          placeholder="Search changes"
-          aria-label="Search changes"
-          value={search}
-          onInput={(event) => setQuery({ q: event.currentTarget.value })}
-        />
+        <Search label="Search changes" value={search} onInput={(text) => setQuery({ q: text })} />
         <code class="path muted">{value.file}</code>
       </div>
       <Card flush>
@@ -60,9 +55,7 @@ export function AuditLog(): JSX.Element {
       </Card>
       {value.hasMore ? (
         <div class="row">
-          <button type="button" class="button" onClick={() => setCount(count + PAGE_ENTRIES)}>
-            Older
-          </button>
+          <Button onClick={() => setCount(count + PAGE_ENTRIES)}>Older</Button>
         </div>
       ) : null}
     </>

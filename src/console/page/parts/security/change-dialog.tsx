@@ -2,10 +2,10 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { SecurityPlan } from "../../../shared/security-api.ts";
 import { call } from "../../state/api.ts";
-import { AsCode } from "../code/code.tsx";
-import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
 import type { Snippets } from "../code/snippets.ts";
-import { showProblem, showToast } from "../common/toast.tsx";
+import { showToast } from "../common/toast.tsx";
 import { LossNotice } from "../topics/loss-notice.tsx";
 
 /** A request, and the same as commands and as a program. */
@@ -40,58 +40,35 @@ export function ChangeDialog({
     | undefined
   >(undefined);
   const preview = async (of: PlannedChange, isDeletion = false): Promise<void> => {
-    try {
-      const plan = await call<SecurityPlan>("POST", path, { ...of.body, dryRun: true });
-      setPlanned({ of, plan, isDeletion });
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+    const plan = await call<SecurityPlan>("POST", path, { ...of.body, dryRun: true });
+    setPlanned({ of, plan, isDeletion });
   };
-  const apply = async ({ body }: PlannedChange): Promise<void> => {
-    try {
-      await call<SecurityPlan>("POST", path, { ...body, dryRun: false });
-      showToast("Saved");
-      onDone();
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+  const run = async (): Promise<void> => {
+    await call("POST", path, { ...planned?.of.body, dryRun: false });
+    showToast("Saved");
+    onDone();
   };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    void preview(change);
-  };
-  const isSame = planned?.plan.rows.every(({ action }) => action === "unchanged") === true;
+  const isUseful = planned?.plan.rows.some(({ action }) => action !== "unchanged") === true;
   return (
-    <Dialog title={title} onClose={onClose}>
-      <form class="page" onSubmit={submit} onInput={() => setPlanned(undefined)}>
-        {children}
-        {planned === undefined ? null : <Plan plan={planned.plan} />}
-        <LossNotice losses={planned?.plan.warnings ?? []} />
-        <div class="row">
-          <button type="submit" class={planned === undefined ? "button primary" : "button"}>
-            Preview
-          </button>
-          <button
-            type="button"
-            class={planned === undefined ? "button" : "button primary"}
-            disabled={planned === undefined || isSame}
-            onClick={() => planned !== undefined && void apply(planned.of)}
-          >
-            {planned?.isDeletion === true ? "Delete" : "Save"}
-          </button>
-          {deletion === undefined ? null : (
-            <button
-              type="button"
-              class="button danger"
-              onClick={() => void preview(deletion, true)}
-            >
-              Preview deletion
-            </button>
-          )}
-          <AsCode of={(planned?.of ?? change).snippets} />
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog
+      title={title}
+      submit={{ label: "Preview", run: () => preview(change) }}
+      apply={{ label: planned?.isDeletion === true ? "Delete" : "Save", run, disabled: !isUseful }}
+      buttons={
+        deletion && (
+          <Button kind="danger" onClick={() => preview(deletion, true)}>
+            Preview deletion
+          </Button>
+        )
+      }
+      code={(planned?.of ?? change).snippets}
+      onInput={() => setPlanned(undefined)}
+      onClose={onClose}
+    >
+      {children}
+      {planned === undefined ? null : <Plan plan={planned.plan} />}
+      <LossNotice losses={planned?.plan.warnings ?? []} />
+    </FormDialog>
   );
 }
 

@@ -4,6 +4,7 @@ import type { QuotaInfo } from "../../../shared/security-api.ts";
 import * as format from "../../state/format.ts";
 import { ChangeDialog } from "./change-dialog.tsx";
 import { quotaSnippets } from "../code/security-snippets.ts";
+import { Field } from "../common/field.tsx";
 
 const ofClients = {
   producer_byte_rate: "Produced bytes per second",
@@ -66,53 +67,40 @@ export function QuotaDialog({
     >
       {quota === undefined ? (
         <div class="fields">
-          <label class="field">
-            <span>For</span>
-            <select
-              class="input"
-              autofocus
-              value={kind}
-              onInput={(event) => setKind(event.currentTarget.value as Kind)}
-            >
-              {Object.entries(kinds).map(([name, { title }]) => (
-                <option key={name} value={name}>
-                  {title}
-                </option>
-              ))}
-            </select>
-          </label>
+          <Field
+            label="For"
+            autofocus
+            options={Object.entries(kinds).map(([name, { title }]) => [name, title])}
+            value={kind}
+            onInput={setKind}
+          />
           {kinds[kind].types.map((type) => (
-            <label class="field" key={type}>
-              <span>{typeNames[type]} (empty: all others)</span>
-              <input
-                class="input"
-                autocapitalize="none"
-                value={names[type] ?? ""}
-                onInput={(event) => setNames({ ...names, [type]: event.currentTarget.value })}
-              />
-            </label>
+            <Field
+              key={type}
+              label={`${typeNames[type]} (empty: all others)`}
+              autocapitalize="none"
+              value={names[type] ?? ""}
+              onInput={(text) => setNames({ ...names, [type]: text })}
+            />
           ))}
         </div>
       ) : null}
-      <div class="fields">
+      <div class="fields end">
         {Object.entries(labels).map(([name, label]) => (
-          <label class="field end" key={name}>
-            <span>
-              {label}
-              {name.endsWith("_byte_rate") && Number(values[name] ?? 0) >= 1000
-                ? ` (${format.bytes(Number(values[name]))})`
-                : ""}
-            </span>
-            <input
-              class="input"
-              type="number"
-              min={0}
-              step="any"
-              placeholder="no limit"
-              value={values[name] ?? ""}
-              onInput={(event) => setValues({ ...values, [name]: event.currentTarget.value })}
-            />
-          </label>
+          <Field
+            key={name}
+            label={
+              name.endsWith("_byte_rate") && Number(values[name] ?? 0) >= 1000
+                ? `${label} (${format.bytes(Number(values[name]))})`
+                : label
+            }
+            type="number"
+            min={0}
+            step="any"
+            placeholder="no limit"
+            value={values[name] ?? ""}
+            onInput={(text) => setValues({ ...values, [name]: text })}
+          />
         ))}
       </div>
     </ChangeDialog>

@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import type { UserInfo } from "../../../shared/security-api.ts";
 import { ChangeDialog } from "./change-dialog.tsx";
 import { userSnippets } from "../code/security-snippets.ts";
+import { Check, Field, toggled } from "../common/field.tsx";
 
 const MECHANISMS = ["SCRAM-SHA-512", "SCRAM-SHA-256"] as const;
 
@@ -37,45 +38,35 @@ export function UserDialog({
     >
       <div class="fields">
         {before === undefined ? (
-          <label class="field">
-            <span>Name</span>
-            <input
-              class="input"
-              required
-              autofocus
-              autocapitalize="none"
-              autocomplete="off"
-              value={user}
-              onInput={(event) => setUser(event.currentTarget.value)}
-            />
-          </label>
-        ) : null}
-        <label class="field">
-          <span>New password</span>
-          <input
-            class="input"
-            type="password"
+          <Field
+            label="Name"
             required
-            autocomplete="new-password"
-            value={password}
-            onInput={(event) => setPassword(event.currentTarget.value)}
+            autofocus
+            autocapitalize="none"
+            autocomplete="off"
+            value={user}
+            onInput={setUser}
           />
-        </label>
+        ) : null}
+        <Field
+          label="New password"
+          type="password"
+          required
+          autocomplete="new-password"
+          value={password}
+          onInput={setPassword}
+        />
       </div>
       <fieldset class="choices">
         <legend>Logins with</legend>
         {MECHANISMS.map((mechanism) => (
-          <label class="check" key={mechanism}>
-            <input
-              type="checkbox"
-              checked={mechanisms.includes(mechanism)}
-              onInput={(event) => {
-                const others = mechanisms.filter((one) => one !== mechanism);
-                choose(event.currentTarget.checked ? [...others, mechanism] : others);
-              }}
-            />
+          <Check
+            key={mechanism}
+            checked={mechanisms.includes(mechanism)}
+            onInput={() => choose(toggled(mechanisms, mechanism))}
+          >
             {mechanism}
-          </label>
+          </Check>
         ))}
       </fieldset>
     </ChangeDialog>

@@ -2,6 +2,7 @@ import type { JSX } from "preact";
 import type { StreamFigures } from "../../../../client/admin/stream-programs/program-types.ts";
 import * as format from "../../state/format.ts";
 import { Figure } from "../common/figure.tsx";
+import type { TableColumn } from "../common/table.tsx";
 import { Facts } from "../common/page.tsx";
 
 const shown = [
@@ -32,50 +33,13 @@ export function FigureFacts({
 }
 
 interface FigureRow {
-  readonly key: string;
-  readonly cells: JSX.Element;
   readonly figures: StreamFigures;
   readonly isNotAllowed?: boolean | undefined;
 }
 
-/** A table whose rows end with their figures. */
-export function FigureTable({
-  label,
-  heads,
-  rows,
-}: {
-  label: string;
-  heads: readonly string[];
-  rows: readonly FigureRow[];
-}): JSX.Element {
-  return (
-    <div class="table-wrap figure-table" tabIndex={0} role="region" aria-label={label}>
-      <table>
-        <thead>
-          <tr>
-            {heads.map((head) => (
-              <th key={head}>{head}</th>
-            ))}
-            {shown.map(({ key, name }) => (
-              <th key={key} class={`num ${key}`}>
-                {name}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map((row) => (
-            <tr key={row.key}>
-              {row.cells}
-              {shown.map(({ key, as }) => (
-                <td key={key} class={`num ${key}`}>
-                  <Figure of={row.figures[key]} as={as} isNotAllowed={row.isNotAllowed} />
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  );
-}
+/** The last columns of a table of programs or instances. */
+export const figureColumns: readonly TableColumn<FigureRow>[] = shown.map(({ key, name, as }) => ({
+  title: name,
+  class: `num ${key}`,
+  cell: (row) => <Figure of={row.figures[key]} as={as} isNotAllowed={row.isNotAllowed} />,
+}));

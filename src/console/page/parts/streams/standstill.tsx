@@ -12,6 +12,7 @@ import {
 } from "../../../../client/admin/stream-programs/stream-times.ts";
 import { linkTo } from "../../state/router.ts";
 import { Card } from "../common/page.tsx";
+import { Table } from "../common/table.tsx";
 
 export function FailureNotice({ failure }: { failure: StreamFailure }): JSX.Element {
   const { atMs, code, message, remedy } = failure;
@@ -59,34 +60,25 @@ export function StreamTimes({
   if (tasks.length === 0) return null;
   return (
     <Card title="Stream time" flush>
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Stream time of each stage">
-        <table>
-          <thead>
-            <tr>
-              <th>Stage</th>
-              <th class="hide-narrow">Slowest task</th>
-              <th>Stream time</th>
-              <th>Held back by</th>
-            </tr>
-          </thead>
-          <tbody>
-            {tasks.map(({ stage, partition, streamTime, heldBackBy }) => (
-              <tr key={stage}>
-                <td>{stage}</td>
-                <td class="hide-narrow">{partition}</td>
-                <td>{formatStreamTime(streamTime)}</td>
-                <td>
-                  {heldBackBy === undefined ? null : (
-                    <a href={linkTo(["topics", heldBackBy.topic])}>
-                      {heldBackBy.topic}, partition {heldBackBy.partition}
-                    </a>
-                  )}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table
+        label="Stream time of each stage"
+        rows={tasks}
+        keyOf={({ stage }) => stage}
+        columns={[
+          { title: "Stage", cell: ({ stage }) => stage },
+          { title: "Slowest task", class: "hide-narrow", cell: ({ partition }) => partition },
+          { title: "Stream time", cell: ({ streamTime }) => formatStreamTime(streamTime) },
+          {
+            title: "Held back by",
+            cell: ({ heldBackBy }) =>
+              heldBackBy === undefined ? null : (
+                <a href={linkTo(["topics", heldBackBy.topic])}>
+                  {heldBackBy.topic}, partition {heldBackBy.partition}
+                </a>
+              ),
+          },
+        ]}
+      />
     </Card>
   );
 }

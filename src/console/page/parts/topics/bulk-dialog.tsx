@@ -1,12 +1,13 @@
 import type { ComponentChildren, JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { BulkAction, BulkResults } from "../../../shared/api.ts";
 import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { bulkSnippets } from "../code/change-snippets.ts";
-import { AsCode } from "../code/code.tsx";
-import { Dialog } from "../common/dialog.tsx";
-import { showProblem } from "../common/toast.tsx";
+import { Button } from "../common/button.tsx";
+import { Field } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
+import { Table } from "../common/table.tsx";
 import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
 import { PlanNotice, usePlan, type ChangeRequest } from "../common/plan.tsx";
 
@@ -52,85 +53,63 @@ export function BulkDialog({
   const [typed, setTyped] = useState("");
   const [results, setResults] = useState<readonly Result[]>([]);
   const [isBusy, setBusy] = useState(false);
-  const abort = useRef<AbortController | undefined>(undefined);
   const names = items.map(({ name }) => name);
   const requests = requestsFor(action, names);
   const plan = usePlan(requests);
   const wanted = String(items.length);
   const done = results.filter(({ problem }) => problem === undefined).map(({ name }) => name);
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    const controller = new AbortController();
-    abort.current = controller;
+  const run = async (signal: AbortSignal): Promise<void> => {
     setBusy(true);
     let all: readonly Result[] = [];
     try {
       for (const { path, body } of requests) {
-        if (controller.signal.aborted) break;
+        if (signal.aborted) break;
         const answer = await callWithUndo<BulkResults>("POST", path, body);
         all = [...all, ...answer.results];
         setResults(all);
       }
-    } catch (thrown) {
-      showProblem(thrown);
+    } finally {
+      setBusy(false);
     }
-    setBusy(false);
   };
-  const leave = (): void => {
-    abort.current?.abort();
-    onClose(done);
-  };
+  const leave = (): void => onClose(done);
   const hasBegun = isBusy || results.length > 0;
+  const label = `${verb} ${format.plural(items.length, noun)}`;
+  const disabled = plan.isLoading || typed.trim() !== wanted;
   return (
-    <Dialog title={title} onClose={leave} wide>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        {hasBegun ? (
-          <Outcome results={results} total={items.length} noun={noun} />
-        ) : (
-          <>
-            <p>{about}</p>
-            <UndoOutlook />
-            <PlanNotice plan={plan} />
-            <Preview items={items} noun={noun} heads={heads} />
-            <label class="field">
-              <span>
-                Type the number of {noun}s to confirm: {wanted}
-              </span>
-              <input
-                class="input"
-                autofocus
-                inputMode="numeric"
-                value={typed}
-                onInput={(event) => setTyped(event.currentTarget.value)}
-              />
-            </label>
-          </>
-        )}
-        <div class="row">
-          {hasBegun ? null : (
-            <>
-              <button
-                type="submit"
-                class="button danger"
-                disabled={plan.isLoading || typed.trim() !== wanted}
-              >
-                {verb} {format.plural(items.length, noun)}
-              </button>
-              <AsCode of={bulkSnippets(action, names)} />
-            </>
-          )}
-          {isBusy ? (
-            <button type="button" class="button" onClick={() => abort.current?.abort()}>
-              Stop
-            </button>
-          ) : hasBegun ? (
-            <button type="button" class="button primary" onClick={leave}>
-              Done
-            </button>
-          ) : null}
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog
+      title={title}
+      wide
+      submit={hasBegun ? undefined : { label, kind: "danger", run, disabled }}
+      canStop
+      buttons={
+        hasBegun && (
+          <Button kind="primary" onClick={leave}>
+            Done
+          </Button>
+        )
+      }
+      code={bulkSnippets(action, names)}
+      onClose={leave}
+    >
+      {hasBegun ? (
+        <Outcome results={results} total={items.length} noun={noun} />
+      ) : (
+        <>
+          <p>{about}</p>
+          <UndoOutlook />
+          <PlanNotice plan={plan} />
+          <Preview items={items} noun={noun} heads={heads} />
+          <Field
+            label={`Type the number of ${noun}s to confirm: ${wanted}`}
+            autofocus
+            inputMode="numeric"
+            value={typed}
+            onInput={setTyped}
+          />
+        </>
+      )}
+    </FormDialog>
   );
 }
 
@@ -156,35 +135,28 @@ function Preview({
     (a, b) => Number(b.obstacle !== undefined) - Number(a.obstacle !== undefined),
   );
   return (
-    <div class="table-wrap short" tabIndex={0} role="region" aria-label="Preview">
-      <table>
-        <thead>
-          <tr>
-            <th>{noun === "topic" ? "Topic" : "Group"}</th>
-            {heads.map((head) => (
-              <th key={head} class="num">
-                {head}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {sorted.slice(0, ROWS_MAX).map(({ name, cells, obstacle }) => (
-            <tr key={name}>
-              <td class="cell-name">
-                {name} {obstacle === undefined ? null : <span class="badge warn">{obstacle}</span>}
-              </td>
-              {cells.map((cell, index) => (
-                <td key={heads[index]} class="num">
-                  {cell}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      <More count={items.length} />
-    </div>
+    <Table
+      label="Preview"
+      class="short"
+      rows={sorted}
+      rowsMax={ROWS_MAX}
+      columns={[
+        {
+          title: noun === "topic" ? "Topic" : "Group",
+          class: "cell-name",
+          cell: ({ name, obstacle }) => (
+            <>
+              {name} {obstacle === undefined ? null : <span class="badge warn">{obstacle}</span>}
+            </>
+          ),
+        },
+        ...heads.map((title, index) => ({
+          title,
+          class: "num",
+          cell: ({ cells }: BulkItem) => cells[index],
+        })),
+      ]}
+    />
   );
 }
 
@@ -211,36 +183,29 @@ function Outcome({
       <div class="meter" aria-hidden="true">
         <span style={{ width: `${(results.length / Math.max(1, total)) * 100}%` }} />
       </div>
-      <div class="table-wrap short" tabIndex={0} role="region" aria-label="Results">
-        <table>
-          <tbody>
-            {sorted.slice(0, ROWS_MAX).map(({ name, deleted, problem }) => (
-              <tr key={name}>
-                <td class="cell-name">{name}</td>
-                <td>
-                  {problem === undefined ? (
-                    <span class="badge good">
-                      {deleted === undefined
-                        ? "deleted"
-                        : `up to ${format.plural(deleted, "record")} deleted`}
-                    </span>
-                  ) : (
-                    <>
-                      <span class="badge bad">refused</span> {problem.message}
-                    </>
-                  )}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-        <More count={results.length} />
-      </div>
+      <Table
+        label="Results"
+        class="short"
+        rows={sorted}
+        rowsMax={ROWS_MAX}
+        columns={[
+          { class: "cell-name", cell: ({ name }) => name },
+          {
+            cell: ({ deleted, problem }) =>
+              problem === undefined ? (
+                <span class="badge good">
+                  {deleted === undefined
+                    ? "deleted"
+                    : `up to ${format.plural(deleted, "record")} deleted`}
+                </span>
+              ) : (
+                <>
+                  <span class="badge bad">refused</span> {problem.message}
+                </>
+              ),
+          },
+        ]}
+      />
     </>
   );
-}
-
-function More({ count }: { count: number }): JSX.Element | null {
-  if (count <= ROWS_MAX) return null;
-  return <p class="empty muted">… and {format.count(count - ROWS_MAX)} more</p>;
 }

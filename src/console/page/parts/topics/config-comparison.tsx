@@ -7,6 +7,9 @@ import * as format from "../../state/format.ts";
 import { topics } from "../../state/live.ts";
 import { EditDialog, valueText } from "./config-table.tsx";
 import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
+import { Button } from "../common/button.tsx";
+import { Check } from "../common/field.tsx";
+import { Table, type TableColumn } from "../common/table.tsx";
 
 interface ComparedRow {
   readonly name: string;
@@ -32,44 +35,27 @@ export function ConfigComparison({ names }: { names: readonly [string, string] }
     ...shapeRows(topics.value.get(name), topics.value.get(other)),
     ...settingRows(left, right),
   ];
-  const different = rows.filter(({ values: [one, two] }) => one !== two);
+  const different = rows.filter(isDifferent);
   const shown = showsAll ? rows : different;
   return (
     <>
       <div class="row">
-        <label class="check">
-          <input type="checkbox" checked={showsAll} onChange={() => setShowsAll(!showsAll)} />
+        <Check checked={showsAll} onInput={setShowsAll}>
           Equal settings too
-        </label>
+        </Check>
         <span class="muted" role="status">
           {format.plural(different.length, "difference")}
         </span>
       </div>
       <Card flush>
-        <div class="table-wrap" tabIndex={0} role="region" aria-label="Comparison">
-          <table class="compared">
-            <thead>
-              <tr>
-                <th>Setting</th>
-                <th>{name}</th>
-                <th>{other}</th>
-                <th>
-                  <span class="visually-hidden">Change</span>
-                </th>
-              </tr>
-            </thead>
-            <tbody>
-              {shown.map((row) => (
-                <Compared key={row.name} row={row} onEdit={() => edit(row)} />
-              ))}
-            </tbody>
-          </table>
-        </div>
-        {shown.length === 0 ? (
-          <div class="empty">
-            <p>Both topics have the same settings.</p>
-          </div>
-        ) : null}
+        <Table
+          label="Comparison"
+          class="compared"
+          rows={shown}
+          keyOf={(row) => row.name}
+          columns={columnsFor(names, edit)}
+          empty="Both topics have the same settings."
+        />
       </Card>
       {editing?.setting === undefined ? null : (
         <EditDialog
@@ -89,30 +75,38 @@ export function ConfigComparison({ names }: { names: readonly [string, string] }
   );
 }
 
-function Compared({ row, onEdit }: { row: ComparedRow; onEdit: () => void }): JSX.Element {
-  const { name, values, setting } = row;
-  const isDifferent = values[0] !== values[1];
-  return (
-    <tr>
-      <td class="mono cell-name">{name}</td>
-      {values.map((value, index) => {
-        const meaning = setting === undefined ? undefined : format.settingText(name, value);
-        return (
-          <td key={index} class={isDifferent ? "mono different" : "mono"}>
-            {value}
-            {meaning === undefined ? null : <div class="muted small">{meaning}</div>}
-          </td>
-        );
-      })}
-      <td>
-        {isDifferent && setting !== undefined && !setting.isReadOnly && !setting.isSensitive ? (
-          <button type="button" data-changes class="button small" onClick={onEdit}>
-            Take over<span class="visually-hidden"> {name}</span>
-          </button>
-        ) : null}
-      </td>
-    </tr>
-  );
+function isDifferent({ values }: ComparedRow): boolean {
+  return values[0] !== values[1];
+}
+
+function columnsFor(
+  names: readonly [string, string],
+  onEdit: (row: ComparedRow) => void,
+): TableColumn<ComparedRow>[] {
+  const valueColumn = (side: 0 | 1): TableColumn<ComparedRow> => ({
+    title: names[side],
+    cell: ({ name, values, setting }) => (
+      <>
+        {values[side]}
+        <div class="muted small">{setting && format.settingText(name, values[side])}</div>
+      </>
+    ),
+    cellProps: (row) => ({ class: isDifferent(row) ? "mono different" : "mono" }),
+  });
+  return [
+    { title: "Setting", class: "mono cell-name", cell: (row) => row.name },
+    valueColumn(0),
+    valueColumn(1),
+    {
+      title: <span class="visually-hidden">Change</span>,
+      cell: (row) =>
+        isDifferent(row) && row.setting?.isReadOnly === false && !row.setting.isSensitive ? (
+          <Button data-changes kind="small" onClick={() => onEdit(row)}>
+            Take over<span class="visually-hidden"> {row.name}</span>
+          </Button>
+        ) : null,
+    },
+  ];
 }
 
 function shapeRows(mine: TopicRow | undefined, theirs: TopicRow | undefined): ComparedRow[] {

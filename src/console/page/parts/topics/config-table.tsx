@@ -5,11 +5,13 @@ import type { Warned } from "../../../shared/warned.ts";
 import { apiPath, call, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { exampleOf, settingValue } from "../../state/setting-value.ts";
-import { AsCode } from "../code/code.tsx";
 import { configSnippets } from "../code/change-snippets.ts";
-import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
+import { Check, Field, Search } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
+import { Table, type TableColumn } from "../common/table.tsx";
 import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
-import { refusedBy, showToast, showProblem } from "../common/toast.tsx";
+import { refusedBy, showToast } from "../common/toast.tsx";
 import { LossNotice } from "./loss-notice.tsx";
 import { callWithUndo } from "../backup/undo.tsx";
 import { usePlan } from "../common/plan.tsx";
@@ -40,48 +42,20 @@ export function ConfigTable({
   return (
     <>
       <div class="row">
-        <input
-          type="search"
-          class="input search"
-          placeholder="Search settings"
-          aria-label="Search settings"
-          value={search}
-          onInput={(event) => setSearch(event.currentTarget.value)}
-        />
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={onlyChanged}
-            onChange={() => setOnlyChanged(!onlyChanged)}
-          />
+        <Search label="Search settings" value={search} onInput={setSearch} />
+        <Check checked={onlyChanged} onInput={setOnlyChanged}>
           Only changed settings
-        </label>
+        </Check>
       </div>
       <Card flush>
-        <div class="table-wrap" tabIndex={0} role="region" aria-label="Settings">
-          <table class="settings">
-            <thead>
-              <tr>
-                <th>Setting</th>
-                <th>Value</th>
-                <th class="hide-narrow">Source</th>
-                <th>
-                  <span class="visually-hidden">Change</span>
-                </th>
-              </tr>
-            </thead>
-            <tbody>
-              {shown.map((row) => (
-                <SettingRow key={row.name} row={row} onEdit={() => edit(row)} />
-              ))}
-            </tbody>
-          </table>
-        </div>
-        {shown.length === 0 ? (
-          <div class="empty">
-            <p>{rows.length === 0 ? "No settings." : "No setting matches."}</p>
-          </div>
-        ) : null}
+        <Table
+          label="Settings"
+          class="settings"
+          rows={shown}
+          keyOf={(row) => row.name}
+          columns={columnsFor(edit)}
+          empty={rows.length === 0 ? "No settings." : "No setting matches."}
+        />
       </Card>
       {editing === undefined ? null : (
         <EditDialog
@@ -100,38 +74,54 @@ export function ConfigTable({
   );
 }
 
-function SettingRow({ row, onEdit }: { row: ConfigRow; onEdit: () => void }): JSX.Element {
-  const meaning =
-    row.value === null || row.isSensitive ? undefined : format.settingText(row.name, row.value);
-  return (
-    <tr>
-      <td>
-        <div class="mono cell-name">{row.name}</div>
-        <div class="muted small">{row.doc}</div>
-      </td>
-      <td>
-        <div class="mono">{valueText(row.value, row.isSensitive)}</div>
-        {meaning === undefined ? null : <div class="muted small">{meaning}</div>}
-      </td>
-      <td class="hide-narrow">
-        <span class={row.isDefault ? "badge" : "badge accent"}>{row.source}</span>
-        {row.isDefault || row.defaultValue === null ? null : (
-          <div class="muted small mono" style={{ overflowWrap: "anywhere" }}>
-            default: {valueText(row.defaultValue, row.isSensitive)}
+function columnsFor(onEdit: (row: ConfigRow) => void): TableColumn<ConfigRow>[] {
+  return [
+    {
+      title: "Setting",
+      cell: (row) => (
+        <>
+          <div class="mono cell-name">{row.name}</div>
+          <div class="muted small">{row.doc}</div>
+        </>
+      ),
+    },
+    {
+      title: "Value",
+      cell: ({ name, value, isSensitive }) => (
+        <>
+          <div class="mono">{valueText(value, isSensitive)}</div>
+          <div class="muted small">
+            {value === null || isSensitive ? null : format.settingText(name, value)}
           </div>
-        )}
-      </td>
-      <td>
-        {row.isReadOnly ? (
+        </>
+      ),
+    },
+    {
+      title: "Source",
+      class: "hide-narrow",
+      cell: (row) => (
+        <>
+          <span class={row.isDefault ? "badge" : "badge accent"}>{row.source}</span>
+          {row.isDefault || row.defaultValue === null ? null : (
+            <div class="muted small mono" style={{ overflowWrap: "anywhere" }}>
+              default: {valueText(row.defaultValue, row.isSensitive)}
+            </div>
+          )}
+        </>
+      ),
+    },
+    {
+      title: <span class="visually-hidden">Change</span>,
+      cell: (row) =>
+        row.isReadOnly ? (
           <span class="muted small num">needs restart</span>
         ) : (
-          <button type="button" data-changes class="button small" onClick={onEdit}>
+          <Button data-changes kind="small" onClick={() => onEdit(row)}>
             Edit<span class="visually-hidden"> {row.name}</span>
-          </button>
-        )}
-      </td>
-    </tr>
-  );
+          </Button>
+        ),
+    },
+  ];
 }
 
 export function valueText(value: string | null, isSensitive: boolean): string {
@@ -175,85 +165,60 @@ export function EditDialog({
     assessed?.value === next && assessed.warnings !== undefined;
   const send = async (next: string | null, dryRun: boolean): Promise<void> => {
     const patch: ConfigPatch = { changes: { [row.name]: next }, dryRun };
-    try {
-      if (dryRun || !isWarnedOf(next)) {
-        const plan = await call<Warned>("PATCH", apiPath(path), { ...patch, dryRun: true });
-        setAssessed({ ...plan, value: next });
-        if (!dryRun && plan.warnings !== undefined) return;
-      }
-      if (!dryRun) await callWithUndo("PATCH", apiPath(path), patch);
-      showToast(
-        dryRun ? "The value is valid" : `${row.name} ${next === null ? "reset" : "changed"}`,
-      );
-      if (!dryRun) onDone();
-    } catch (thrown) {
-      showProblem(thrown);
+    if (dryRun || !isWarnedOf(next)) {
+      const plan = await call<Warned>("PATCH", apiPath(path), { ...patch, dryRun: true });
+      setAssessed({ ...plan, value: next });
+      if (!dryRun && plan.warnings !== undefined) return;
     }
-  };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    void send(meant, false);
+    if (!dryRun) await callWithUndo("PATCH", apiPath(path), patch);
+    showToast(dryRun ? "The value is valid" : `${row.name} ${next === null ? "reset" : "changed"}`);
+    if (!dryRun) onDone();
   };
   return (
-    <Dialog title={row.name} onClose={onClose}>
-      <form class="page" onSubmit={submit}>
-        <p>{row.doc}</p>
-        <label class="field">
-          <span>Value ({row.type})</span>
-          {choices.length > 0 ? (
-            <select
-              class="input"
-              autofocus
-              value={value}
-              onChange={(event) => setValue(event.currentTarget.value)}
-            >
-              {choices.map((choice) => (
-                <option key={choice}>{choice}</option>
-              ))}
-            </select>
-          ) : (
-            <input
-              class="input mono"
-              autofocus
-              aria-invalid={refusedBy("INVALID_CONFIG")}
-              value={value}
-              onInput={(event) => setValue(event.currentTarget.value)}
-            />
-          )}
-          {example === undefined ? null : (
-            <small class="muted">
-              {meaning === undefined
-                ? `You can write ${example}.`
-                : `${meant === value ? "" : `${meant} = `}${meaning}`}
-            </small>
-          )}
-        </label>
-        {row.defaultValue === null ? null : (
-          <p class="muted">
-            Default: <code>{valueText(row.defaultValue, false)}</code>
-          </p>
-        )}
-        <LossNotice
-          losses={
-            isWarnedOf(meant) || isWarnedOf(null) ? (assessed?.warnings ?? []) : preview.warnings
-          }
-        />
-        <div class="row">
-          <button type="submit" class="button primary">
-            {isWarnedOf(meant) ? "Save anyway" : "Save"}
-          </button>
-          <button type="button" class="button" onClick={() => void send(meant, true)}>
-            Validate only
-          </button>
+    <FormDialog
+      title={row.name}
+      submit={{ label: isWarnedOf(meant) ? "Save anyway" : "Save", run: () => send(meant, false) }}
+      buttons={
+        <>
+          <Button onClick={() => send(meant, true)}>Validate only</Button>
           {row.isDefault ? null : (
-            <button type="button" class="button danger" onClick={() => void send(null, false)}>
+            <Button kind="danger" onClick={() => send(null, false)}>
               {isWarnedOf(null) ? "Reset to default anyway" : "Reset to default"}
-            </button>
+            </Button>
           )}
-          <AsCode of={configSnippets(noun, name, row.name, meant)} />
-        </div>
-      </form>
-    </Dialog>
+        </>
+      }
+      code={configSnippets(noun, name, row.name, meant)}
+      onClose={onClose}
+    >
+      <p>{row.doc}</p>
+      <Field
+        label={`Value (${row.type})`}
+        {...(choices.length > 0 ? { options: choices } : { class: "mono" })}
+        autofocus
+        aria-invalid={refusedBy("INVALID_CONFIG")}
+        value={value}
+        onInput={setValue}
+      >
+        {example === undefined ? null : (
+          <small class="muted">
+            {meaning === undefined
+              ? `You can write ${example}.`
+              : `${meant === value ? "" : `${meant} = `}${meaning}`}
+          </small>
+        )}
+      </Field>
+      {row.defaultValue === null ? null : (
+        <p class="muted">
+          Default: <code>{valueText(row.defaultValue, false)}</code>
+        </p>
+      )}
+      <LossNotice
+        losses={
+          isWarnedOf(meant) || isWarnedOf(null) ? (assessed?.warnings ?? []) : preview.warnings
+        }
+      />
+    </FormDialog>
   );
 }
 

@@ -4,12 +4,12 @@ import type { RecordsDeleted, RecordsToDelete } from "../../../shared/topic-api.
 import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { deleteRecordsSnippets } from "../code/change-snippets.ts";
-import { AsCode } from "../code/code.tsx";
-import { ConfirmName } from "../common/confirm-name.tsx";
-import { Dialog } from "../common/dialog.tsx";
-import { showProblem, showToast } from "../common/toast.tsx";
+import { Field } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
+import { partitionOptions } from "./partition-options.ts";
+import { showToast } from "../common/toast.tsx";
 import { callWithUndo, UndoOutlook } from "../backup/undo.tsx";
-import { PlanNotice, usePlan } from "../common/plan.tsx";
+import { usePlan } from "../common/plan.tsx";
 
 /** Deletes all records of a topic, or those of one partition before an offset. */
 export function DeleteRecordsDialog({
@@ -25,7 +25,6 @@ export function DeleteRecordsDialog({
 }): JSX.Element {
   const [partition, setPartition] = useState("");
   const [before, setBefore] = useState("");
-  const [typed, setTyped] = useState("");
   const isAll = partition === "";
   const records: RecordsToDelete = isAll
     ? {}
@@ -33,64 +32,41 @@ export function DeleteRecordsDialog({
   const path = apiPath(["topics", topic, "delete-records"]);
   const plan = usePlan([{ method: "POST", path, body: records }]);
   const needsName = isAll || plan.losses.length > 0 || plan.problem !== undefined;
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    try {
-      const { deleted } = await callWithUndo<RecordsDeleted>("POST", path, records);
-      showToast(`Up to ${format.plural(deleted, "record")} deleted`);
-      onDone();
-    } catch (thrown) {
-      showProblem(thrown);
-    }
+  const run = async (): Promise<void> => {
+    const { deleted } = await callWithUndo<RecordsDeleted>("POST", path, records);
+    showToast(`Up to ${format.plural(deleted, "record")} deleted`);
+    onDone();
   };
   return (
-    <Dialog title="Delete records" onClose={onClose}>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        <p>
-          This deletes records of <strong>{topic}</strong>. The topic keeps its settings, and groups
-          keep their offsets.
-        </p>
-        <UndoOutlook />
-        <label class="field">
-          <span>Records of</span>
-          <select
-            class="input"
-            value={partition}
-            onChange={(event) => setPartition(event.currentTarget.value)}
-          >
-            <option value="">All partitions</option>
-            {Array.from({ length: partitions }, (_, index) => (
-              <option key={index} value={index}>
-                Partition {index}
-              </option>
-            ))}
-          </select>
-        </label>
-        {isAll ? null : (
-          <label class="field">
-            <span>First offset to keep (empty: delete all)</span>
-            <input
-              class="input"
-              type="number"
-              min={0}
-              value={before}
-              onInput={(event) => setBefore(event.currentTarget.value)}
-            />
-          </label>
-        )}
-        <PlanNotice plan={plan} />
-        {needsName ? <ConfirmName noun="topic" typed={typed} onInput={setTyped} /> : null}
-        <div class="row">
-          <button
-            type="submit"
-            class="button danger"
-            disabled={plan.isLoading || (needsName && typed !== topic)}
-          >
-            Delete records
-          </button>
-          <AsCode of={deleteRecordsSnippets(topic, records)} />
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog
+      title="Delete records"
+      plan={plan}
+      confirm={needsName ? { noun: "topic", name: topic } : undefined}
+      submit={{ label: "Delete records", kind: "danger", run }}
+      code={deleteRecordsSnippets(topic, records)}
+      onClose={onClose}
+    >
+      <p>
+        This deletes records of <strong>{topic}</strong>. The topic keeps its settings, and groups
+        keep their offsets.
+      </p>
+      <UndoOutlook />
+      <Field
+        label="Records of"
+        autofocus
+        options={partitionOptions(partitions)}
+        value={partition}
+        onInput={setPartition}
+      />
+      {isAll ? null : (
+        <Field
+          label="First offset to keep (empty: delete all)"
+          type="number"
+          min={0}
+          value={before}
+          onInput={setBefore}
+        />
+      )}
+    </FormDialog>
   );
 }

@@ -6,6 +6,8 @@ import { apiPath, call } from "../../state/api.ts";
 import { linkTo, go } from "../../state/router.ts";
 import { Code, WithAddress } from "../code/code.tsx";
 import { Card } from "../common/page.tsx";
+import { Button } from "../common/button.tsx";
+import { Input } from "../common/field.tsx";
 import { addressFlag, bootstrap } from "../code/snippets.ts";
 import { showToast, showProblem } from "../common/toast.tsx";
 
@@ -38,15 +40,9 @@ export function GettingStarted(): JSX.Element {
             A topic is a log of records. Producers append to it, and any number of consumer groups
             read it, each at its own pace. Write a few records and look at them:
           </p>
-          <button
-            type="button"
-            data-changes
-            class="button primary"
-            disabled={isBusy}
-            onClick={() => void produce()}
-          >
+          <Button data-changes kind="primary" disabled={isBusy} onClick={produce}>
             Produce ten orders
-          </button>
+          </Button>
           <p class="muted">
             For a complete example, a shop with several services, run{" "}
             <code>npm run stream-store</code> in a clone of the repository.
@@ -56,16 +52,12 @@ export function GettingStarted(): JSX.Element {
       <Card
         title="Connect your own client"
         actions={
-          <select
-            class="input"
+          <Input
             aria-label="Language"
+            options={Object.keys(snippets)}
             value={language}
-            onChange={(event) => choose(event.currentTarget.value as Language)}
-          >
-            {Object.keys(snippets).map((name) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
+            onInput={choose}
+          />
         }
       >
         <WithAddress>

@@ -2,13 +2,19 @@ import type { JSX } from "preact";
 import * as format from "../../state/format.ts";
 import type { PartitionRow, TieringRow } from "../../../shared/topic-api.ts";
 import { Figure } from "../common/figure.tsx";
+import { Table, type TableColumn } from "../common/table.tsx";
 import { Card } from "../common/page.tsx";
 
-const columns: readonly (readonly [title: string, field: keyof TieringRow, style: string])[] = [
-  ["Local start", "localStartOffset", "num hide-narrow"],
-  ["Local", "localRecords", "num"],
-  ["In bucket", "tieredRecords", "num"],
-  ["To upload", "pendingRecords", "num"],
+function count(field: keyof TieringRow): (row: PartitionRow) => JSX.Element {
+  return ({ tiering }) => <Figure of={tiering?.[field]} as={format.count} />;
+}
+
+const columns: readonly TableColumn<PartitionRow>[] = [
+  { title: "Partition", class: "cell-name", cell: (row) => row.partition },
+  { title: "Local start", class: "num hide-narrow", cell: count("localStartOffset") },
+  { title: "Local", class: "num", cell: count("localRecords") },
+  { title: "In bucket", class: "num", cell: count("tieredRecords") },
+  { title: "To upload", class: "num", cell: count("pendingRecords") },
 ];
 
 /** Where the records of each partition are; nothing for a topic that is not tiered. */
@@ -16,32 +22,7 @@ export function TieringTable({ rows }: { rows: readonly PartitionRow[] }): JSX.E
   if (rows.every(({ tiering }) => tiering === undefined)) return null;
   return (
     <Card title="Offsets in tiered storage" flush>
-      <div class="table-wrap" tabIndex={0} role="region" aria-label="Tiered storage">
-        <table>
-          <thead>
-            <tr>
-              <th>Partition</th>
-              {columns.map(([title, , style]) => (
-                <th key={title} class={style}>
-                  {title}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map(({ partition, tiering }) => (
-              <tr key={partition}>
-                <td class="cell-name">{partition}</td>
-                {columns.map(([title, field, style]) => (
-                  <td key={title} class={style}>
-                    <Figure of={tiering?.[field]} as={format.count} />
-                  </td>
-                ))}
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table label="Tiered storage" rows={rows} columns={columns} />
       <p class="card-body muted">
         A segment is uploaded after it is closed, and also stays on the disks until its local
         retention ends.

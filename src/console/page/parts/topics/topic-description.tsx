@@ -12,10 +12,11 @@ import { apiPath, call, useGet, useReloadOnChange } from "../../state/api.ts";
 import { topicList } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
 import { topicNoteSnippets } from "../code/change-snippets.ts";
-import { AsCode } from "../code/code.tsx";
-import { Dialog } from "../common/dialog.tsx";
+import { Button } from "../common/button.tsx";
+import { Field, toggled } from "../common/field.tsx";
+import { FormDialog } from "../common/form-dialog.tsx";
 import { Markdown } from "./markdown.tsx";
-import { refusedBy, showProblem, showToast } from "../common/toast.tsx";
+import { refusedBy, showToast } from "../common/toast.tsx";
 
 /** The description and labels of a topic, with a button to change them. */
 export function TopicNote({ topic }: { topic: TopicRow }): JSX.Element {
@@ -39,15 +40,9 @@ export function TopicNote({ topic }: { topic: TopicRow }): JSX.Element {
             {label}
           </a>
         ))}
-        <button
-          type="button"
-          data-changes
-          class="button bare"
-          disabled={note === undefined}
-          onClick={() => open(true)}
-        >
+        <Button data-changes kind="bare" disabled={note === undefined} onClick={() => open(true)}>
           {description === "" && labels.length === 0 ? "Add a description" : "Edit description"}
-        </button>
+        </Button>
       </div>
       {isOpen && note !== undefined ? (
         <NoteDialog
@@ -77,76 +72,54 @@ function NoteDialog({
 }): JSX.Element {
   const [description, setDescription] = useState(before.description);
   const [labelText, setLabelText] = useState(before.labels.join(", "));
-  const [isBusy, setBusy] = useState(false);
   const labels = readLabels(labelText);
   const used = [...new Set(topicList.value.flatMap((row) => row.labels))].sort();
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    setBusy(true);
-    try {
-      const change: TopicNoteChange = { ...before, description, labels };
-      await call("PUT", apiPath(["topics", topic, "note"]), change);
-      showToast(`The description of ${topic} is saved`);
-      onDone();
-    } catch (thrown) {
-      showProblem(thrown);
-      setBusy(false);
-    }
+  const run = async (): Promise<void> => {
+    const change: TopicNoteChange = { ...before, description, labels };
+    await call("PUT", apiPath(["topics", topic, "note"]), change);
+    showToast(`The description of ${topic} is saved`);
+    onDone();
   };
   return (
-    <Dialog title="Describe the topic" onClose={onClose}>
-      <form class="page" onSubmit={(event) => void submit(event)}>
-        <label class="field">
-          <span>Description</span>
-          <textarea
-            class="input"
-            rows={8}
-            autofocus
-            maxLength={DESCRIPTION_MAX}
-            aria-invalid={refusedBy("NOTE_CHANGED")}
-            placeholder="Its owner, its content, and where to ask"
-            value={description}
-            onInput={(event) => setDescription(event.currentTarget.value)}
-          />
-        </label>
-        <label class="field">
-          <span>Labels, separated by commas</span>
-          <input
-            class="input"
-            maxLength={LABELS_MAX * (LABEL_MAX + 2)}
-            aria-invalid={refusedBy("BAD_REQUEST")}
-            placeholder="billing, personal data"
-            value={labelText}
-            onInput={(event) => setLabelText(event.currentTarget.value)}
-          />
-        </label>
-        {used.length === 0 ? null : (
-          <div class="row" role="group" aria-label="Labels of other topics">
-            {used.slice(0, 12).map((label) => (
-              <button
-                key={label}
-                type="button"
-                class="button chip"
-                aria-pressed={labels.includes(label)}
-                onClick={() => {
-                  const others = labels.filter((one) => one !== label);
-                  const next = others.length < labels.length ? others : [...labels, label];
-                  setLabelText(next.join(", "));
-                }}
-              >
-                {label}
-              </button>
-            ))}
-          </div>
-        )}
-        <p class="muted">Everyone who may read topics of this cluster sees this in the console.</p>
-        <div class="row">
-          <button type="submit" class="button primary" disabled={isBusy}>
-            Save
-          </button>
-          <AsCode of={topicNoteSnippets(topic, { description, labels })} />
+    <FormDialog
+      title="Describe the topic"
+      submit={{ label: "Save", run }}
+      code={topicNoteSnippets(topic, { description, labels })}
+      onClose={onClose}
+    >
+      <Field
+        label="Description"
+        rows={8}
+        autofocus
+        maxLength={DESCRIPTION_MAX}
+        aria-invalid={refusedBy("NOTE_CHANGED")}
+        placeholder="Its owner, its content, and where to ask"
+        value={description}
+        onInput={setDescription}
+      />
+      <Field
+        label="Labels, separated by commas"
+        maxLength={LABELS_MAX * (LABEL_MAX + 2)}
+        aria-invalid={refusedBy("BAD_REQUEST")}
+        placeholder="billing, personal data"
+        value={labelText}
+        onInput={setLabelText}
+      />
+      {used.length === 0 ? null : (
+        <div class="row" role="group" aria-label="Labels of other topics">
+          {used.slice(0, 12).map((label) => (
+            <Button
+              key={label}
+              kind="chip"
+              aria-pressed={labels.includes(label)}
+              onClick={() => setLabelText(toggled(labels, label).join(", "))}
+            >
+              {label}
+            </Button>
+          ))}
         </div>
-      </form>
-    </Dialog>
+      )}
+      <p class="muted">Everyone who may read topics of this cluster sees this in the console.</p>
+    </FormDialog>
   );
 }

@@ -1,0 +1,89 @@
+import { h, type ComponentChildren, type JSX, type LooseInputHTMLAttributes } from "preact";
+import { useId } from "preact/hooks";
+
+export type Option = string | readonly [value: string, text: string];
+
+type Attributes = Omit<LooseInputHTMLAttributes, "class" | "value" | "onInput" | "type">;
+
+interface InputProps<Value extends string> extends Attributes {
+  readonly type?: string;
+  readonly list?: string | undefined;
+  readonly class?: string;
+  readonly value: Value | number;
+  readonly onInput: (value: NoInfer<Value>) => void;
+  /** Makes it a `select`. */
+  readonly options?: readonly Option[] | undefined;
+  /** Makes it a `textarea`. */
+  readonly rows?: number;
+}
+
+/** A control without a visible label, for toolbars and tables. Give it an `aria-label`. */
+export function Input<Value extends string = string>(props: InputProps<Value>): JSX.Element {
+  const { options, onInput, ...attributes } = props;
+  const tag: string = options ? "select" : props.rows === undefined ? "input" : "textarea";
+  const report = (event: { currentTarget: { value: Value } }): void =>
+    onInput(event.currentTarget.value);
+  return h<object>(
+    tag,
+    { ...attributes, class: `input ${props.class ?? ""}`, onInput: report } as object,
+    options?.map(renderOption),
+  );
+}
+
+function renderOption(option: Option): JSX.Element {
+  const [value, text] = typeof option === "string" ? [option, option] : option;
+  return (
+    <option key={`${value} ${text}`} value={value}>
+      {text}
+    </option>
+  );
+}
+
+interface FieldProps<Value extends string> extends InputProps<Value> {
+  readonly label: string;
+  /** Other controls in the line of the label. */
+  readonly tools?: ComponentChildren;
+}
+
+/** A control with its label. The children are hints and errors, which describe the control for screen readers. */
+export function Field<Value extends string = string>(props: FieldProps<Value>): JSX.Element {
+  const { label, tools, children, ...input } = props;
+  const id = useId();
+  return (
+    <div class="field">
+      <div class="row spread">
+        <label for={id}>{label}</label>
+        {tools}
+      </div>
+      <Input<Value> id={id} aria-describedby={`${id}-hints`} {...input} />
+      <div id={`${id}-hints`} class="hints">
+        {children}
+      </div>
+    </div>
+  );
+}
+
+export function Search({ label, ...input }: FieldProps<string>): JSX.Element {
+  return <Input type="search" class="search" placeholder={label} aria-label={label} {...input} />;
+}
+
+interface CheckProps {
+  readonly checked: boolean;
+  readonly onInput: (checked: boolean) => void;
+  readonly disabled?: boolean;
+  readonly children: ComponentChildren;
+}
+
+export function Check({ children, onInput, ...state }: CheckProps): JSX.Element {
+  return (
+    <label class="check">
+      <input type="checkbox" {...state} onInput={(event) => onInput(event.currentTarget.checked)} />
+      {children}
+    </label>
+  );
+}
+
+/** Removes the item if the list has it, and otherwise appends it. */
+export function toggled<T>(list: readonly T[], item: T): readonly T[] {
+  return list.includes(item) ? list.filter((other) => other !== item) : [...list, item];
+}
