@@ -6,7 +6,7 @@ import { Table } from "../parts/common/table.tsx";
 import { Card, Page, Tile, Waiting } from "../parts/common/page.tsx";
 import { Spark } from "../parts/common/spark.tsx";
 import { overviewSnippets } from "../parts/code/snippets.ts";
-import { GettingStarted } from "../parts/topics/getting-started.tsx";
+import { Lazy } from "../parts/frame/lazy.tsx";
 import { Warnings } from "../parts/common/warnings.tsx";
 import * as format from "../state/format.ts";
 import { connection } from "../state/connection.ts";
@@ -53,7 +53,14 @@ export function Overview(): JSX.Element {
         of={(connection.value === "waiting" ? health.value?.warnings : undefined) ?? now.warnings}
       />
       <Figures />
-      {isEmpty ? <GettingStarted /> : <Busiest />}
+      {isEmpty ? (
+        <Lazy
+          load={() => import("../parts/topics/getting-started.tsx")}
+          pick={(m) => <m.GettingStarted />}
+        />
+      ) : (
+        <Busiest />
+      )}
     </Page>
   );
 }
