@@ -68,7 +68,7 @@ export function banner(terminal: Streams, facts: NodeFacts): string {
     ...quorum,
     ...(facts.console === undefined
       ? []
-      : [line("console", paint.cyan(facts.console), "topics, messages, groups in a browser")]),
+      : [line("console", paint.cyan(facts.console), "topics, records, groups in a browser")]),
     ...(facts.schemaRegistry === undefined
       ? []
       : [line("schemas", paint.cyan(facts.schemaRegistry), "Avro, Protobuf and JSON Schema")]),

@@ -44,7 +44,7 @@ export const COMMITLESS_MS = 20_000;
 /** After this many fetches of the same records, a member is stuck there. */
 const REPEATS_MIN = 3;
 
-const NO_MEMBER = "No member of the group reads this partition: start a consumer.";
+const NO_MEMBER = "No member of the group reads these records: start a consumer.";
 const FAILS = "it probably fails to process that record";
 
 const rebalancing: ReadonlySet<string> = new Set([
@@ -156,7 +156,7 @@ export function shareVerdictOf(facts: SharingFacts): Verdict {
   }
   if (lag === 0) return { kind: "well", text: "All records are acknowledged." };
   if (!facts.hasMember) {
-    const text = "No member of the group reads this partition: start a share consumer.";
+    const text = "No member of the group reads these records: start a share consumer.";
     return { kind: "no-member", text };
   }
   if (facts.nowMs - facts.movedMs < COMMITLESS_MS) {

@@ -112,7 +112,7 @@ async function recordMaker(
 function repetitionOf({ repeat }: ProduceRequest): { count: number; perSecond: number } {
   const asked = repeat === undefined ? {} : object(repeat, '"repeat"');
   return {
-    count: wholeIn(asked["count"] ?? 1, 1, REPEAT_MAX, "The number of messages"),
+    count: wholeIn(asked["count"] ?? 1, 1, REPEAT_MAX, "The number of records"),
     perSecond: numberIn(asked["perSecond"] ?? RATE_MAX, 0.1, RATE_MAX, "The rate"),
   };
 }

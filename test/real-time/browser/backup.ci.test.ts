@@ -57,6 +57,7 @@ test("the backup page shows the points and a deleted topic, which its button res
   assert.equal(end?.value?.offset, 18);
 
   await open("#/topics/taken");
+  await page.getByRole("button", { name: "More" }).click();
   await page.getByRole("button", { name: "Delete", exact: true }).click();
   await dialog.getByLabel("Type the name").fill("taken");
   await dialog.getByRole("button", { name: "Delete", exact: true }).click();

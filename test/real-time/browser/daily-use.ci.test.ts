@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { cluster, open, startCluster, useConsole } from "./cluster.fixture.ts";
+import { cluster, load, open, startCluster, useConsole } from "./cluster.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 useBrowser();
@@ -84,7 +84,7 @@ test("text copied from an opened message is found", async () => {
   }
   await producer.close();
   await open(`#/topics/json/messages?search=${encodeURIComponent('"status": "FAILED"')}`);
-  await page.getByText("2 messages found in 3 records", { exact: true }).waitFor();
+  await page.getByText("2 records found among 3", { exact: true }).waitFor();
 });
 
 test("the flow begins with what moves", async () => {
@@ -107,7 +107,7 @@ test("the flow begins with what moves", async () => {
 
 test("an offset beyond the end is named, and the slider is one step back", async () => {
   await open("#/topics/archive/messages");
-  await page.getByLabel("Messages from this time on").focus();
+  await page.getByLabel("Records from this time on").focus();
   for (let index = 0; index < 3; index++) await page.keyboard.press("ArrowLeft");
   await page.waitForURL(/from=time/);
   await page.goBack();
@@ -156,4 +156,28 @@ test("a topic that another client deletes is gone from its page, with its action
   await page.getByText(/short-lived: the topic or partition does not exist/).waitFor();
   await button("Replay").waitFor({ state: "detached" });
   assert.equal(await button("Delete").count(), 0);
+});
+
+test("a form sends one request at a time, and can be submitted again after a refusal", async () => {
+  const held = Promise.withResolvers<void>();
+  let requests = 0;
+  await page.route("**/api/topics", async (route) => {
+    requests++;
+    await held.promise;
+    await route.continue();
+  });
+  await load("#/topics");
+  await button("Create topic").click();
+  await page.getByLabel("Name", { exact: true }).fill("submitted-once");
+  await page.getByLabel("Replicas").fill("9");
+  await button("Create").press("Enter");
+  await page.keyboard.press("Enter");
+  held.resolve();
+  await page.getByRole("dialog").getByRole("alert").waitFor();
+  assert.equal(await page.locator(":focus").innerText(), "Create");
+  await page.getByLabel("Replicas").fill("1");
+  await button("Create").click();
+  await page.getByRole("heading", { name: "submitted-once" }).waitFor();
+  assert.equal(requests, 2);
+  await page.unrouteAll();
 });

@@ -56,7 +56,7 @@ function overflowing(selector: string): Promise<(string | null)[]> {
 test("fifteen messages fit a laptop, as JSON in colours that wraps between its tokens", async () => {
   await page.setViewportSize(LAPTOP);
   await open("#/topics/orders");
-  await page.getByLabel("Messages from this time on").waitFor();
+  await page.getByLabel("Records from this time on").waitFor();
   const values = page.locator("td.value");
   const [first, last] = [await values.first().boundingBox(), await values.nth(14).boundingBox()];
   assert.ok(first!.y < 350, `the messages must begin near the top, not at ${first!.y}`);
@@ -131,6 +131,7 @@ test("lists on a phone have whole names and do not scroll sideways", async () =>
     await hurry(page.getByRole("cell").getByRole("link", { name: LONG_NAME }).first().waitFor());
     const parts = "html, .tabs, .table-wrap, .long-list, td, [role=cell], .name-cut > span";
     assert.deepEqual(await overflowing(parts), [], hash);
+    if (title === "1 member") await hurry(page.getByTitle("Stable").getByText("running").waitFor());
   }
   // The row of the long name is higher, and the next row makes room for it.
   await page.waitForFunction(() => {

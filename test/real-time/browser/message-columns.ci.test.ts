@@ -51,7 +51,7 @@ test("fields are columns, remembered for the topic and part of the address", asy
 test("everything that was found is downloaded as CSV, with the columns", async () => {
   const download = async (query: string): Promise<string[]> => {
     await load(`#/topics/orders/messages?columns=value.status&${query}`);
-    await page.getByText(/^\d+ messages found in/).waitFor();
+    await page.getByText(/^\d+ records found among/).waitFor();
     const downloading = page.waitForEvent("download");
     await page.getByLabel("Download all matches as CSV").click();
     const file = await downloading;

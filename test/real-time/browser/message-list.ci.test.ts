@@ -31,7 +31,7 @@ async function prepare(): Promise<void> {
 
 test("a search runs to the end of the topic and keeps what it has found", async () => {
   await open("#/topics/many/messages?search=needle");
-  await page.getByText("3 messages found in 130,000 records", { exact: true }).waitFor();
+  await page.getByText("3 records found among 130,000", { exact: true }).waitFor();
   for (const index of [5, 60_005, 120_005]) {
     await page.getByText(`needle ${index}`, { exact: true }).waitFor();
   }
@@ -42,9 +42,9 @@ test("an exact key is searched for where producers put it, and elsewhere on requ
   await open("#/topics/keyed/messages");
   await page.getByLabel("Exact key").fill(key);
   await page.getByRole("button", { name: "Find" }).click();
-  const status = page.getByText(/^4 messages found in \d+ records$/);
+  const status = page.getByText(/^4 records found among \d+$/);
   await status.waitFor();
-  const read = Number(/in (\d+)/.exec(await status.innerText())?.[1]);
+  const read = Number(/among (\d+)/.exec(await status.innerText())?.[1]);
   assert.ok(read < 40, `${read} records were read`);
   const usual = partitionsOfKey(Buffer.from("odd"), PARTITIONS);
   const elsewhere = Array.from({ length: PARTITIONS }, (_, index) => index).find(
@@ -61,7 +61,7 @@ test("an exact key is searched for where producers put it, and elsewhere on requ
 
 test("a message has an address of its own", async () => {
   await open("#/topics/many/messages");
-  await page.getByRole("button", { name: `Open message ${MANY - 1} of partition 0` }).click();
+  await page.getByRole("button", { name: `Open record ${MANY - 1} of partition 0` }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText("hay", { exact: true }).waitFor();
   assert.match(page.url(), new RegExp(`at=0%3A${MANY - 1}$`));
@@ -98,7 +98,7 @@ test("a mistake in a filter is shown beside the list", async () => {
     .getByRole("alert")
     .getByText(/The filter failed/)
     .waitFor();
-  assert.equal(await page.getByText(/No message matches/).count(), 0);
+  assert.equal(await page.getByText(/No record matches/).count(), 0);
 });
 
 test("the fields of the list follow the address", async () => {
@@ -127,7 +127,7 @@ test("a filter finds every match of a topic in few requests", async () => {
     return route.continue();
   });
   await open(`#/topics/many/messages?filter=${encodeURIComponent('value.startsWith("needle")')}`);
-  await page.getByText("3 messages found in 130,000 records", { exact: true }).waitFor();
+  await page.getByText("3 records found among 130,000", { exact: true }).waitFor();
   await page.unroute("**/api/topics/many/messages?*");
   assert.ok(requests < 80, `${requests} requests`);
 });
@@ -143,7 +143,7 @@ test("a deeply nested message and a log line with colours are shown as text", as
   await producer.close();
   for (const offset of [0, 1, 2]) {
     await open(`#/topics/odd/messages?at=0:${offset}`);
-    const dialog = page.getByRole("dialog", { name: `Message ${offset} of partition 0` });
+    const dialog = page.getByRole("dialog", { name: `Record ${offset} of partition 0` });
     await dialog
       .getByText(/\[{50}/)
       .first()

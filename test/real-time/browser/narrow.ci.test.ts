@@ -15,14 +15,27 @@ async function prepare(): Promise<void> {
   await producer.close();
 }
 
-test("the first message of a topic is on the first screen", async () => {
-  await open("#/topics/orders");
-  const message = await page.getByText("order of b").boundingBox();
-  const navigation = await page.getByRole("navigation", { name: "Screens" }).boundingBox();
-  assert.ok(message !== null && navigation !== null);
-  const end = message.y + message.height;
-  assert.ok(end <= navigation.y, `${end} is below ${navigation.y}`);
+test("a topic's first records are on the first screen, and its other controls are one tap away", async (t) => {
+  t.after(() => page.setViewportSize(PHONE));
+  await open("#/topics/orders/messages?partition=0");
+  for (const size of [
+    { width: 390, height: 844 },
+    { width: 360, height: 640 },
+  ]) {
+    await page.setViewportSize(size);
+    const first = await page.getByRole("row", { name: "order of b" }).boundingBox();
+    assert.ok(first!.y <= 320, `the records must begin in the upper half, not at ${first!.y}`);
+  }
+  await page.getByRole("button", { name: "Filters (1)" }).click();
+  await page.getByLabel("Exact key").fill("a");
+  await page.keyboard.press("Enter");
+  await page.getByText("1 record found").waitFor();
+  await page.getByRole("button", { name: "More" }).click();
+  await page.getByRole("button", { name: "Delete records" }).waitFor();
+  await page.getByRole("button", { name: "Export" }).click();
+  await page.getByText("CSV").waitFor();
   await page.getByText("On disk").waitFor();
+  assert.doesNotMatch(await page.locator("body").innerText(), /message/i);
   assert.deepEqual(await violationsIn(page), []);
 });
 

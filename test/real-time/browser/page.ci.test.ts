@@ -75,7 +75,7 @@ test("an empty cluster shows how to start, and one click produces ten orders", a
   assert.match(await first.getByLabel("example for Java").innerText(), /KafkaProducer/);
   await first.getByRole("button", { name: "Produce ten orders" }).click();
   await first.getByRole("heading", { level: 1, name: "orders", exact: true }).waitFor();
-  await first.getByText("10 messages").waitFor();
+  await first.getByText("10 records").waitFor();
 });
 
 test("the figures of the overview change without a reload", async () => {
@@ -144,12 +144,12 @@ test("messages can be searched and filtered, and an open message shows the chang
   await open("#/topics/orders/messages");
   await page.getByLabel("Search key, value and headers").fill("samovar");
   await page.getByRole("button", { name: "Find" }).click();
-  await page.getByText(/^2 messages found in/).waitFor();
+  await page.getByText(/^2 records found among/).waitFor();
   await page.getByLabel("Search key, value and headers").fill("");
   await page.getByLabel(/Filter in JavaScript/).fill("value.price > 130");
   await page.getByRole("button", { name: "Find" }).click();
-  await page.getByText(/^1 message found in/).waitFor();
-  await page.getByRole("button", { name: /^Open message/ }).click();
+  await page.getByText(/^1 record found among/).waitFor();
+  await page.getByRole("button", { name: /^Open record/ }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText(/Changes since the previous record/).waitFor();
   assert.match(await dialog.locator(".diff-changed").innerText(), /price\s+120\s+140/);
@@ -167,12 +167,12 @@ test("a filter has no access to the page or the network, and an endless one is s
   const filter = view.getByLabel(/Filter in JavaScript/);
   await filter.fill('typeof document === "undefined" && typeof window === "undefined"');
   await view.getByRole("button", { name: "Find" }).click();
-  await view.getByText(/messages found in/).waitFor();
+  await view.getByText(/records found among/).waitFor();
   const asked = new Set<string>();
   view.on("request", (request) => asked.add(request.url()));
   await filter.fill(`fetch("/api/cluster?leak=" + value.price).catch(() => 0), true`);
   await view.getByRole("button", { name: "Find" }).click();
-  await view.getByText(/messages found in/).waitFor();
+  await view.getByText(/records found among/).waitFor();
   assert.ok([...asked].every((url) => !url.includes("leak")));
   await filter.fill("(() => { for (;;); })()");
   await view.getByRole("button", { name: "Find" }).click();
@@ -180,7 +180,7 @@ test("a filter has no access to the page or the network, and an endless one is s
     await view.clock.fastForward(2000);
     return view.getByText(/took more than 2 s and was stopped/).isVisible();
   });
-  await view.getByText("0 messages found in 0 records", { exact: true }).waitFor();
+  await view.getByText("0 records found among 0", { exact: true }).waitFor();
   await filter.fill("value.");
   await view.getByRole("button", { name: "Find" }).click();
   await view.getByText(/The filter failed: Unexpected token/).waitFor();
@@ -202,7 +202,7 @@ test("HTML in records and names is escaped", async () => {
   for await (const _record of consumer);
   await consumer.close();
   await open("#/topics/evil/messages");
-  await page.getByRole("button", { name: /^Open message/ }).click();
+  await page.getByRole("button", { name: /^Open record/ }).click();
   await page.getByRole("dialog").getByText("Headers").waitFor();
   await page.keyboard.press("Escape");
   await open("#/groups");
@@ -219,10 +219,10 @@ test("the live list shows messages from the produce form", async () => {
   await dialog.getByLabel(/^Key/).fill("from-the-page");
   await dialog.getByLabel("Value", { exact: true }).fill('{"n":{{i}}}');
   await dialog.getByLabel(/^Headers/).fill("who: page");
-  await dialog.getByLabel("Number of messages").fill("3");
-  await dialog.getByLabel("Messages per second").fill("100");
+  await dialog.getByLabel("Number of records").fill("3");
+  await dialog.getByLabel("Records per second").fill("100");
   await dialog.getByRole("button", { name: "Produce 3" }).click();
-  await page.getByText("3 messages written").waitFor();
+  await page.getByText("3 records written").waitFor();
   await page.getByText(/Live: 3 new records/).waitFor();
   assert.equal(await page.getByText("from-the-page").count(), 3);
 });
@@ -238,7 +238,7 @@ test("a filter gets whole values in both directions, and its matches can be down
   await producer.close();
   for (const from of ["newest", "oldest"]) {
     await open(`#/topics/large/messages?from=${from}&filter=value.wanted===1`);
-    await page.getByText("10 messages found in 30 records", { exact: true }).waitFor();
+    await page.getByText("10 records found among 30", { exact: true }).waitFor();
   }
   const downloading = page.waitForEvent("download");
   await page.getByRole("button", { name: "Download all matches", exact: true }).click();
@@ -291,7 +291,7 @@ test("a filter compares long numbers by every digit", async () => {
   await producer.close();
   const found = async (filter: string, count: number): Promise<void> => {
     await open(`#/topics/ledger/messages?filter=${encodeURIComponent(filter)}`);
-    await page.getByText(new RegExp(`^${count} messages? found in 10 records`)).waitFor();
+    await page.getByText(new RegExp(`^${count} records? found among 10$`)).waitFor();
   };
   await found("value.id === 90071992547164447", 1);
   await found('String(value.id) === "90071992547164447"', 1);
@@ -310,7 +310,7 @@ test("numbers are shown and compared with all their digits", async () => {
   }
   await producer.close();
   await open("#/topics/exact/messages");
-  await page.getByRole("button", { name: /^Open message 1 / }).click();
+  await page.getByRole("button", { name: /^Open record 1 / }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText("1.10", { exact: true }).waitFor();
   assert.match(await dialog.locator(".tree").innerText(), /12345678901234567891/);
@@ -336,11 +336,11 @@ test("a message is produced again with binary data, repeated header names and nu
   await producer.send("bytes", { ...sent, partition: 1 });
   await producer.close();
   await open("#/topics/bytes/messages");
-  await page.getByRole("button", { name: /^Open message/ }).click();
+  await page.getByRole("button", { name: /^Open record/ }).click();
   await page.getByRole("button", { name: "Produce again" }).click();
   const dialog = page.getByRole("dialog");
   await dialog
-    .getByText("2 more headers of the original message that cannot be edited here will be copied.")
+    .getByText("2 more headers of the original record that cannot be edited here will be copied.")
     .waitFor();
   // Keyboard shortcuts of the list do not apply in a field.
   await dialog.getByLabel(/^Headers/).press("End");
@@ -366,8 +366,8 @@ test("producing at a rate shows its progress and can be stopped", async () => {
   await open("#/topics/slow/messages");
   await page.getByRole("button", { name: "Produce", exact: true }).click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByLabel("Number of messages").fill("100000");
-  await dialog.getByLabel("Messages per second").fill("20");
+  await dialog.getByLabel("Number of records").fill("100000");
+  await dialog.getByLabel("Records per second").fill("20");
   await dialog.getByRole("button", { name: "Produce 100,000" }).click();
   await dialog.getByText(/^[1-9]\d* of 100,000/).waitFor();
   await dialog.getByRole("button", { name: "Stop" }).click();
@@ -447,7 +447,7 @@ test("a stuck group shows the reason, and its offsets are reset after a preview"
   await consumer.close();
   await open("#/groups/shipping");
   await page
-    .getByText(/No member of the group reads this partition/)
+    .getByText(/No member of the group reads these records/)
     .first()
     .waitFor();
   await page.getByRole("button", { name: "Reset offsets" }).click();
@@ -523,11 +523,11 @@ test("keyboard shortcuts open every page, and every page shows its commands and 
   const selected = page.locator("table.messages tr.selected");
   const offsetOf = async (index: number): Promise<string> =>
     (await page
-      .getByRole("button", { name: /^Open message/ })
+      .getByRole("button", { name: /^Open record/ })
       .nth(index)
       .getAttribute("aria-label")) ?? "";
   await page
-    .getByRole("button", { name: /^Open message/ })
+    .getByRole("button", { name: /^Open record/ })
     .nth(2)
     .waitFor();
   for (const [key, index] of [
@@ -539,7 +539,7 @@ test("keyboard shortcuts open every page, and every page shows its commands and 
     await page.keyboard.press(key);
     await selected.getByRole("button", { name: await offsetOf(index), exact: true }).waitFor();
   }
-  const words = (await offsetOf(1)).replace("Open message", "Message");
+  const words = (await offsetOf(1)).replace("Open record", "Record");
   await page.keyboard.press("Enter");
   const dialog = page.getByRole("dialog");
   await dialog.waitFor();
@@ -565,7 +565,7 @@ const screens = [
 const dialogs: readonly (readonly [hash: string, ...buttons: (string | RegExp)[]])[] = [
   ["#/", "As CLI"],
   ["#/topics", "Create topic"],
-  ["#/topics/orders/messages", /^Open message/],
+  ["#/topics/orders/messages", /^Open record/],
   ["#/topics/orders/messages", "Produce"],
   ["#/topics/orders/messages", "Replay"],
   ["#/topics/orders/messages", "Delete"],

@@ -39,7 +39,7 @@ async function openWith(hash: string, script: string): Promise<void> {
 }
 
 const message = (offset: number) =>
-  page.getByRole("dialog", { name: `Message ${offset} of partition 0` });
+  page.getByRole("dialog", { name: `Record ${offset} of partition 0` });
 
 for (const [label, text] of [
   ["Search key", "coffee"],
@@ -53,7 +53,7 @@ for (const [label, text] of [
       field.value = "${text}";
       field.dispatchEvent(new Event("input", { bubbles: true }));`,
     );
-    await page.getByText("4 messages", { exact: true }).waitFor();
+    await page.getByText("4 records", { exact: true }).waitFor();
     assert.equal(await page.getByLabel(label).inputValue(), text);
   });
 }

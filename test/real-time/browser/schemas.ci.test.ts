@@ -180,10 +180,10 @@ test("versions and subjects are deleted softly, then for good, after a confirmat
   await open("#/schemas/baskets%2Fvalue");
   await page.getByRole("button", { name: "Delete", exact: true }).click();
   await confirm("baskets/value");
-  await page.getByText("1 subject; messages").click();
+  await page.getByText("1 subject; records").click();
   await page.getByRole("button", { name: "Delete baskets/value permanently" }).click();
   await confirm("baskets/value");
-  await page.getByText("1 subject; messages").waitFor({ state: "detached" });
+  await page.getByText("1 subject; records").waitFor({ state: "detached" });
   const [, left] = await registry.call("GET", "/subjects?deleted=true");
   assert.deepEqual(left, ["orders-value"]);
 });
@@ -199,5 +199,5 @@ test("a search on the page finds a long number in a message with a schema", asyn
   await open("#/topics/sales/messages");
   await page.getByLabel("Search key, value and headers").fill("90071992547164449");
   await page.keyboard.press("Enter");
-  await page.getByText("1 message found").waitFor();
+  await page.getByText("1 record found").waitFor();
 });

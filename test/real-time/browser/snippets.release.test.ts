@@ -161,13 +161,13 @@ for (const [screen, hash, expected] of [
 
 test("code of a search and of a filter finds the same messages as the page", async () => {
   await openLive("#/topics/orders/messages?from=oldest&search=KEY-1");
-  await page.getByText(/^7 messages found/).waitFor();
+  await page.getByText(/^7 records found/).waitFor();
   const searched = await shown();
   assert.match(searched.cli, /case-sensitive/);
   await openLive(
     `#/topics/orders/messages?from=oldest&filter=${encodeURIComponent("value.total > 100 && offset >= 0 && key !== null")}`,
   );
-  await page.getByText(/^9 messages found/).waitFor();
+  await page.getByText(/^9 records found/).waitFor();
   const filtered = await shown();
   await runCommands(filtered.cli);
   assert.equal((await runProgram(filtered.typescript)).trim().split("\n").length, 9);
@@ -192,7 +192,7 @@ test("code of the live list runs", async () => {
 test("code of a message runs", async () => {
   await openLive("#/topics/orders/messages?from=oldest");
   await page
-    .getByRole("button", { name: /^Open message 0 / })
+    .getByRole("button", { name: /^Open record 0 / })
     .first()
     .click();
   const { cli, program } = await runBoth(await shown(page.getByRole("dialog").first()));
@@ -351,10 +351,10 @@ test("code of the produce dialog writes the same messages", async () => {
   await dialog.getByLabel("Partition").selectOption("1");
   await dialog.getByLabel(/^Headers/).fill("who: page\nwhat: a=b");
   const one = await shown(dialog);
-  await dialog.getByLabel("Number of messages").fill("3");
-  await dialog.getByLabel("Messages per second").fill("50");
+  await dialog.getByLabel("Number of records").fill("3");
+  await dialog.getByLabel("Records per second").fill("50");
   const many = await shown(dialog);
-  await dialog.getByLabel("Number of messages").fill("1");
+  await dialog.getByLabel("Number of records").fill("1");
   await dialog.getByText("Base64").last().click();
   await dialog.getByLabel("Value", { exact: true }).fill("AP8=");
   const binary = await shown(dialog);
@@ -526,7 +526,7 @@ test("code for a topic with a schema writes and shows JSON", async () => {
   await dialog.getByLabel("Value", { exact: true }).fill('{"total":42}');
   await runBoth(await shown(dialog));
   await openLive(`#/topics/sales/messages?filter=${encodeURIComponent("value.total === 42")}`);
-  await page.getByText("2 messages found").waitFor();
+  await page.getByText("2 records found").waitFor();
   assert.equal((await runProgram((await shown()).typescript)).match(/\{"total":42\}/g)?.length, 2);
 });
 

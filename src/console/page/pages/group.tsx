@@ -343,21 +343,7 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
         rows={detail.partitionRows}
         keyOf={format.partition}
         columns={[
-          {
-            title: "Partition",
-            class: "cell-name clip",
-            cell: (row) => (
-              <a
-                title={`${row.topic}-${row.partition}`}
-                href={linkTo(["topics", row.topic, "messages"], {
-                  partition: row.partition,
-                  from: row.committed === undefined ? undefined : `offset:${row.committed}`,
-                })}
-              >
-                {row.topic}-{row.partition}
-              </a>
-            ),
-          },
+          { title: "Partition", class: "cell-name clip", cell: partitionLink },
           {
             title: isShare ? "Start" : "Committed",
             class: "num hide-narrow",
@@ -406,17 +392,28 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
                 format.ago(row.lastCommitMs, nowMs)
               ),
           },
-          {
-            title: "Verdict",
-            cell: (row) => (
-              <span class={`badge ${verdictColors[row.verdict.kind]}`} title={row.verdict.text}>
-                {verdictName(row)}
-              </span>
-            ),
-          },
+          { title: "Verdict", cell: verdictBadge },
         ]}
       />
     </Card>
+  );
+}
+
+function partitionLink(row: GroupPartition): JSX.Element {
+  const from = row.committed === undefined ? undefined : `offset:${row.committed}`;
+  const href = linkTo(["topics", row.topic, "messages"], { partition: row.partition, from });
+  return (
+    <a title={format.partition(row)} href={href}>
+      {format.partition(row)}
+    </a>
+  );
+}
+
+function verdictBadge(row: GroupPartition): JSX.Element {
+  return (
+    <span class={`badge ${verdictColors[row.verdict.kind]}`} title={row.verdict.text}>
+      {verdictName(row)}
+    </span>
   );
 }
 

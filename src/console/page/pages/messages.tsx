@@ -7,6 +7,7 @@ import { ColumnsButton, useColumnsOf } from "../parts/messages/columns.tsx";
 import { DownloadMessages } from "../parts/messages/download.tsx";
 import { Icon } from "../parts/common/icons.tsx";
 import { Button } from "../parts/common/button.tsx";
+import { useCollapse } from "../parts/common/collapse.tsx";
 import { MessageControls } from "../parts/messages/message-controls.tsx";
 import { MessageDialog, type MessagePlace } from "../parts/messages/message-dialog.tsx";
 import { MessageRows, NoMessages } from "../parts/messages/message-rows.tsx";
@@ -68,7 +69,7 @@ export function Messages({
       <MessageControls partitions={partitions} wanted={wanted} onReload={paged.reload} />
       {trouble === undefined ? null : (
         <div class="notice warning" role="status">
-          <strong>Messages with a schema are shown as bytes.</strong>
+          <strong>Records with a schema are shown as bytes.</strong>
           <span>They cannot be decoded, because {trouble}.</span>
         </div>
       )}
@@ -151,6 +152,7 @@ function ListActions({
   onPause: (isPaused: boolean) => void;
   onReload: () => void;
 }): JSX.Element {
+  const download = useCollapse("Export");
   return (
     <div class="row">
       <Button
@@ -172,7 +174,8 @@ function ListActions({
             <Icon name="refresh" size={16} /> Refresh
           </Button>
           <ColumnsButton topic={topic} columns={readColumns(wanted.columns)} rows={rows} />
-          <DownloadMessages topic={topic} wanted={wanted} />
+          {download.button}
+          {download.isOpen && <DownloadMessages topic={topic} wanted={wanted} />}
         </>
       )}
     </div>
@@ -212,12 +215,12 @@ function askedOffset({ from }: Wanted): number | undefined {
 
 function statusOf(shown: Shown, isBusy: boolean, wanted: Wanted): string {
   const isSearch = isNarrowed(wanted);
-  const looked = isSearch ? ` found in ${format.plural(shown.scanned, "record")}` : "";
+  const looked = isSearch ? ` found among ${format.count(shown.scanned)}` : "";
   const state = isBusy ? "Reading … " : "";
   const direction = wanted.from === "newest" ? "older" : "newer";
   const hasMore = isSearch && !isBusy && shown[direction] !== undefined;
   const more = hasMore ? `; there may be more in ${direction} records` : "";
-  return `${state}${format.plural(shown.messages.length, "message")}${looked}${more}`;
+  return `${state}${format.plural(shown.messages.length, "record")}${looked}${more}`;
 }
 
 /** Loads pages of messages for the current address. */

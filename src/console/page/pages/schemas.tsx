@@ -126,7 +126,7 @@ function DeletedSubjects({
     <Card title="Deleted">
       <details>
         <summary>
-          {format.plural(deleted.length, "subject")}; messages with their schemas can still be
+          {format.plural(deleted.length, "subject")}; records with their schemas can still be
           decoded
         </summary>
         <ul class="plain-list">
@@ -167,7 +167,7 @@ function NoRegistry(): JSX.Element {
   return (
     <Card title="The console has no schema registry">
       <p>
-        With one, messages in Avro, Protobuf and JSON Schema are shown as JSON. A broker of Moldau
+        With one, records in Avro, Protobuf and JSON Schema are shown as JSON. A broker of Moldau
         can serve it:
       </p>
       <Code label="command for a registry" text="moldau start --schema-registry on" />

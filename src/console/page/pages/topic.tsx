@@ -8,6 +8,7 @@ import type {
   TopicRow,
 } from "../../shared/topic-api.ts";
 import { Button } from "../parts/common/button.tsx";
+import { useCollapse } from "../parts/common/collapse.tsx";
 import { Field } from "../parts/common/field.tsx";
 import { FormDialog } from "../parts/common/form-dialog.tsx";
 import { Table } from "../parts/common/table.tsx";
@@ -26,7 +27,7 @@ import { TopicSelect } from "../parts/common/topic-select.tsx";
 import { StateBadge } from "../parts/groups/state-badge.tsx";
 import { AsCode } from "../parts/code/code.tsx";
 import { deleteTopicSnippets, morePartitionsSnippets } from "../parts/code/change-snippets.ts";
-import { messagesSnippets, topicSnippets } from "../parts/code/snippets.ts";
+import { messagesSnippets, topicSnippets, type Snippets } from "../parts/code/snippets.ts";
 import { showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
@@ -45,7 +46,7 @@ const OLD_TRANSACTIONS =
 const REFRESH_MS = 2000;
 
 const tabs = [
-  ["messages", "Messages"],
+  ["messages", "Records"],
   ["partitions", "Partitions"],
   ["config", "Configuration"],
   ["groups", "Groups"],
@@ -70,9 +71,7 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
   useReloadOnChange(reload, (topics.value.get(name)?.damaged ?? 0) > 0);
   const isGone = problem !== undefined && value === undefined;
   const live = isGone ? undefined : (topics.value.get(name) ?? value);
-  const [dialog, setDialog] = useState<"produce" | "replay" | "empty" | "delete" | undefined>(
-    undefined,
-  );
+  const [dialog, setDialog] = useState<TopicDialog | undefined>(undefined);
   const [written, setWritten] = useState(0);
   const close = (): void => setDialog(undefined);
   const partitions = live?.partitions ?? 1;
@@ -85,25 +84,7 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
       title={name}
       crumbs={<a href="#/topics">Topics</a>}
       badge={live?.isInternal === true ? <span class="badge">internal</span> : null}
-      actions={
-        isGone ? undefined : (
-          <>
-            <Button data-changes kind="primary" onClick={() => setDialog("produce")}>
-              <Icon name="plus" size={16} /> Produce
-            </Button>
-            <Button data-changes onClick={() => setDialog("replay")}>
-              Replay
-            </Button>
-            <AsCode of={snippets} />
-            <Button data-changes kind="danger" onClick={() => setDialog("empty")}>
-              Delete records
-            </Button>
-            <Button data-changes kind="danger" onClick={() => setDialog("delete")}>
-              Delete
-            </Button>
-          </>
-        )
-      }
+      actions={isGone ? undefined : <Actions snippets={snippets} onOpen={setDialog} />}
     >
       {isGone ? <ProblemNotice problem={problem} /> : null}
       <DamageNotice detail={value} />
@@ -163,6 +144,40 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
       ) : null}
       {dialog === "delete" ? <DeleteDialog name={name} onClose={close} /> : null}
     </Page>
+  );
+}
+
+type TopicDialog = "produce" | "replay" | "empty" | "delete";
+
+function Actions({
+  snippets,
+  onOpen,
+}: {
+  snippets: Snippets;
+  onOpen: (dialog: TopicDialog) => void;
+}): JSX.Element {
+  const more = useCollapse("More");
+  return (
+    <>
+      <Button data-changes kind="primary" onClick={() => onOpen("produce")}>
+        <Icon name="plus" size={16} /> Produce
+      </Button>
+      {more.button}
+      {more.isOpen && (
+        <>
+          <Button data-changes onClick={() => onOpen("replay")}>
+            Replay
+          </Button>
+          <AsCode of={snippets} />
+          <Button data-changes kind="danger" onClick={() => onOpen("empty")}>
+            Delete records
+          </Button>
+          <Button data-changes kind="danger" onClick={() => onOpen("delete")}>
+            Delete
+          </Button>
+        </>
+      )}
+    </>
   );
 }
 

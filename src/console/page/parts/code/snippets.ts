@@ -269,8 +269,8 @@ export function messagesSnippets(topic: string, wanted: ListedMessages): Snippet
   return {
     cli: [...notes, command].join("\n"),
     typescript: program(
-      `${declarations}${filter === "" ? "" : filterFunction(filter)}const messages = kafka.consume(${literal(topic)}, { ${options.join(", ")} });
-for await (const { ${taken.join(", ")} } of messages) {
+      `${declarations}${filter === "" ? "" : filterFunction(filter)}const records = kafka.consume(${literal(topic)}, { ${options.join(", ")} });
+for await (const { ${taken.join(", ")} } of records) {
 ${tests.map((line) => `${line}\n`).join("")}  console.log(partition, offset, ${keyText}, ${valueText});
 }`,
       imports,
@@ -339,11 +339,11 @@ export function messageSnippets(topic: string, partition: number, offset: number
   return {
     cli: `moldau consume ${shellWord(topic)} -p ${partition} --from ${offset} -n 1 -o json${registryFlag()}${addressFlag()}`,
     typescript: program(
-      `${declarations}const messages = kafka.consume(${literal(topic)}, {
+      `${declarations}const records = kafka.consume(${literal(topic)}, {
   partitions: [${partition}],
   from: { offset: ${offset} },
 });
-for await (const { key, value, headers, timestamp } of messages) {
+for await (const { key, value, headers, timestamp } of records) {
   console.log(new Date(timestamp), ${text("key")}, ${text("value")}, [...headers]);
   break;
 }`,

@@ -204,13 +204,13 @@ function StepText({ step, action }: { step: Step; action: LetterAction }): JSX.E
 function Messages({ plan: { messages, letters } }: { plan: LetterPlan }): JSX.Element {
   const others = messages.reduce((rest, one) => rest - one.letters, letters);
   return (
-    <ul class="cause-text small" aria-label="Messages of the letters">
+    <ul class="cause-text small" aria-label="Errors of the letters">
       {messages.map((one) => (
         <li key={one.message}>
           {format.plural(one.letters, "letter")}: {one.message}
         </li>
       ))}
-      {others === 0 ? null : <li>{format.plural(others, "letter")} with other messages</li>}
+      {others === 0 ? null : <li>{format.plural(others, "letter")} with other errors</li>}
     </ul>
   );
 }

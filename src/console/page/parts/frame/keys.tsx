@@ -29,8 +29,8 @@ const descriptions = [
   ["g a", "Security: ACLs"],
   ["g u", "Security: users"],
   ["/", "Search on this page"],
-  ["j, k", "Next and previous message"],
-  ["Enter", "Open the message"],
+  ["j, k", "Next and previous record"],
+  ["Enter", "Open the record"],
   ["d", "Toggle dark mode"],
   ["Esc", "Close the dialog"],
 ];

@@ -3,22 +3,30 @@ import type { GroupRow } from "../../../shared/group-api.ts";
 import { HealthBadge } from "../streams/health.tsx";
 import { groups } from "../../state/live.ts";
 
-const kinds: Readonly<Record<string, string>> = {
-  Stable: "good",
-  Assigning: "warn",
-  Reconciling: "warn",
-  PreparingRebalance: "warn",
-  CompletingRebalance: "warn",
-  Empty: "",
-  Dead: "bad",
-  NotReady: "warn",
+const REBALANCING = ["rebalancing", "warn"] as const;
+
+/** Groups and stream programs share a column, so Kafka's states get the words of the programs. */
+const states: Readonly<Record<string, readonly [word: string, color: string]>> = {
+  Stable: ["running", "good"],
+  Assigning: REBALANCING,
+  Reconciling: REBALANCING,
+  PreparingRebalance: REBALANCING,
+  CompletingRebalance: REBALANCING,
+  Empty: ["empty", ""],
+  Dead: ["dead", "bad"],
+  NotReady: ["not ready", "warn"],
 };
 
 /** The state of a group, or that of its stream program. The colour shows whether it needs attention. */
 export function StateBadge({ name, state }: Pick<GroupRow, "name" | "state">): JSX.Element {
   const program = groups.value.get(name)?.program;
   if (program !== undefined) return <HealthBadge of={program} />;
-  return <span class={`badge ${kinds[state] ?? ""}`}>{state === "" ? "unknown" : state}</span>;
+  const [word, color] = states[state] ?? [state.toLowerCase() || "unknown", ""];
+  return (
+    <span class={`badge ${color}`} title={state}>
+      {word}
+    </span>
+  );
 }
 
 /** Like {@link StateBadge}, but a group that fails at a record, has lag and makes no progress, or is too far behind, shows that instead. */

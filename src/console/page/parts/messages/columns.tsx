@@ -92,10 +92,10 @@ function ColumnsDialog({
       }
     >
       <p class="muted">
-        Fields of the messages, each in a column of its own. They are part of the address, and this
+        Fields of the records, each in a column of its own. They are part of the address, and this
         browser remembers them for the topic.
       </p>
-      {listed.length === 0 ? <p>The messages in the list have no fields.</p> : null}
+      {listed.length === 0 ? <p>The records in the list have no fields.</p> : null}
       <div class="choices-list mono" role="group" aria-label="Fields">
         {listed.map((field) => (
           <Check

@@ -4,6 +4,7 @@ import type { Wanted } from "../../state/message-pages.ts";
 import { setQuery } from "../../state/router.ts";
 import { DraftInput } from "../common/draft-input.tsx";
 import { Button } from "../common/button.tsx";
+import { useCollapse } from "../common/collapse.tsx";
 import { Input, Search } from "../common/field.tsx";
 import { partitionOptions } from "../topics/partition-options.ts";
 
@@ -24,44 +25,55 @@ export function MessageControls({
   useLayoutEffect(() => setSearch(wanted.search), [wanted.search]);
   useLayoutEffect(() => setKey(wanted.key), [wanted.key]);
   useLayoutEffect(() => setFilter(wanted.filter), [wanted.filter]);
+  const active = [wanted.from !== "newest", wanted.partition, wanted.key, wanted.filter].filter(
+    Boolean,
+  );
+  const filters = useCollapse(active.length === 0 ? "Filters" : `Filters (${active.length})`);
   const submit = (event: Event): void => {
     event.preventDefault();
     setQuery({ search, key, filter, everywhere: undefined }, false);
     onReload();
   };
   return (
-    <form class="row" onSubmit={submit} role="search" aria-label="Messages">
-      <BeginControls from={wanted.from} />
-      <Input
-        aria-label="Partition"
-        options={partitionOptions(partitions)}
-        value={wanted.partition}
-        onInput={(choice) => setQuery({ partition: choice }, false)}
-      />
-      <Input
-        placeholder="Exact key"
-        aria-label="Exact key"
-        title="Reads only the partitions where producers put this key"
-        spellcheck={false}
-        style={{ width: "130px" }}
-        value={key}
-        onInput={setKey}
-      />
+    <form class="row" onSubmit={submit} role="search" aria-label="Records">
+      {filters.button}
+      {filters.isOpen && (
+        <>
+          <BeginControls from={wanted.from} />
+          <Input
+            aria-label="Partition"
+            options={partitionOptions(partitions)}
+            value={wanted.partition}
+            onInput={(choice) => setQuery({ partition: choice }, false)}
+          />
+          <Input
+            placeholder="Exact key"
+            aria-label="Exact key"
+            title="Reads only the partitions where producers put this key"
+            spellcheck={false}
+            style={{ width: "130px" }}
+            value={key}
+            onInput={setKey}
+          />
+        </>
+      )}
       <Search
         label="Search key, value and headers"
         placeholder="Search key, value, headers"
         value={search}
         onInput={setSearch}
       />
-      <Input
-        class="search mono"
-        placeholder="Filter: value.total > 100"
-        aria-label="Filter in JavaScript over key, value, headers, partition, offset, timestamp"
-        title="JavaScript over key, value, headers, partition, offset and timestamp"
-        spellcheck={false}
-        value={filter}
-        onInput={setFilter}
-      />
+      {filters.isOpen && (
+        <Input
+          class="search mono"
+          placeholder="Filter: value.total > 100"
+          aria-label="Filter in JavaScript over key, value, headers, partition, offset, timestamp"
+          title="JavaScript over key, value, headers, partition, offset and timestamp"
+          spellcheck={false}
+          value={filter}
+          onInput={setFilter}
+        />
+      )}
       <Button type="submit">Find</Button>
     </form>
   );

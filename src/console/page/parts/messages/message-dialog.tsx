@@ -82,7 +82,7 @@ export function MessageDialog({
   }
   return (
     <Dialog
-      title={`Message ${format.count(offset)} of partition ${partition}`}
+      title={`Record ${format.count(offset)} of partition ${partition}`}
       onClose={onClose}
       wide
       foot={
@@ -99,9 +99,9 @@ export function MessageDialog({
             data-changes
             disabled={isCut || whole.isMasked === true}
             {...(isCut
-              ? { title: "The message is too large to produce from here." }
+              ? { title: "The record is too large to produce from here." }
               : whole.isMasked === true
-                ? { title: "Fields of this message are hidden." }
+                ? { title: "Fields of this record are hidden." }
                 : {})}
             onClick={() => setAgain(true)}
           >
@@ -113,7 +113,7 @@ export function MessageDialog({
     >
       {whole === undefined ? (
         state.value.problem === undefined ? (
-          <Waiting what="the message" />
+          <Waiting what="the record" />
         ) : (
           <ProblemNotice problem={state.value.problem} />
         )

@@ -50,7 +50,7 @@ export function MessageRows({
   return (
     <div ref={list} style={{ "--columns": String(columns.length), ...widthsOf(rows) }}>
       <Table
-        label="Messages"
+        label="Records"
         class="messages link-rows"
         rows={rows}
         keyOf={(row) => `${row.partition} ${row.offset}`}
@@ -85,7 +85,7 @@ function columnsFor(
       title: "Offset",
       class: "num",
       cell: (row) => (
-        <Button kind="bare" aria-label={`Open message ${row.offset} of partition ${row.partition}`}>
+        <Button kind="bare" aria-label={`Open record ${row.offset} of partition ${row.partition}`}>
           {format.count(row.offset)}
         </Button>
       ),
@@ -175,9 +175,9 @@ export function NoMessages({
     return (
       <div class="empty">
         <p>
-          No message matches
+          No record matches
           {isKeyElsewhere ? " in the partitions where producers usually put this key" : ""}.
-          {older !== undefined ? " Older messages were not searched yet." : ""}
+          {older !== undefined ? " Older records were not searched yet." : ""}
         </p>
         {isKeyElsewhere ? (
           <Button onClick={() => setQuery({ everywhere: 1 }, false)}>Search all partitions</Button>
@@ -199,13 +199,13 @@ export function NoMessages({
     <div class="empty">
       <p>
         {wanted.isTail
-          ? "No new messages yet. They appear here within a second."
+          ? "No new records yet. They appear here within a second."
           : wanted.from === "newest"
-            ? "No messages. The topic is empty, or its retention has deleted all records."
-            : "No messages at or after this position."}
+            ? "No records. The topic is empty, or its retention has deleted all records."
+            : "No records at or after this position."}
       </p>
       <Button data-changes onClick={onProduce}>
-        Produce a message
+        Produce a record
       </Button>
     </div>
   );

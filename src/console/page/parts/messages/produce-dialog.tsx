@@ -90,13 +90,13 @@ export function ProduceDialog({
       showToast(
         done.count === 1
           ? `Written at offset ${format.count(done.offset)} of partition ${done.partition}`
-          : `${format.count(done.count)} messages written`,
+          : `${format.count(done.count)} records written`,
       );
       onDone();
       onClose();
     } catch (thrown) {
       if (signal.aborted) {
-        showToast("Stopped", "Messages written before remain in the topic.");
+        showToast("Stopped", "Records written before remain in the topic.");
         onDone();
       } else showProblem(thrown);
     }
@@ -153,7 +153,7 @@ export function ProduceDialog({
       </Field>
       {value.encoding === "schema" && value.label?.format === "PROTOBUF" ? (
         <Field
-          label="Message type"
+          label="Protobuf message type"
           class="mono"
           placeholder={
             begin?.value.schema === undefined
@@ -179,13 +179,13 @@ export function ProduceDialog({
       </Field>
       {kept.length === 0 ? null : (
         <p class="muted">
-          {format.plural(kept.length, "more header")} of the original message that cannot be edited
+          {format.plural(kept.length, "more header")} of the original record that cannot be edited
           here will be copied.
         </p>
       )}
       <div class="fields">
         <Field
-          label="Number of messages"
+          label="Number of records"
           type="number"
           min={1}
           max={1_000_000}
@@ -193,7 +193,7 @@ export function ProduceDialog({
           onInput={(text) => setTimes(Number(text))}
         />
         <Field
-          label="Messages per second"
+          label="Records per second"
           type="number"
           min={0.1}
           max={100_000}
@@ -229,7 +229,7 @@ async function write(
   });
   if (problem !== undefined) throw new ApiError(problem, 0);
   if (done === undefined)
-    throw new Error("The connection to the console broke while messages were written.");
+    throw new Error("The connection to the console broke while records were written.");
   return done;
 }
 

@@ -50,7 +50,7 @@ export function TimeSlider({
         type="range"
         min={0}
         max={STEPS}
-        aria-label="Messages from this time on"
+        aria-label="Records from this time on"
         aria-valuetext={format.time(shownMs)}
         value={moving ?? Math.min(STEPS, Math.max(0, step))}
         onInput={(event) => setMoving(Number(event.currentTarget.value))}

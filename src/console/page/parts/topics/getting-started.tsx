@@ -112,9 +112,9 @@ consumer = Consumer({"bootstrap.servers": "${address}", "group.id": "billing",
                      "auto.offset.reset": "earliest"})
 consumer.subscribe(["orders"])
 while True:
-    message = consumer.poll(1.0)
-    if message and not message.error():
-        print(message.key(), message.value())`,
+    record = consumer.poll(1.0)
+    if record and not record.error():
+        print(record.key(), record.value())`,
     Java: `// org.apache.kafka:kafka-clients:4.4.0
 var config = Map.<String, Object>of(
     "bootstrap.servers", "${address}", "group.id", "billing", "auto.offset.reset", "earliest");
