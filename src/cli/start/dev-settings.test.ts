@@ -19,6 +19,7 @@ test("moldau dev has quick heartbeats, unless the user sets the interval or a li
   ] as const) {
     assert.equal(config.get("group.consumer.heartbeat.interval.ms"), intervalMs);
     assert.equal(config.get("group.share.heartbeat.interval.ms"), 500);
+    assert.equal(config.get("group.streams.heartbeat.interval.ms"), 5000);
   }
 });
 

@@ -7,7 +7,8 @@ export function withDevSettings(
   environment: ReadonlyMap<string, string>,
 ): string[] {
   const given = [...set, ...environment.keys()];
-  const heartbeats = ["consumer", "share", "streams"].flatMap((type) => {
+  // Streams groups keep the default, because Kafka Streams waits only two intervals for a missing source topic.
+  const heartbeats = ["consumer", "share"].flatMap((type) => {
     // The interval and its limits must agree, so a user who sets any of them decides all of them.
     const isSet = given.some(
       (name) => name.includes(`group.${type}.`) && name.includes(".heartbeat."),
