@@ -138,7 +138,7 @@ function routeOf(routes: DispatcherOptions["routes"], head: RequestHead): Route 
   if (route === undefined) throw unsupported("this listener does not serve it");
   if (apiVersion >= route.lowestVersion && apiVersion <= route.maxVersion) return route;
   if (api.key === ApiKey.API_VERSIONS) return undefined;
-  throw unsupported("there is no such version");
+  throw unsupported(`this node serves versions ${route.lowestVersion} to ${route.maxVersion}`);
 }
 
 function unsupported(message: string): ProtocolError {

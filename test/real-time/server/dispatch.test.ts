@@ -164,15 +164,26 @@ test("a handler may replace its callback while it waits", async (t) => {
   assert.deepEqual(calls, ["second"]);
 });
 
+function header(key: number, version: number): Buffer {
+  const frame = Buffer.alloc(11);
+  frame.writeInt16BE(key, 0);
+  frame.writeInt16BE(version, 2);
+  frame.writeInt16BE(-1, 8);
+  return frameOf(frame);
+}
+
+test("the log names the served versions if a request has another one", async (t) => {
+  for (const version of [-1, 99]) {
+    const { port, lines } = await dispatching(t, () => "none");
+    const socket = await connect(port);
+    socket.resume().write(header(ApiKey.METADATA, version));
+    await once(socket, "close");
+    assert.match(lines[0]!, /cannot be served: this node serves versions 0 to 13$/);
+  }
+});
+
 test("unknown APIs and undecodable requests end the connection, with one log line for all", async (t) => {
   const { port, lines } = await dispatching(t, () => "none");
-  const header = (key: number, version: number): Buffer => {
-    const frame = Buffer.alloc(11);
-    frame.writeInt16BE(key, 0);
-    frame.writeInt16BE(version, 2);
-    frame.writeInt16BE(-1, 8);
-    return frameOf(frame);
-  };
   const frames = [
     header(ApiKey.PRODUCE, 9),
     header(9999, 0),
