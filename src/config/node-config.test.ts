@@ -282,12 +282,31 @@ test("lines of a file that set nothing are reported", () => {
 test("an internal topic's default replication factor is lowered to the number of brokers, a configured one is not", () => {
   const setting = "offsets.topic.replication.factor";
   const lowered = effectiveReplicationFactor(load().config, setting, 1);
-  assert.equal(lowered.replicationFactor, 1);
-  assert.match(lowered.warning ?? "", /lowered from 3 to 1: the cluster has one broker/);
+  assert.deepEqual(lowered, { replicationFactor: 1, warning: undefined });
   const enough = { replicationFactor: 3, warning: undefined };
   assert.deepEqual(effectiveReplicationFactor(load().config, setting, 4), enough);
   const asked = load({ KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "3" }).config;
   assert.deepEqual(effectiveReplicationFactor(asked, setting, 1), enough);
+});
+
+test("a lowered replication factor causes a warning, unless the node is a whole cluster", () => {
+  const warning = (brokers: number, env: Record<string, string> = {}): string =>
+    effectiveReplicationFactor(load(env).config, "offsets.topic.replication.factor", brokers)
+      .warning ?? "";
+  assert.match(warning(2), /lowered from 3 to 2: the cluster has 2 brokers/);
+  const node = { KAFKA_NODE_ID: "1", KAFKA_CONTROLLER_LISTENER_NAMES: "CONTROLLER" };
+  const withSeparateController = {
+    KAFKA_PROCESS_ROLES: "broker",
+    KAFKA_CONTROLLER_QUORUM_VOTERS: "2@two:9093",
+  };
+  const inDynamicQuorum = {
+    KAFKA_PROCESS_ROLES: "broker,controller",
+    KAFKA_LISTENERS: "PLAINTEXT://one:9092,CONTROLLER://one:9093",
+    KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: "one:9093",
+  };
+  for (const env of [withSeparateController, inDynamicQuorum]) {
+    assert.match(warning(1, { ...node, ...env }), /from 3 to 1: the cluster has one broker/);
+  }
 });
 
 test("the controller takes any port beside the listeners of moldau secure --port", () => {

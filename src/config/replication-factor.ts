@@ -1,4 +1,5 @@
 import { type BrokerConfig } from "./broker-config.ts";
+import { quorumVotersOf } from "./listeners.ts";
 
 /** Replication factors of internal topics. */
 export type InternalReplicationSetting =
@@ -8,7 +9,7 @@ export type InternalReplicationSetting =
 
 export interface EffectiveReplicationFactor {
   readonly replicationFactor: number;
-  /** To be logged once, if the factor was lowered. */
+  /** To be logged once, if the factor was lowered in a cluster that is more than a single node. */
   readonly warning: string | undefined;
 }
 
@@ -26,6 +27,9 @@ export function effectiveReplicationFactor(
   if (brokers < 1 || configured <= brokers || config.isExplicit(setting)) {
     return { replicationFactor: configured, warning: undefined };
   }
+  // A dynamic quorum is meant to grow, so its first node keeps the warning.
+  const isSingleNode = brokers === 1 && quorumVotersOf(config)[0]?.id === config.get("node.id");
+  if (isSingleNode) return { replicationFactor: 1, warning: undefined };
   const count = brokers === 1 ? "one broker" : `${brokers} brokers`;
   return {
     replicationFactor: brokers,

@@ -394,3 +394,11 @@ test("moldau streams resets and deletes a program with its internal topics", asy
   const other = await moldau.group(topic);
   assert.match(await moldau.fails(["streams", "delete", other, "--yes"], 3), /not a streams group/);
 });
+
+test("a deletion mentions that there is no backup, and a reset of offsets does not", async () => {
+  const group = await moldau.group(await moldau.topic(2, THREE));
+  const notes = async (...args: string[]): Promise<string> =>
+    (await moldau.run(["group", ...args, group, "--yes"], { printsToTerminal: true })).stderr;
+  assert.doesNotMatch(await notes("reset", "--to", "earliest"), /backup/);
+  assert.match(await notes("delete"), /has no backup/);
+});

@@ -71,6 +71,7 @@ export async function planOffsetReset(
     ]),
     question: `Move the offsets of ${[...topics.keys()].join(", ")} in ${countText(open.length, "partition")}${andDelete}?`,
     countsOffsets: true,
+    isRoutine: topicCount === 0,
     empty: "There are no offsets to move.",
     subjectsOf: ({ group, topic }) => [{ kind: "group", name: group, topics: [topic] }],
     async apply() {
