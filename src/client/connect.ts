@@ -1,6 +1,6 @@
 import { nodeClientPlatform } from "../platform/node/client-platform.ts";
 import { callFields, clusterOptions, type ClientPlatform } from "./cluster/cluster-options.ts";
-import { clientError } from "./errors.ts";
+import { clientError, KafkaError } from "./errors.ts";
 import { Kafka } from "./kafka.ts";
 import type { Named, TypeOf } from "./options/kind.ts";
 import { unchecked } from "./options/kinds.ts";
@@ -41,5 +41,31 @@ export async function connect(
     const remedy = "Give connect an address such as host:9092, or a list of them.";
     throw clientError("INVALID_ADDRESS", "no broker address is given", { remedy });
   }
-  return await Kafka.connect({ platform, bootstrap: addresses, ...rest }, { timeoutMs, signal });
+  try {
+    return await Kafka.connect({ platform, bootstrap: addresses, ...rest }, { timeoutMs, signal });
+  } catch (thrown) {
+    if (thrown instanceof KafkaError) shortenIfUnreachable(thrown);
+    throw thrown;
+  }
+}
+
+/**
+ * Node prints an uncaught error with all its causes and ignores a custom `inspect`, but it does not call getters. The
+ * message already says why each address is unreachable.
+ */
+function shortenIfUnreachable(error: KafkaError): void {
+  let { cause } = error;
+  if (!(cause instanceof KafkaError) || cause.code !== "CONNECTION_FAILED") return;
+  Error.captureStackTrace(error, connect);
+  Object.defineProperties(error, {
+    cause: {
+      get: () => cause,
+      set(other: unknown) {
+        cause = other;
+      },
+    },
+    errorCode: { enumerable: false },
+    fatal: { enumerable: false },
+    needsRejoin: { enumerable: false },
+  });
 }

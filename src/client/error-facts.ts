@@ -93,7 +93,7 @@ const rows = {
   // A broker cannot be reached, a connection ended, or the peer is no broker.
   BOOTSTRAP_FAILED: {
     cause: "connection",
-    remedy: "Check that a broker runs at the address, and that it can be reached from here.",
+    remedy: "Check the address, or start a broker. For development, run: moldau dev",
   },
   CONNECTION_FAILED: {
     cause: "connection",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../config/node-config.ts";
+import type { Disk } from "../platform/disk.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { hostNode, type HostedNode, type Service } from "./hosted-node.ts";
@@ -8,6 +9,7 @@ import { hostNode, type HostedNode, type Service } from "./hosted-node.ts";
 interface Machine {
   readonly hosted: HostedNode;
   readonly world: SimWorld;
+  readonly disk: Disk;
   readonly errors: readonly string[];
   /** Whether the node accepts connections of clients. */
   readonly listens: () => boolean;
@@ -17,13 +19,14 @@ function withNode(set: readonly string[], use: (machine: Machine) => Promise<voi
   const world = new SimWorld({ seed: 1 });
   const errors: string[] = [];
   const whole = async (): Promise<void> => {
+    const { platform } = world.host("machine").start();
     const hosted = await hostNode({
-      platform: world.host("machine").start().platform,
+      platform,
       config: loadNodeConfig({ dataDirectory: "/data", flags: { set } }).config,
       logger: { ...silentLogger, error: (message) => void errors.push(message) },
     });
     const listens = () => world.network.listenerAt("machine", hosted.node.port) !== undefined;
-    await use({ hosted, world, errors, listens });
+    await use({ hosted, world, disk: platform.disk, errors, listens });
     await hosted.close().catch(() => undefined);
   };
   return world.clock.wait(whole());
@@ -87,7 +90,24 @@ test("a node whose disk fails ends its services, and reports the failure", () =>
     world.host("machine").disk.faults.plan({ operation: "sync", times: Infinity });
     await assert.rejects(hosted.serveUntil(new Promise(() => undefined)), {
       code: "METADATA_LOG_FAILED",
+      remedy: /^Check the disk/,
     });
     assert.deepEqual([closed, listens()], [1, false]);
     assert.ok(errors.includes("the node failed"));
   }));
+
+for (const [what, remove] of Object.entries({
+  deleted: (disk: Disk) => disk.removeTree("/data"),
+  moved: (disk: Disk) => disk.rename("/data", "/other"),
+})) {
+  test(`a node whose data directory is ${what} names that cause`, () =>
+    withNode([], async ({ hosted, world, disk }) => {
+      remove(disk);
+      const minute = new Promise<void>((resolve) => world.clock.setTimer(60_000, resolve));
+      await assert.rejects(hosted.serveUntil(minute), {
+        code: "METADATA_LOG_FAILED",
+        message: "the data directory /data was deleted, emptied or moved",
+        remedy: /^Put it back/,
+      });
+    }));
+}

@@ -1,5 +1,8 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
+import { metadataLogDirOf } from "../config/config-checks.ts";
 import { nodeListeners, type Listener } from "../config/listeners.ts";
+import { MoldauError } from "../core/errors.ts";
+import { META_PROPERTIES_FILE } from "../storage/directories/meta-properties.ts";
 import { startNode, type NodeOptions, type RunningNode } from "../server/node.ts";
 import type { Logger } from "../logging/logger.ts";
 
@@ -24,11 +27,30 @@ export async function hostNode(options: NodeOptions): Promise<HostedNode> {
   const node = await startNode({
     ...options,
     onFatal(error) {
-      failure.reject(error);
+      failure.reject(isDataGone(options) ? new DataGoneError(options.config, error) : error);
       options.onFatal?.(error);
     },
   });
   return new HostedNode(node, options, failure.promise);
+}
+
+class DataGoneError extends MoldauError {
+  constructor(config: BrokerConfig, cause: Error) {
+    super(`the data directory ${metadataLogDirOf(config)} was deleted, emptied or moved`, {
+      code: "METADATA_LOG_FAILED",
+      cause,
+      remedy:
+        "Put it back if you can, and start again. Without it a single node starts empty; for a node of a cluster, see docs/operate/restore.md.",
+    });
+  }
+}
+
+function isDataGone({ platform: { disk }, config }: NodeOptions): boolean {
+  try {
+    return disk.status(`${metadataLogDirOf(config)}/${META_PROPERTIES_FILE}`) === undefined;
+  } catch {
+    return false; // The disk itself has failed.
+  }
 }
 
 /** A running node with the services beside it. */
@@ -89,7 +111,9 @@ export class HostedNode {
     try {
       await Promise.race([this.#failure, stop]);
     } catch (thrown) {
-      this.#logger.error("the node failed", { error: thrown });
+      const fields =
+        thrown instanceof DataGoneError ? { reason: thrown.message } : { error: thrown };
+      this.#logger.error("the node failed", fields);
       // The original failure is reported, not one from closing.
       await this.close().catch(() => undefined);
       throw thrown;

@@ -232,7 +232,7 @@ test("a proposal that the state refuses is not in the log, and ends the node", a
   node.calls.append = () => assert.fail(refusal);
   for (const text of ["a", "b"]) assert.throws(() => driver.propose([text]), refusal);
   assert.deepEqual([failures, driver.logEndOffset, driver.isLeader], [[refusal], 1, false]);
-  assert.match(node.lines.join(), /^error the metadata quorum has failed: no such topic error=/);
+  assert.match(node.lines.join(), /^error the metadata quorum has failed: no such topic$/);
 });
 
 test("a failed fsync commits nothing, and ends the node once", async () => {

@@ -744,7 +744,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     const error = thrown instanceof Error ? thrown : new MetadataLogError(messageOf(thrown));
     this.#failure = error;
     this.#letGo();
-    this.#options.logger.error(`the metadata quorum has failed: ${error.message}`, { error });
+    this.#options.logger.error(`the metadata quorum has failed: ${error.message}`);
     this.#options.onFatal(error);
   }
 }

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { inspect } from "node:util";
 import { Admin } from "../../src/client/admin/admin.ts";
 import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { connect } from "../../src/client/connect.ts";
 import type { ConsumerRecord } from "../../src/client/reading/consumer-record.ts";
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import { listOffsets, OffsetSpec } from "../../src/client/consumer/positions/list-offsets.ts";
+import { isKafkaError } from "../../src/client/errors.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { startVirtualTarget, type Target } from "./target.fixture.ts";
 
@@ -176,6 +178,27 @@ test("a client that finds no broker says so", async () => {
   await using own = await startVirtualTarget();
   await own.broker!.faults.stop();
   await assert.rejects(own.connect(), { code: "BOOTSTRAP_FAILED" });
+});
+
+test("Node prints a missing broker briefly, and programs get the fields and the cause", async () => {
+  await using own = await startVirtualTarget();
+  const { bootstrap, faults } = own.broker!;
+  await faults.stop();
+  await assert.rejects(
+    connect(bootstrap, { platform: own.broker!.platform(), logger: "silent" }),
+    (error) => {
+      assert.ok(isKafkaError(error) && isKafkaError(error.cause));
+      assert.deepEqual(
+        [error.cause.code, error.fatal, error.needsRejoin],
+        ["CONNECTION_FAILED", false, false],
+      );
+      // These are Node's options for an uncaught error.
+      const printed = inspect(error, { customInspect: false, depth: 5 });
+      assert.match(printed, /nothing listens at [^]*moldau dev/);
+      assert.doesNotMatch(printed, /needsRejoin|CONNECTION_FAILED|cluster\.ts/);
+      return true;
+    },
+  );
 });
 
 test("records wait for a stopped broker until their delivery timeout", async () => {
