@@ -1,6 +1,7 @@
 /** Makes `docs/reference/api/` from the exports of the package. */
 import type { Member } from "./declarations.ts";
 import { isSchema, KAFKAJS_ENTRY, packageExports, type ExportedName } from "./exported-names.ts";
+import { withoutInternals } from "./internal-names.ts";
 import { optionsTable } from "./options-document.ts";
 
 const FOLDER = "docs/reference/api";
@@ -111,7 +112,10 @@ export function everyName(): ReadonlyMap<ExportedName, readonly string[]> {
 
 /** The pages by their paths. */
 export async function apiDocuments(): Promise<Map<string, string>> {
-  const names = [...everyName()];
+  const names = [...everyName()].flatMap(([exported, entries]): NameWithEntries[] => {
+    const shown = withoutInternals(exported);
+    return shown === undefined ? [] : [[shown, entries]];
+  });
   const pageIndex = new PageIndex(names.map(([name]) => name));
   const documents = new Map([[`${FOLDER}/README.md`, index(names, pageIndex)]]);
   for (const page of pages) {
@@ -156,8 +160,8 @@ function index(names: readonly NameWithEntries[], pageIndex: PageIndex): string 
   const parts = [
     "# API\n",
     "<!-- Made by `npm run docs` from the sources; do not edit. -->\n",
-    "This index lists every name that the package exports. Each link leads to its signature and description.\nFor examples, begin with [the client](../../develop/client.md) or [the test kit](../../develop/testing.md).\n",
-    "Only [`moldau/kafkajs`](../../start/kafkajs-drop-in.md) is left out, because it has the API of kafkajs.\n",
+    "This index lists the functions, classes and types that programs use. Each link leads to its signature and description.\nFor examples, begin with [the client](../../develop/client.md) or [the test kit](../../develop/testing.md).\n",
+    "[`moldau/kafkajs`](../../start/kafkajs-drop-in.md) is left out, because it has the API of kafkajs. So are the\nexports and members that only Moldau itself uses.\n",
   ];
   for (const page of pages) {
     const own = names.filter(([name]) => pageIndex.pageOf(name) === page && !isSchema(name));

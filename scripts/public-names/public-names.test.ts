@@ -7,6 +7,7 @@ import { testBroker } from "../../src/testing/index.ts";
 import { apiDocuments, everyName } from "../docs/api-document.ts";
 import { checkDocument } from "../docs/documents.fixture.ts";
 import { isSchema, packageExports } from "../docs/exported-names.ts";
+import { INTERNAL_EXPORTS, INTERNAL_MEMBERS } from "../docs/internal-names.ts";
 import { root } from "../lib.ts";
 import { listText, missingIn, parseList } from "./name-list.ts";
 import { currentNames, listedNames } from "./public-names.ts";
@@ -34,6 +35,27 @@ test("docs/reference/api agrees with the sources", async () => {
     .readdirSync(join(root, "docs/reference/api"))
     .map((name) => `docs/reference/api/${name}`);
   assert.deepEqual(there.sort(), [...made.keys()].sort());
+});
+
+test("each internal name exists, and the API reference does not mention it", async () => {
+  const exported = [...everyName().keys()].flatMap(({ name, members }) => [
+    name,
+    ...members.map((member) => `${name}.${member.name}`),
+  ]);
+  const members = Object.entries(INTERNAL_MEMBERS).flatMap(([owner, names]) =>
+    names.map((name) => `${owner}.${name}`),
+  );
+  const internal = [...Object.values(INTERNAL_EXPORTS).flat(), ...members];
+  assert.deepEqual(
+    internal.filter((name) => !exported.includes(name)),
+    [],
+  );
+  const reference = [...(await apiDocuments()).values()].join("");
+  assert.deepEqual(
+    members.filter((name) => reference.includes(`\`${name}\``)),
+    [],
+  );
+  assert.doesNotMatch(reference, /isAtWork|positionsToCommit|heapFactorOf|readonly types\?: \{/);
 });
 
 test("every name that the package exports has a doc comment", () => {
