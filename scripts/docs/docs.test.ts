@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { checkDocument } from "./documents.fixture.ts";
 import { readLayers } from "../checks/check-layers.ts";
 import { generatedDocuments } from "./generated-documents.ts";
-import { root } from "../lib.ts";
+import { filesBelow, root } from "../lib.ts";
 
 for (const [path, make] of generatedDocuments) {
   test(`${path} agrees with the sources`, () => checkDocument(path, make()));
@@ -15,4 +15,14 @@ test("docs/internals/architecture.md describes the modules in scripts/layers.jso
   const page = fs.readFileSync(join(root, "docs/internals/architecture.md"), "utf8");
   const rows = Array.from(page.matchAll(/^\| `(\w+)` \|/gm), ([, name]) => name);
   assert.deepEqual(rows.sort(), Object.keys(readLayers().modules).sort());
+});
+
+test("no command of the manual can fetch a package with Moldau's name from npm, where it is not ours", () => {
+  const byName =
+    /\b(?:npx|bunx|dlx|(?:npm|pnpm|yarn) (?:i|install|add|link|exec))(?: -\S+)* moldau(?![\w.-]*\.tgz)/;
+  const pages = ["README.md", ...filesBelow("docs", ".md"), ...filesBelow("examples", ".md")];
+  assert.deepEqual(
+    pages.filter((page) => byName.test(fs.readFileSync(join(root, page), "utf8"))),
+    [],
+  );
 });

@@ -42,7 +42,7 @@ const SETTING_PREFIX =
 const MEMBER_ACCESS =
   /^(?:admin|app|broker|consumer|error|kafka|producer|record|tls|transaction)\.(\w+)$/;
 const FILE_OR_HOST =
-  /\.(?:[cm]?js|ts|jsonl?|ndjson|yaml|md|properties|env|jks|pem|key|crt|conf|log|csv|sh|com)$/;
+  /\.(?:[cm]?[jt]s|jsonl?|ndjson|yaml|md|properties|env|jks|pem|key|crt|conf|log|csv|sh|com)$/;
 
 const GLOBAL_FLAGS = ["--help", "-h", "--version"];
 const allFlags = new Set([...GLOBAL_FLAGS, ...namesOwnedBy(/^moldau /)]);

@@ -5,7 +5,6 @@
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { moldauVersion } from "../../src/core/version.ts";
 import { KAFKAJS_PACKAGE_FILE } from "../build/kafkajs-package.ts";
 import { dropInPackage, smallPackages } from "../build/small-packages/small-packages.ts";
 import { markedBlock } from "../docs/marked-blocks.ts";
@@ -139,9 +138,11 @@ function environmentFor(registry: string, scratch: string): NodeJS.ProcessEnv {
   };
 }
 
-/** Puts both packed files into the folder `clone`, where `npm pack` leaves them. */
+/** Puts the packed files into the folder `clone`, where `npm run package` leaves them. */
 export function copyPackedFiles(tarball: string, clone: string): void {
-  fs.cpSync(tarball, join(clone, `moldau-${moldauVersion}.tgz`));
+  for (const file of [tarball, ...smallPackages.map(tarballOf)]) {
+    fs.cpSync(file, join(clone, ".cache", "package", basename(file)));
+  }
   fs.cpSync(join(root, "dist", KAFKAJS_PACKAGE_FILE), join(clone, "dist", KAFKAJS_PACKAGE_FILE));
 }
 
@@ -201,7 +202,7 @@ async function publishSmallPackages(
 
 async function rollForwardAndBack(manager: PackageManager, tarball: string): Promise<string> {
   const scratch = fs.mkdtempSync(join(tmpdir(), "moldau-drop-in-"));
-  const project = join(scratch, "shop");
+  const project = join(scratch, "my-app");
   const requests: string[] = [];
   const registry = await startRegistry(requests);
   const options = {
@@ -236,11 +237,10 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
       await install(["install"], "kafkajs 2.2.4");
     };
 
-    copyPackedFiles(tarball, scratch);
-    const small = tarballOf(dropInPackage);
-    fs.cpSync(small, join(scratch, ".cache", "package", basename(small)));
+    const clone = join(scratch, "clone");
+    copyPackedFiles(tarball, clone);
     for (const mark of ["drop-in files", "vendored files"]) {
-      succeeded(await run("sh", ["-ec", markedBlock(mark).replaceAll("CLONE", "..")], options));
+      succeeded(await run("sh", ["-ec", markedBlock(mark)], { ...options, cwd: clone }));
     }
     await replace("drop-in", "2.3.0");
     await replace("vendored", dropInPackage.version);

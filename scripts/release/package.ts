@@ -9,6 +9,7 @@ import { basename, join } from "node:path";
 import { smallPackages } from "../build/small-packages/small-packages.ts";
 import { applicationSteps } from "./applications.ts";
 import { runCachedTestKit } from "./cached-test-kit.ts";
+import { followFirstPages } from "./first-pages.ts";
 import { runFrozenFunctions } from "./frozen-function.ts";
 import { programPackages, runDocumentedPrograms } from "./documented-programs.ts";
 import {
@@ -195,8 +196,7 @@ async function tooOld(folder: string): Promise<string> {
   const node = await fetchNode(oldNodeVersion);
   const bin = join(folder, "node_modules", "moldau", "dist", "cli", "bin.js");
   const outcome = await run(node, [bin, "start"], { cwd: folder });
-  const wanted =
-    /^moldau needs Node 22\.15 or newer, but this is 20\..* npx .*@24 .*moldau start\n$/;
+  const wanted = /^moldau needs Node 22\.15 or newer, but this is 20\..* npx .*@24 moldau start\n$/;
   if (outcome.code !== 1 || !wanted.test(outcome.output)) return outcome.output;
   for (const program of [
     'import("moldau")',
@@ -249,6 +249,7 @@ const allSteps: readonly Step[] = [
     name: `node ${version}`,
     run: () => smoke(installation, version),
   })),
+  { name: "first pages", run: () => followFirstPages(tarball) },
   { name: "programs", run: installForPrograms },
   ...versions.map((version) => ({
     name: `documents on node ${version}`,

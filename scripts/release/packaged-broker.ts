@@ -55,7 +55,7 @@ interface Ready {
   readonly schemaRegistry: string;
 }
 
-async function waitForFile(path: string): Promise<Ready> {
+export async function waitForFile(path: string): Promise<Ready> {
   const until = Date.now() + START_TIMEOUT_MS;
   while (!fs.existsSync(path)) {
     if (Date.now() > until) throw new Error("the broker did not get ready");

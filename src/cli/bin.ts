@@ -6,7 +6,7 @@ if (major < 22 || (major === 22 && minor < 15)) {
   const prefix = system === "darwin" && process.arch === "arm64" ? "node-bin" : "node";
   console.error(
     `moldau needs Node 22.15 or newer, but this is ${process.versions.node}; run it with: ` +
-      `npx -y -p ${prefix}-${system}-${process.arch}@24 -p moldau moldau ${process.argv.slice(2).join(" ")}`,
+      `npx -y -p ${prefix}-${system}-${process.arch}@24 moldau ${process.argv.slice(2).join(" ")}`,
   );
   process.exit(1);
 }

@@ -73,25 +73,25 @@ test("the shop that calls the payment service fails with it", async (t) => {
   for (const mark of ["payments-http", "shop-http"]) {
     save(mark, (code) => code.replace("3000", port));
   }
-  const payments = start(t, "payments-http.mjs");
+  const payments = start(t, "payments-http.mts");
   await payments.printed(1);
-  assert.equal((await start(t, "shop-http.mjs").ended).stdout, "thank you for order-1\n");
+  assert.equal((await start(t, "shop-http.mts").ended).stdout, "thank you for order-1\n");
   await payments.printed(2);
   assert.match((await payments.interrupt()).stdout, /^charged ada 10 for order-1$/m);
-  assert.match((await start(t, "shop-http.mjs").ended).stderr, /fetch failed/);
+  assert.match((await start(t, "shop-http.mts").ended).stderr, /fetch failed/);
 });
 
-test("the orders outlast a stop, a rebalance and a crash, and can be read again", async (t) => {
+test("the orders outlast a stop, a rebalance, a crash and a failing handler, and can be read again", async (t) => {
   saveQuickGateway();
-  for (const mark of ["orders", "shop", "payments", "revenue"]) save(mark);
+  for (const mark of ["orders", "shop", "payments", "revenue", "receipts"]) save(mark);
   await using kafka = await connect(blocks.bootstrap);
   const shop = async (): Promise<string[]> => {
-    const program = start(t, "shop.mjs");
+    const program = start(t, "shop.mts");
     assert.equal((await program.ended).code, 0);
     return idsIn(program.lines());
   };
   const chargeAll = async (): Promise<string[]> => {
-    const payments = start(t, "payments.mjs");
+    const payments = start(t, "payments.mts", "first");
     await payments.printed(4);
     assert.equal((await payments.interrupt()).code, 0);
     return idsIn(payments.lines());
@@ -107,13 +107,14 @@ test("the orders outlast a stop, a rebalance and a crash, and can be read again"
   assert.match(await shell("lag"), /"lag":4\b/);
   assert.deepEqual(await chargeAll(), second);
 
-  const members = [start(t, "payments.mjs"), start(t, "payments.mjs")];
+  const members = ["first", "second"].map((name) => start(t, "payments.mts", name));
   await until("each member has a partition", async () => {
     const described = await kafka.admin.describeGroup("payments");
     const counts = described.members.map(({ assignment }) => assignment.length);
     return described.state === "Stable" && counts.join() === "1,1";
   });
-  assert.match(await shell("group"), /"state":"Stable"/);
+  const group = await shell("group");
+  for (const text of [/"state":"Stable"/, /\bfirst\b/, /\bsecond\b/]) assert.match(group, text);
   await shop();
   for (const member of members) {
     await member.printed(2);
@@ -122,14 +123,24 @@ test("the orders outlast a stop, a rebalance and a crash, and can be read again"
   for (const member of members) assert.equal((await member.interrupt("SIGTERM")).code, 0);
 
   const last = await shop();
-  const crashing = start(t, "payments.mjs", "--crash");
+  const crashing = start(t, "payments.mts", "first", "--crash");
   await crashing.ended;
   assert.equal(crashing.lines().length, 1);
   assert.deepEqual(await chargeAll(), last);
 
-  const revenue = async (): Promise<string> => (await start(t, "revenue.mjs").ended).stdout;
+  const revenue = async (): Promise<string> => (await start(t, "revenue.mts").ended).stdout;
   assert.equal(await revenue(), "{ ada: 80, bob: 80 }\n");
   assert.equal(await revenue(), "{ ada: 0, bob: 0 }\n");
   await shell("replay");
   assert.equal(await revenue(), "{ ada: 80, bob: 80 }\n");
+
+  await shell("new-customer");
+  const failing = await start(t, "receipts.mts").ended;
+  assert.equal(failing.stdout.match(/^receipt for/gm)?.length, 16);
+  assert.match(failing.stderr, /^(?:.*eve has no address.*\n){3}$/);
+  assert.match(await shell("failures"), /eve has no address/);
+  save("receipts", (code) => code.replace("{ ada:", '{ eve: "eve@example.com", ada:'));
+  await shell("rerun");
+  const corrected = await start(t, "receipts.mts").ended;
+  assert.equal(corrected.stdout, "receipt for order-eve to eve@example.com\n");
 });
