@@ -64,7 +64,7 @@ async function endTrust(paths: readonly string[]): Promise<void> {
   await sleep(NOTICED_AFTER_MS);
 }
 
-async function measureRound(subject: Subject, rows: Rows): Promise<void> {
+async function measureRound(subject: Subject, rows: Rows, warmUpBytes: number): Promise<void> {
   const folder = join(subject.dataDir, `${topic}-0`);
   const segments = readdirSync(folder)
     .filter((name) => name.endsWith(".log"))
@@ -84,7 +84,7 @@ async function measureRound(subject: Subject, rows: Rows): Promise<void> {
   };
   await withBroker(subject, async (broker) => {
     const { pid } = broker.process;
-    for (let pass = 0; pass * bytes < WARM_UP_BYTES; pass++) {
+    for (let pass = 0; pass * bytes < warmUpBytes; pass++) {
       if (pass % 3 === 0) dropFromPageCache(segments);
       if (pass % 3 === 2) await endTrust(segments);
       await read(broker);
@@ -117,6 +117,7 @@ export async function measureScrubbing(args: string[]): Promise<void> {
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
   printConditions();
   const rows: Rows = new Map();
+  const warmUpBytes = quick ? WARM_UP_BYTES / 20 : WARM_UP_BYTES;
   for (const { label, records, count } of SHAPES) {
     const dataDir = join(folder, String(records));
     const subjects: Subject[] = [{ bin: moldauBin(), dataDir, label, isBaseline: false }];
@@ -132,7 +133,7 @@ export async function measureScrubbing(args: string[]): Promise<void> {
     const data = { topic, records, "record-bytes": RECORD_BYTES, count: quick ? count / 4 : count };
     for (const one of subjects) await withBroker(one, (broker) => load(broker, "produce", data));
     for (let round = 0; round < (quick ? 1 : 3); round++) {
-      for (const subject of subjects) await measureRound(subject, rows);
+      for (const subject of subjects) await measureRound(subject, rows, warmUpBytes);
     }
   }
   const table = [
